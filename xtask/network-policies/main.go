@@ -1,6 +1,6 @@
 // Enforces NetworkPolicies on one node of the test cluster. Every verdict is that of kube-network-policies, which kind uses too.
 // Its own program runs only in a pod, and on kernels with nftables' queue; this one takes a kubeconfig, and queues by iptables.
-// On other kernels the library logs that it cannot write its own rules, which does no harm.
+// On other kernels the library logs once that it cannot write its own rules.
 package main
 
 import (
@@ -20,6 +20,10 @@ import (
 
 const queue = 100
 
+// The library writes its rules again whenever a pod of its node changes, and packets that wait for a verdict are lost by that:
+// a RADIUS login, which is sent once, then fails. Verdicts do not depend on the node, so it is told of one without pods.
+const node = "none"
+
 func main() {
 	kubeconfig := flag.String("kubeconfig", "", "how the API server is reached")
 	flag.Parse()
@@ -37,7 +41,7 @@ func run(kubeconfig string) error {
 	seen := informers.NewSharedInformerFactory(client, 0)
 	core := seen.Core().V1()
 	controller, err := networkpolicy.NewController(client, seen.Networking().V1().NetworkPolicies(), core.Namespaces(), core.Pods(),
-		nil, nil, nil, nil, networkpolicy.Config{QueueID: queue})
+		nil, nil, nil, nil, networkpolicy.Config{QueueID: queue, NodeName: node})
 	if err != nil {
 		return err
 	}
