@@ -172,3 +172,69 @@ impl Keeper for RestoreTestKeeper {
         self.found.clone()
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use vaultyard_model::cluster::Store;
+    use vaultyard_snapshots::repository::SnapshotRepository;
+    use vaultyard_snapshots::take::Taken;
+
+    use super::*;
+
+    /// A cluster without a known leader, whose restores last until they are stopped.
+    struct NoLeader {
+        several: bool,
+    }
+
+    #[async_trait]
+    impl Taking for NoLeader {
+        fn is_mine(&self) -> bool {
+            false
+        }
+
+        fn repository(&self) -> Arc<SnapshotRepository> {
+            unreachable!("nothing is listed without a leader")
+        }
+
+        async fn generation(&self) -> Result<Generation, Failure> {
+            unreachable!("no key is read without a leader")
+        }
+
+        async fn take_scheduled(&self, _: Timestamp) -> Result<Taken, Failure> {
+            unreachable!("this keeper takes none")
+        }
+    }
+
+    #[async_trait]
+    impl Restoring for NoLeader {
+        async fn restore(&self, _: &Name, mut stopped: Stops) -> Result<(), Failure> {
+            stopped.next().await;
+            Ok(())
+        }
+
+        fn is_one_of_several(&self) -> bool {
+            self.several
+        }
+    }
+
+    #[tokio::test]
+    async fn a_restore_outlasts_the_leader_while_it_is_wanted_and_nobody_takes_it_over() {
+        let (now, wanted) = (Timestamp::UNIX_EPOCH, Some(TRY_AGAIN));
+        for (several, restore_test, goes_on) in
+            [(false, wanted, true), (true, wanted, false), (false, None, false)]
+        {
+            let declared = Snapshots {
+                interval: None,
+                retain: 1,
+                restore_test,
+                store: Store::Directory { path: None },
+            };
+            let cluster = Arc::new(NoLeader { several });
+            let mut keeper =
+                RestoreTestKeeper::new(watch::channel(declared).1, cluster.clone(), cluster);
+            keeper.under_way = Some(keeper.begin(Name::at(now)));
+            keeper.round(now).await;
+            assert_eq!(keeper.under_way.is_some(), goes_on, "{several} {restore_test:?}");
+        }
+    }
+}
