@@ -17,7 +17,6 @@ use serde_json::Value;
 use tokio::sync::watch;
 use tracing::{info, warn};
 use vaultyard_render::kubernetes::controllers::CLUSTER;
-use vaultyard_render::kubernetes::ports::{API_SERVER_ADDRESSES, API_SERVER_PORTS, DNS_PORTS};
 use vaultyard_render::kubernetes::{Ports, Release, at_rest, workload_of};
 use vaultyard_runtime::document::Document;
 use vaultyard_runtime::failure::{Failure, failed};
@@ -44,15 +43,10 @@ pub async fn run() -> Result<(), Failure> {
 }
 
 async fn work(context: &Context) -> Result<Infallible, Failure> {
-    let optional = |name| system::variable(name).unwrap_or_default();
     let release = Release {
         vaultyard: pod::variable("VAULTYARD_IMAGE")?,
         server: pod::variable("VAULTYARD_SERVER_IMAGE")?,
-        ports: Ports::read(
-            &optional(API_SERVER_PORTS),
-            &optional(DNS_PORTS),
-            &optional(API_SERVER_ADDRESSES),
-        ),
+        ports: Ports::read(system::variable),
     };
     let object = ClusterObject::new(context.api.clone(), &context.names);
     let mut changes: Changes = Box::pin(object.watch());

@@ -6,7 +6,6 @@ use std::net::{IpAddr, SocketAddr};
 
 use serde_json::Value;
 use vaultyard_model::Cluster;
-use vaultyard_render::kubernetes::ports::{API_SERVER_ADDRESSES, API_SERVER_PORTS, DNS_PORTS};
 use vaultyard_render::kubernetes::{Names, Ports, Release};
 use vaultyard_runtime::failure::{Failure, failed};
 use vaultyard_runtime::progress::Progress;
@@ -116,14 +115,11 @@ fn number(port: &Value) -> Option<u16> {
 
 /// What a Deployment of the cluster controller tells it.
 fn told(controller: &Value) -> Ports {
-    let containers = controller["spec"]["template"]["spec"]["containers"].as_array();
-    let variables = containers.into_iter().flatten().flat_map(|it| it["env"].as_array()).flatten();
-    let variables: Vec<_> = variables.collect();
-    let value = |name: &str| {
-        let named = variables.iter().find(|variable| variable["name"] == name);
-        named.and_then(|variable| variable["value"].as_str()).unwrap_or_default()
-    };
-    Ports::read(value(API_SERVER_PORTS), value(DNS_PORTS), value(API_SERVER_ADDRESSES))
+    let containers = &controller["spec"]["template"]["spec"]["containers"];
+    Ports::read(|name| {
+        let mut variables = items(containers).flat_map(|it| items(&it["env"]));
+        variables.find(|it| it["name"] == name)?["value"].as_str().map(str::to_owned)
+    })
 }
 
 #[cfg(test)]
@@ -158,10 +154,10 @@ mod tests {
     #[test]
     fn what_the_controller_was_told_is_not_forgotten() {
         let variables = json!([{"name": "POD_NAME", "valueFrom": {}},
-            {"name": API_SERVER_PORTS, "value": "16443"}]);
+            {"name": "VAULTYARD_API_SERVER_PORTS", "value": "16443"}]);
         let controller =
             json!({"spec": {"template": {"spec": {"containers": [{"env": variables}]}}}});
-        assert_eq!(told(&controller), Ports::read("16443", "", ""));
+        assert_eq!(told(&controller), Ports { api_server: [16443].into(), ..Ports::default() });
         assert_eq!(told(&Value::Null), Ports::default());
     }
 }

@@ -20,7 +20,7 @@ mod people;
 mod placement;
 pub mod pod;
 mod pod_disruption_budget;
-pub mod ports;
+mod ports;
 pub mod pull_secrets;
 mod release;
 mod role;

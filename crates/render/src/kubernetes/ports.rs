@@ -19,11 +19,11 @@ pub struct Ports {
 }
 
 /// How the cluster controller is told of [`Ports::api_server`].
-pub const API_SERVER_PORTS: &str = "VAULTYARD_API_SERVER_PORTS";
+const API_SERVER_PORTS: &str = "VAULTYARD_API_SERVER_PORTS";
 /// How the cluster controller is told of [`Ports::dns`].
-pub const DNS_PORTS: &str = "VAULTYARD_DNS_PORTS";
+const DNS_PORTS: &str = "VAULTYARD_DNS_PORTS";
 /// How the cluster controller is told of [`Ports::api_addresses`].
-pub const API_SERVER_ADDRESSES: &str = "VAULTYARD_API_SERVER_ADDRESSES";
+const API_SERVER_ADDRESSES: &str = "VAULTYARD_API_SERVER_ADDRESSES";
 
 /// Where API servers usually listen; clouds' APIs answer at the first.
 pub(super) const HTTPS: [u16; 2] = [443, 6443];
@@ -31,9 +31,14 @@ pub(super) const HTTPS: [u16; 2] = [443, 6443];
 pub(super) const DNS: u16 = 53;
 
 impl Ports {
-    /// Reads what stands in the three variables. What is no port or address is left out.
-    pub fn read(api_server: &str, dns: &str, api_addresses: &str) -> Self {
-        Self { api_server: list(api_server), dns: list(dns), api_addresses: list(api_addresses) }
+    /// Reads the variables of the cluster controller. What is no port or address is left out.
+    pub fn read(variable: impl Fn(&str) -> Option<String>) -> Self {
+        let text = |name| variable(name).unwrap_or_default();
+        Self {
+            api_server: list(&text(API_SERVER_PORTS)),
+            dns: list(&text(DNS_PORTS)),
+            api_addresses: list(&text(API_SERVER_ADDRESSES)),
+        }
     }
 
     /// The variables and what stands in them; none where all ports are the usual ones.
@@ -82,18 +87,21 @@ mod tests {
 
     #[test]
     fn what_the_controller_is_told_it_reads() {
-        let ports = Ports::read("16443,8443", "5353", "");
-        let told: Vec<_> = ports.variables().collect();
-        let expected =
-            [(API_SERVER_PORTS, "8443,16443".to_owned()), (DNS_PORTS, "5353".to_owned())];
-        assert_eq!(told, expected);
-        assert_eq!(Ports::default().variables().count(), 0);
-        assert_eq!(Ports::read("", "", ""), Ports::default());
+        let told = [
+            (API_SERVER_PORTS, "8443,16443"),
+            (DNS_PORTS, "5353"),
+            (API_SERVER_ADDRESSES, "10.96.0.1:443,[fd00::1]:6443"),
+        ]
+        .map(|(name, text)| (name, text.to_owned()));
+        let ports = Ports::read(|name| told.iter().find(|it| it.0 == name).map(|it| it.1.clone()));
+        assert_eq!(Vec::from_iter(ports.variables()), told);
+        assert_eq!(Ports::read(|_| None).variables().count(), 0);
     }
 
     #[test]
     fn the_usual_ports_need_not_be_told() {
-        let seen = Ports::read("6443,16443", "53", "");
-        assert_eq!(Ports::default().and(seen), Ports::read("16443", "", ""));
+        let seen = Ports { api_server: [6443, 16443].into(), dns: [53].into(), ..Ports::default() };
+        let told = Vec::from_iter(Ports::default().and(seen).variables());
+        assert_eq!(told, [(API_SERVER_PORTS, "16443".to_owned())]);
     }
 }

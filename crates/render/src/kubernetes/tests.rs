@@ -61,8 +61,8 @@ fn open_to_all(objects: &[Object], policy: &str) -> BTreeSet<u64> {
 
 #[test]
 fn a_rehearsal_reaches_the_api_server_and_what_decrypts_its_keys() {
-    let release =
-        Release { ports: Ports::read("", "", "10.96.0.1:443,[fd00::1]:6443"), ..release() };
+    let api_addresses = ["10.96.0.1:443", "[fd00::1]:6443"].map(|it| it.parse().unwrap()).into();
+    let release = Release { ports: Ports { api_addresses, ..Ports::default() }, ..release() };
     let mut cluster = sample::cluster(3);
     cluster.kubernetes.labels.insert(Cluster::REHEARSAL.to_owned(), "true".to_owned());
     let all = workload(&cluster, &release, "");
@@ -78,7 +78,8 @@ fn a_rehearsal_reaches_the_api_server_and_what_decrypts_its_keys() {
 /// Where policies are enforced no pod would reach the API server, nor find a name.
 #[test]
 fn all_who_ask_kubernetes_reach_it_where_it_answers() {
-    let release = Release { ports: Ports::read("16443", "5353", ""), ..release() };
+    let ports = Ports { api_server: [16443].into(), dns: [5353].into(), ..Ports::default() };
+    let release = Release { ports, ..release() };
     let mut all = installation(&sample::cluster(3), &release, &definition(), &document());
     all.extend(workload(&sample::cluster(3), &release, ""));
     let open = |policy| open_to_all(&all, policy);
