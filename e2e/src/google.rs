@@ -44,6 +44,14 @@ impl Google {
         format!("{{googleStorage: {{bucket: {BUCKET}}}}}")
     }
 
+    /// The `spec.kubernetes` that lets pods reach them: Google itself needs none, as it answers on port 443.
+    #[must_use]
+    pub fn egress(&self) -> String {
+        let [storage, kms] = [self.storage(), self.kms.url()]
+            .map(|url| url.trim_end_matches('/').rsplit(':').next().unwrap_or_default());
+        format!("{{egress: [{{ports: [{{port: {storage}}}, {{port: {kms}}}]}}]}}")
+    }
+
     /// What `spec.servers` says where they keep their data in a bucket.
     #[must_use]
     pub fn shared_by_servers(&self) -> String {

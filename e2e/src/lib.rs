@@ -13,6 +13,7 @@
 )]
 
 mod addresses;
+mod approvers;
 mod authority;
 mod by_hand;
 mod cluster;
@@ -33,6 +34,7 @@ mod status;
 pub mod verdict;
 mod wait;
 
+pub use approvers::write_approvers;
 pub use authority::{Authority, power_dns};
 pub use by_hand::ByHand;
 pub use cluster::{Cluster, SERVERS};

@@ -25,6 +25,12 @@ impl Outside {
         Self { address, came }
     }
 
+    /// Its port.
+    #[must_use]
+    pub fn port(&self) -> u16 {
+        self.address.port()
+    }
+
     /// The request of a check that has a server connect to it: `jwks_url` is tried when it is written (OpenBao, `pathConfigWrite` of the
     /// auth method `jwt`).
     #[must_use]

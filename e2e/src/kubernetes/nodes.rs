@@ -211,11 +211,15 @@ impl Machines<'_> {
     }
 }
 
+/// `cargo xtask`, as it is built already.
+pub(super) fn xtask() -> Command {
+    let built = std::env::var_os("VAULTYARD_CLUSTER_TOOL");
+    Command::new(built.expect("VAULTYARD_CLUSTER_TOOL is set: run `cargo xtask test`"))
+}
+
 /// `cargo xtask cluster` with these words.
 fn tool(words: &[&str]) -> Command {
-    let tool = std::env::var_os("VAULTYARD_CLUSTER_TOOL");
-    let mut tool =
-        Command::new(tool.expect("VAULTYARD_CLUSTER_TOOL is set: run `cargo xtask test`"));
+    let mut tool = xtask();
     tool.arg("cluster").args(words);
     tool
 }

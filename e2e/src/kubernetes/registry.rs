@@ -1,12 +1,12 @@
 //! The registry of the test cluster, as far as tests need it: plain HTTP on an address.
 
 use std::collections::BTreeMap;
-use std::process::Command;
 use std::sync::{Mutex, PoisonError};
 
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
+use super::nodes::xtask;
 use crate::home::Said;
 use crate::plain::ask;
 
@@ -62,14 +62,12 @@ pub fn server_image(software: &str, version: &str) -> String {
 
 #[track_caller]
 fn load(kind: &str) -> String {
-    let tool = std::env::var_os("VAULTYARD_CLUSTER_TOOL");
-    let tool = tool.expect("VAULTYARD_CLUSTER_TOOL is set: run `cargo xtask test`");
-    let made = Said::of(Command::new(&tool).args(["image", kind])).done();
+    let made = Said::of(xtask().args(["image", kind])).done();
     let archive = made.lines().next().unwrap_or_default();
     // Of a software whose version is said, that is the tag.
     let (name, tag) = kind.split_once('-').unwrap_or((kind, "tests"));
     let name = format!("{name}:{tag}");
-    let loaded = Said::of(Command::new(&tool).args(["cluster", "load", archive, &name]));
+    let loaded = Said::of(xtask().args(["cluster", "load", archive, &name]));
     loaded.done().trim().to_owned()
 }
 

@@ -1,10 +1,8 @@
 //! Releases on their way from one cluster to the next.
 
 use serde_json::{Value, json};
-use ssh_key::private::{Ed25519Keypair, PrivateKey};
-use ssh_key::{LineEnding, PublicKey};
 use vaultyard_e2e::kubernetes::{BRIDGE, Kube, Machines, SINGLE, own_image, server_image};
-use vaultyard_e2e::{Outside, Said, wait};
+use vaultyard_e2e::{Outside, Said, wait, write_approvers};
 
 /// The files of a pipeline, in the folder of its acceptance.
 pub(crate) struct Written {
@@ -19,12 +17,8 @@ impl Written {
         let (acceptance, production) = (Kube::declared(SINGLE), Kube::declared(SINGLE));
         let _ = acceptance
             .write("production.yaml", &format!("metadata: {{name: {}}}\n", production.name()));
-        let approvers = [(7, "bob"), (8, "cy")].map(|(seed, name)| {
-            let key = PrivateKey::from(Ed25519Keypair::from_seed(&[seed; 32]));
-            let _ = acceptance.write(name, &key.to_openssh(LineEnding::LF).unwrap());
-            format!("{name}@example.com {}\n", PublicKey::from(&key).to_openssh().unwrap())
-        });
-        let folder = acceptance.write("approvers", &approvers.concat()).replace("/approvers", "");
+        let approvers = write_approvers(&["bob", "cy"], |name, text| acceptance.write(name, text));
+        let folder = approvers.replace("/approvers", "");
         Self { acceptance, production, folder }
     }
 
@@ -105,6 +99,9 @@ fn a_change_of_version_is_rehearsed_and_approved_and_production_follows_nothing_
     let _ = production.shell(&set_up).done();
     let login = json!({"jwt": {"mount": "kubernetes", "role": "smoke", "tokenFile": format!("{folder}/jwt")}});
     let outside = Outside::at(BRIDGE.into(), 0);
+    let egress = json!([{"ports": [{"port": outside.port()}]}]);
+    let overlay = json!({"metadata": {"name": name}, "spec": {"kubernetes": {"egress": egress}}});
+    let _ = acceptance.write("production.yaml", &overlay.to_string());
     written.declare("2.7.2", json!({"environments": ["copy", "production"], "login": login, "request": outside.request()}));
 
     let (release, said) = written.deliver(5);

@@ -98,12 +98,19 @@ fn up_with(cluster: &Kube, more: &More) {
     assert!(!secrets.contains("-keys-") && !secrets.contains("-key-encryption"), "{secrets}");
 }
 
+/// The lines of a `spec` with these keys, and snapshots in Google's bucket.
+fn at_google(google: &Google, keys: &str) -> String {
+    let (store, egress) = (google.snapshots(), google.egress());
+    format!("  keys: {keys}\n  snapshots: {{store: {store}}}\n  kubernetes: {egress}\n")
+}
+
 #[test]
 fn a_bucket_and_a_key_of_google() {
     let _machines = Machines::shared();
     let google = Google::start(BRIDGE.into());
-    let cluster = declared_with_snapshots(&google.keys(), &google.snapshots());
+    let cluster = Kube::declared(&format!("{SINGLE}{}", at_google(&google, &google.keys())));
     let cluster = cluster.with_environment(google.environment());
+    cluster.make_namespaces();
     up_with(&cluster, &More { environment: google.environment(), files: Vec::new() });
     let kept = google.object(cluster.name(), "keys-0001.json");
     assert!(kept.contains(&format!("\"{KEY}/cryptoKeyVersions/1\"")), "{kept}");
@@ -116,8 +123,7 @@ fn a_bucket_and_a_key_of_google() {
 /// All volumes are lost, and all that stood in both namespaces, the authority of certificates too.
 pub(crate) fn only_keys_and_a_snapshot_are_left_in_a_bucket() {
     let google = Google::start(BRIDGE.into());
-    let spec =
-        format!("  keys: {}\n  snapshots: {{store: {}}}\n", google.keys(), google.snapshots());
+    let spec = at_google(&google, &google.keys());
     let cluster = Kube::declared(&spec).with_environment(google.environment());
     cluster.make_namespaces();
     let more = More { environment: google.environment(), files: Vec::new() };
@@ -147,8 +153,7 @@ pub(crate) fn only_keys_and_a_snapshot_are_left_in_a_bucket() {
 fn keys_move(cluster: &Kube, google: &Google) {
     let before = cluster.pod(&cluster.server(0)).unwrap()["metadata"]["uid"].clone();
     let keys = google.keys().replace("{bucket: ", "{prefix: moved, bucket: ");
-    let snapshots = google.snapshots();
-    cluster.declare(&format!("{SINGLE}  keys:\n    {keys}\n  snapshots: {{store: {snapshots}}}\n"));
+    cluster.declare(&format!("{SINGLE}{}", at_google(google, &keys)));
     let copied = cluster.vaultyard(&["keys", "copy", "-f", &cluster.document()]).done();
     assert!(copied.contains("holds all 2 objects"), "{copied}");
     let more = More { environment: google.environment(), files: Vec::new() };

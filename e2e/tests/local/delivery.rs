@@ -9,9 +9,7 @@ use std::process::Command;
 use std::time::Duration;
 
 use serde_json::Value;
-use ssh_key::private::{Ed25519Keypair, PrivateKey};
-use ssh_key::{LineEnding, PublicKey};
-use vaultyard_e2e::{Cluster, Home, Said, binary, wait};
+use vaultyard_e2e::{Cluster, Home, Said, binary, wait, write_approvers};
 
 const PIPELINE: &str = "\
 apiVersion: vaultyard.dev/v1alpha1
@@ -41,15 +39,8 @@ pub(crate) fn written() -> Home {
     let _ = home.write("pipeline.yaml", PIPELINE);
     let _ = home.write("production.yaml", "spec: {keys: {shares: 3, threshold: 2}}\n");
     declare(&home, "2.7.1", REFUSED);
-    let _ = home.write("approvers", &approver(&home, "bob", 7));
+    write_approvers(&["bob"], |name, text| home.write(name, text));
     home
-}
-
-/// Writes a private key; its line for the list of approvers.
-fn approver(home: &Home, name: &str, seed: u8) -> String {
-    let key = PrivateKey::from(Ed25519Keypair::from_seed(&[seed; 32]));
-    let _ = home.write(name, &key.to_openssh(LineEnding::LF).unwrap());
-    format!("{name}@example.com {}\n", PublicKey::from(&key).to_openssh().unwrap())
 }
 
 pub(crate) fn declare(home: &Home, version: &str, refused: &str) {

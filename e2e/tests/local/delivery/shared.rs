@@ -2,9 +2,9 @@
 
 use std::net::Ipv4Addr;
 
-use vaultyard_e2e::Google;
+use vaultyard_e2e::{Google, write_approvers};
 
-use super::{REFUSED, approve, approver, declare, deliver, standing, written};
+use super::{REFUSED, approve, declare, deliver, standing, written};
 
 #[test]
 fn another_machine_approves_and_a_release_without_a_safe_way_back_stops() {
@@ -65,7 +65,7 @@ fn an_approval_that_is_killed_and_given_again_counts_once() {
              {store}\n  environments: [{{name: production, approvals: {{required: 2, approvers: approvers}}}}]\n"
         );
         let _ = home.write("pipeline.yaml", &pipeline);
-        let _ = home.write("approvers", &(approver(&home, "bob", 7) + &approver(&home, "cy", 8)));
+        write_approvers(&["bob", "cy"], |name, text| home.write(name, text));
         let waits_for = |missing: u8| {
             let waits = deliver(&home);
             assert!(
