@@ -71,6 +71,8 @@ fn of_runtime(error: &RuntimeError) -> Option<String> {
         E::NotInPlace(_) => WAITS,
         E::SharesNotKept(_) => OTHER_SHARES,
         E::ReachesOut(_) => "restore the snapshot on a machine that reaches nothing else",
+        E::Sealed => "import it without spec.seal, and add that afterwards",
+        E::OtherSeal => "it may be from before spec.seal or its present key; use a newer snapshot",
         E::NothingToUndo => "to change anything else, run `vaultyard apply`",
         E::NoWayBack(NoWayBack::NotChanged { .. }) => {
             "to change to another version, run `vaultyard upgrade --to VERSION`"
@@ -86,7 +88,6 @@ fn of_runtime(error: &RuntimeError) -> Option<String> {
         | E::UnusableFile { .. }
         | E::Document(_)
         | E::NotText(_)
-        | E::Sealed
         | E::NoLogins(_)
         | E::NoKeys
         | E::ThrowAwayServer { .. }

@@ -126,7 +126,7 @@ impl Prover {
             .arg(format!("-config={}", self.paths.throw_away().display()))
             .current_dir(&folder)
             .env_clear()
-            .envs(proxy(&environment))
+            .envs(inherited(&environment))
             .env("TMPDIR", &folder)
             .stdin(Stdio::null())
             .stdout(log.try_clone()?)
@@ -159,14 +159,18 @@ fn read(path: &Path) -> String {
     fs::read(path).map(|bytes| String::from_utf8_lossy(&bytes).into_owned()).unwrap_or_default()
 }
 
-/// The variables of the server's environment (proc_pid_environ(5)) that name a proxy. The temporary server has the same data, and must
-/// not reach what the server cannot.
-fn proxy(environment: &[u8]) -> impl Iterator<Item = (&str, &str)> {
-    const NAMES: [&str; 3] = ["HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY"];
+/// The variables of the server's environment (proc_pid_environ(5)) that the temporary server gets. The proxy: it has the same data, and must
+/// not reach what the server cannot. Those of clouds: its seal logs in with them. Others could lead it to the server's own data or ports.
+fn inherited(environment: &[u8]) -> impl Iterator<Item = (&str, &str)> {
+    const PROXY: [&str; 3] = ["HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY"];
+    const CLOUDS: [&str; 3] = ["AWS_", "AZURE_", "GOOGLE_"];
     let all = environment
         .split(|byte| *byte == 0)
         .filter_map(|it| str::from_utf8(it).ok()?.split_once('='));
-    all.filter(|(name, _)| NAMES.iter().any(|it| it.eq_ignore_ascii_case(name)))
+    all.filter(|(name, _)| {
+        PROXY.iter().any(|it| it.eq_ignore_ascii_case(name))
+            || CLOUDS.iter().any(|it| name.starts_with(it))
+    })
 }
 
 #[cfg(test)]
@@ -174,11 +178,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nothing_but_the_proxy_is_taken_from_the_server() {
-        let environment = b"BAO_TOKEN=x\0HTTPS_PROXY=http://a:b=c@proxy\0\xff\0no_proxy=.svc\0";
+    fn nothing_but_the_proxy_and_logins_at_clouds_is_taken_from_the_server() {
+        let environment = b"BAO_RAFT_PATH=x\0HTTPS_PROXY=http://a:b=c@proxy\0\xff\0no_proxy=.svc\0AWS_ROLE_ARN=r\0";
         assert_eq!(
-            Vec::from_iter(proxy(environment)),
-            [("HTTPS_PROXY", "http://a:b=c@proxy"), ("no_proxy", ".svc")]
+            Vec::from_iter(inherited(environment)),
+            [("HTTPS_PROXY", "http://a:b=c@proxy"), ("no_proxy", ".svc"), ("AWS_ROLE_ARN", "r")]
         );
     }
 }

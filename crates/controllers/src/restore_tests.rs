@@ -31,7 +31,6 @@ pub(crate) struct RestoreTests {
 impl RestoreTests {
     /// Restores this one, and notes that it was proven.
     pub(crate) async fn prove(&self, name: &str, now: Timestamp) -> Result<Found, Failure> {
-        restore_test::refuse_a_seal(&self.stage.cluster)?;
         let sound = self.leader_access.sound(name).await?;
         let version = self.program_for(&sound.verified.header.version)?;
         let AtLeader { client, login, .. } = self.leader_access.log_in().await?;

@@ -25,7 +25,7 @@ use vaultyard_render::server_configuration::Paths as Places;
 use vaultyard_runtime::failure::{Failure, cannot, failed};
 use vaultyard_runtime::identities;
 use vaultyard_runtime::progress::Progress;
-use vaultyard_runtime::restore_test::{self, WayIn};
+use vaultyard_runtime::restore_test::{TemporaryServer, WayIn};
 use vaultyard_snapshots::file::Unlocked;
 use vaultyard_target_kubernetes::pod::Paths;
 use vaultyard_vault::Client;
@@ -77,10 +77,9 @@ impl ThrowAwayServer {
         bytes: u64,
     ) -> Result<usize, Failure> {
         let quiet = Progress::quiet();
-        let way_in = self.way_in(self.paths.throw_away_folder().join("root-tokens.json"));
-        let prove = async |asked: &Asked| {
-            restore_test::prove(&asked.administrator, keys, unlocked, &way_in, &quiet).await
-        };
+        let record = self.paths.throw_away_folder().join("root-tokens.json");
+        let prove =
+            async |asked: &Asked| self.temporary(asked, record).prove(keys, unlocked, &quiet).await;
         self.with_server(None, bytes, prove).await
     }
 
@@ -154,13 +153,14 @@ impl ThrowAwayServer {
         Ok(())
     }
 
-    /// The way into such a server; `record` is where it is noted what was made for that.
-    pub(crate) fn way_in(&self, record: PathBuf) -> WayIn {
-        WayIn {
+    /// Such a server; `record` is where its root tokens are noted.
+    pub(crate) fn temporary<'a>(&self, asked: &'a Asked, record: PathBuf) -> TemporaryServer<'a> {
+        let way_in = WayIn {
             socket: Client::unix(self.admin_socket()),
             record: RootRecord::new(record),
             client_authorities: self.access.client_authorities.clone(),
-        }
+        };
+        TemporaryServer { client: &asked.administrator, way_in, kind: self.cluster.key_kind() }
     }
 
     fn admin_socket(&self) -> PathBuf {

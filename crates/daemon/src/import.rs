@@ -14,7 +14,6 @@ use vaultyard_model::port::host::Signal;
 use vaultyard_runtime::failure::{Failure, cannot, failed};
 use vaultyard_runtime::key_store::Missing;
 use vaultyard_runtime::progress::Progress;
-use vaultyard_runtime::restore_test;
 use vaultyard_runtime::snapshots::pieces_of_archive;
 use vaultyard_runtime::stops::Stops;
 use vaultyard_runtime::system::{SystemClock, SystemRandom};
@@ -23,7 +22,7 @@ use vaultyard_vault::Client;
 
 use super::keys;
 use super::prepare::{Prepared, Site, first};
-use super::throw_away::{way_in, with_server};
+use super::throw_away::{temporary, with_server};
 use crate::address::Address;
 
 /// Gives the first server the data of this archive; what is noted of its keys.
@@ -41,8 +40,9 @@ pub async fn run(
     let address = Some(Address::First(first(&known.layout)));
     let site = Site { address, ..Site::throw_away(&folder, paths.binaries())? };
     let work = async |other: &Prepared, client: &Client| {
-        restore_test::restore(client, &[&keys], pieces_of_archive(archive), progress).await?;
-        let way_in = way_in(&known, other, other.state.paths().root_tokens())?;
+        let temporary = temporary(&known, other, client, other.state.paths().root_tokens())?;
+        temporary.restore(&[&keys], pieces_of_archive(archive), progress).await?;
+        let way_in = temporary.way_in;
         // What `up` makes the logins with. It revokes it then, as the first token of any cluster.
         let ways = Ways { socket: &way_in.socket, tls: client };
         let root = generate_root(ways, &keys, &way_in.record, SystemClock.now()).await;

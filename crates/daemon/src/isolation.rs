@@ -1,11 +1,13 @@
 //! The servers of a rehearsal have production's data, and no way to what production uses.
 
 use vaultyard_model::Cluster;
+use vaultyard_model::address::Host;
+use vaultyard_model::cluster::Seal;
 use vaultyard_model::layout::REHEARSAL_PORTS;
 use vaultyard_runtime::failure::{Failure, cannot};
 use vaultyard_runtime::progress::Progress;
 use vaultyard_target_local::Spawner;
-use vaultyard_target_local::process::isolation::Closed;
+use vaultyard_target_local::process::isolation::{Closed, DNS};
 
 /// What starts the servers of this cluster.
 pub(crate) async fn spawner(
@@ -17,7 +19,7 @@ pub(crate) async fn spawner(
         return Ok(spawner);
     }
     let (spawner, closed) =
-        spawner.isolated(&REHEARSAL_PORTS).await.map_err(cannot("isolate", "the servers"))?;
+        spawner.isolated(open_ports(cluster)).await.map_err(cannot("isolate", "the servers"))?;
     progress.done(match closed {
         Closed::TcpAndUdp => "the servers are isolated",
         Closed::Tcp => "the servers are isolated, except for UDP: that takes Linux 7.2",
@@ -26,4 +28,11 @@ pub(crate) async fn spawner(
         }
     });
     Ok(spawner)
+}
+
+/// Their own, and those that their seal takes.
+fn open_ports(cluster: &Cluster) -> Vec<u16> {
+    let services = cluster.asked_seal().map(Seal::services).unwrap_or_default();
+    let names = services.iter().any(|it| matches!(it.host, Host::Name(_))).then_some(DNS);
+    services.iter().map(|it| it.port).chain(names).chain(REHEARSAL_PORTS).collect()
 }

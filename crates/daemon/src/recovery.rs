@@ -31,7 +31,7 @@ use super::keys::Custody;
 use super::login;
 use super::prepare::{Prepared, Site, first};
 use super::state::Known;
-use super::throw_away::{way_in, with_server};
+use super::throw_away::{temporary, with_server};
 use crate::address::Address;
 use crate::error::DaemonError;
 
@@ -77,9 +77,9 @@ pub async fn run(
     let site = Site { address, ..Site::throw_away(&folder, paths.binaries())? };
     let candidates = restore_test::candidates(ring, header.rekey);
     let work = async |prepared: &Prepared, client: &Client| {
-        let opened = restore_test::restore(client, &candidates, pieces(unlocked), progress).await?;
-        let way_in = way_in(known, prepared, paths.root_tokens())?;
-        let token = way_in.log_in(client, opened).await?;
+        let temporary = temporary(known, prepared, client, paths.root_tokens())?;
+        let opened = temporary.restore(&candidates, pieces(unlocked), progress).await?;
+        let token = temporary.way_in.log_in(client, opened).await?;
         progress.done("the administrator logs in");
         let ports = custody.ports(&known.document.cluster, client.with_token(&token));
         if header.rekey != ring.current().header.rekey {

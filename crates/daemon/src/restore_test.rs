@@ -27,7 +27,7 @@ use super::keys::Custody;
 use super::login::{LoggedIn, log_in};
 use super::prepare::{Prepared, Site};
 use super::state::Known;
-use super::throw_away::{way_in, with_server};
+use super::throw_away::{temporary, with_server};
 use crate::error::DaemonError;
 
 /// Verifies a snapshot, restores it into a temporary server that one of `keys` opens, and notes that it was proven.
@@ -63,8 +63,8 @@ async fn restore_into_another(
     let site = Site::throw_away(&state, known.state.paths().binaries())?;
     let version = Version::new(&header.version).map_err(bad_input)?;
     let prove = async |prepared: &Prepared, client: &Client| {
-        let way_in = way_in(known, prepared, prepared.state.paths().root_tokens())?;
-        restore_test::prove(client, keys, unlocked, &way_in, progress).await
+        let temporary = temporary(known, prepared, client, prepared.state.paths().root_tokens())?;
+        temporary.prove(keys, unlocked, progress).await
     };
     // It holds nothing that anybody would miss.
     let (of, how) = ((known, version), Signal::Kill);

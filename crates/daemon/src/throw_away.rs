@@ -14,7 +14,7 @@ use vaultyard_runtime::document::Document;
 use vaultyard_runtime::failure::{Failure, Kind, bad_input, failed};
 use vaultyard_runtime::identities;
 use vaultyard_runtime::progress::Progress;
-use vaultyard_runtime::restore_test::{self, WayIn};
+use vaultyard_runtime::restore_test::TemporaryServer;
 use vaultyard_runtime::stops::Stops;
 use vaultyard_runtime::system::SystemClock;
 use vaultyard_target_local::LocalLauncher;
@@ -35,7 +35,7 @@ pub(crate) async fn with_server<T>(
     work: impl AsyncFnOnce(&Prepared, &Client) -> Result<T, Failure>,
 ) -> Result<T, Failure> {
     let quiet = Progress::quiet();
-    let (prepared, _control) = prepare(alone(known, version)?, site, &quiet).await?;
+    let (prepared, _control) = prepare(alone(known, version), site, &quiet).await?;
     let place = &prepared.layout.servers[0];
     let clock = Arc::new(SystemClock);
     let launcher = LocalLauncher::new(
@@ -69,27 +69,28 @@ pub(crate) async fn with_server<T>(
 }
 
 /// The cluster's document with one server, of this version.
-fn alone(known: &Known, version: Version) -> Result<Document, Failure> {
+fn alone(known: &Known, version: Version) -> Document {
     let mut document = known.document.clone();
-    restore_test::refuse_a_seal(&document.cluster)?;
     let servers = &mut document.cluster.servers;
     if servers.version != version {
         (servers.version, servers.binary) = (version, None);
     }
     servers.zones.clear();
     servers.replicas = Replicas::new(1).unwrap_or(servers.replicas);
-    Ok(document)
+    document
 }
 
-/// The way into the server; `record` is where it is noted what was made for that.
-pub(crate) fn way_in(
+/// The server behind `client`; `record` is where its root tokens are noted.
+pub(crate) fn temporary<'a>(
     known: &Known,
     prepared: &Prepared,
+    client: &'a Client,
     record: PathBuf,
-) -> Result<WayIn, Failure> {
+) -> Result<TemporaryServer<'a>, Failure> {
     let place = &prepared.layout.servers[0];
     let socket = prepared.state.paths().server(&place.name).admin_socket();
-    login::way_in(known, socket, record)
+    let way_in = login::way_in(known, socket, record)?;
+    Ok(TemporaryServer { client, way_in, kind: prepared.cluster().key_kind() })
 }
 
 /// A client that believes the temporary server, and shows what the administrator of the cluster shows.

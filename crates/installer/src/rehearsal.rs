@@ -115,7 +115,8 @@ pub async fn images(api: &Api, names: &Names) -> Result<Release, Failure> {
 
 /// The Secrets that this document names, in the namespaces of `names`.
 fn given(cluster: &Cluster, names: &Names) -> Vec<Reference> {
-    let files = server_pod::key_files(cluster).map(|it| (names.namespace(), it.secret));
+    let files = server_pod::entries(cluster, server_pod::files(cluster));
+    let files = files.map(|it| (names.namespace(), it.secret));
     let logins = cluster.kubernetes.pull_secrets.iter();
     let logins = logins.flat_map(|it| {
         [names.namespace(), names.operations()].map(|place| (place, it.to_string()))

@@ -105,9 +105,6 @@ pub enum Rule {
     /// A snapshot is one of raft.
     #[error("there are no snapshots of data that lies in a bucket")]
     NoSnapshotsOfBucket,
-    /// The temporary server would need the seal too.
-    #[error("snapshots of servers with auto-unseal cannot be restored into a temporary server yet")]
-    NoRestoreTestWithSeal,
     /// Who empties or brings back the one would do so to the other.
     #[error("the servers write all over the bucket {bucket}")]
     AmongData {

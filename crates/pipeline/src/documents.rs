@@ -21,7 +21,8 @@ pub(crate) fn document(
         return written(release, environment).cloned();
     };
     let original = written(release, of)?;
-    Ok(rehearsal::declared(original.clone(), &format!("{}-{environment}", namespace(original))))
+    let namespace = format!("{}-{environment}", namespace(original));
+    Ok(rehearsal::declared(original.clone(), &namespace, declared(release, of)?.asked_seal()))
 }
 
 /// What that of a lasting environment declares.

@@ -84,14 +84,9 @@ pub enum PipelineError {
     Command(String),
     /// No copy of it can be made.
     #[error(
-        "{environment} cannot be rehearsed, since {why}; remove the rehearsal, and say so in withoutRehearsal"
+        "{0} cannot be rehearsed, since its data is in a bucket; remove the rehearsal, and say so in withoutRehearsal"
     )]
-    NoCopy {
-        /// Which.
-        environment: ClusterName,
-        /// `it has auto-unseal`
-        why: &'static str,
-    },
+    NoCopy(ClusterName),
     /// A rollback is no way around approvals.
     #[error("{release} has never passed its checks in {environment}, so that is no way back")]
     NeverVerified {

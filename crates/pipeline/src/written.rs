@@ -115,10 +115,8 @@ impl Written {
 fn can_be_copied(pipeline: &Pipeline, release: &Release) -> Result<(), Failure> {
     for Rehearsal { of, .. } in pipeline.environments.iter().filter_map(|it| it.rehearsal.as_ref())
     {
-        let cluster = declared(release, of)?;
-        let sealed = cluster.seal.map(|_| "it has auto-unseal");
-        if let Some(why) = sealed.or(cluster.servers.bucket.map(|_| "its data is in a bucket")) {
-            return Err(bad_input(PipelineError::NoCopy { environment: of.clone(), why }));
+        if declared(release, of)?.servers.bucket.is_some() {
+            return Err(bad_input(PipelineError::NoCopy(of.clone())));
         }
     }
     Ok(())

@@ -75,9 +75,12 @@ pub enum RuntimeError {
     /// The data of a snapshot is in place, but its shares could not be kept as the newest.
     #[error(transparent)]
     SharesNotKept(RekeyError),
-    /// Servers with a seal ask somebody else for their key.
-    #[error("a snapshot of servers with a seal of their own cannot be restored elsewhere yet")]
+    /// What is imported comes with unseal keys.
+    #[error("a snapshot cannot be imported into a cluster with auto-unseal")]
     Sealed,
+    /// A temporary server with auto-unseal has sealed itself over the data of a snapshot.
+    #[error("the declared seal does not open the snapshot")]
+    OtherSeal,
     /// A copy of the cluster would end what belongs to the cluster.
     #[error(
         "there is a secret engine of the kind {0:?}: a copy of it would end credentials that the \

@@ -10,6 +10,7 @@ use tokio::task::spawn_blocking;
 use vaultyard_durable::growing;
 use vaultyard_manifest::Target;
 use vaultyard_model::Cluster;
+use vaultyard_model::cluster::Seal;
 use vaultyard_model::mount::{Purpose, keeps_to_itself};
 use vaultyard_snapshots::archive::isolate;
 use vaultyard_vault::Authorised;
@@ -34,9 +35,10 @@ const OUTSIDE: [(&str, &[&str]); 9] = [
     ("/spec/snapshots", &[]),
 ];
 
-/// The document of a copy in this namespace. Its keys stay encrypted by what encrypts those of the original.
+/// The document of a copy in this namespace. Its keys stay encrypted by what encrypts those of the original, and its
+/// servers reach the `seal` that the document declares.
 #[must_use]
-pub fn declared(mut document: Value, namespace: &str) -> Value {
+pub fn declared(mut document: Value, namespace: &str, seal: Option<&Seal>) -> Value {
     for (path, kept) in OUTSIDE {
         let (parent, field) = path.rsplit_once('/').unwrap_or_default();
         let Some(Value::Object(parent)) = document.pointer_mut(parent) else { continue };
@@ -49,22 +51,24 @@ pub fn declared(mut document: Value, namespace: &str) -> Value {
     }
     document["metadata"]["namespace"] = namespace.into();
     document["spec"]["kubernetes"]["commonLabels"][Cluster::REHEARSAL] = "true".into();
-    for (name, value) in without_http(namespace) {
+    for (name, value) in without_http(namespace, seal) {
         document["spec"]["servers"]["environment"][name] = value.into();
     }
     document
 }
 
 /// Not every network enforces a NetworkPolicy, and the unsealer in the same pod may need a cloud's KMS. So servers and their plugins also
-/// get a proxy that is not there, for all but each other and Kubernetes. Go prefers these names to those in lower case
+/// get a proxy that is not there, for all but each other, Kubernetes and their seal. Go prefers these names to those in lower case
 /// (`httpproxy.FromEnvironment`), and kubelet fills in `$(...)`.
-fn without_http(namespace: &str) -> [(&'static str, String); 3] {
+fn without_http(namespace: &str, seal: Option<&Seal>) -> [(&'static str, String); 3] {
     const NOWHERE: &str = "http://127.0.0.1:0";
     const KUBERNETES: &str = "$(KUBERNETES_SERVICE_HOST),kubernetes.default,kubernetes.default.svc,kubernetes.default.svc.cluster.local";
+    let mut direct = vec![format!(".{namespace}.svc"), KUBERNETES.to_owned()];
+    direct.extend(seal.into_iter().flat_map(Seal::services).map(|it| it.to_string()));
     [
         ("HTTP_PROXY", NOWHERE.to_owned()),
         ("HTTPS_PROXY", NOWHERE.to_owned()),
-        ("NO_PROXY", format!(".{namespace}.svc,{KUBERNETES}")),
+        ("NO_PROXY", direct.join(",")),
     ]
 }
 
@@ -74,11 +78,11 @@ fn without_http(namespace: &str) -> [(&'static str, String); 3] {
 /// Such a cluster cannot be copied.
 pub fn copy_of(original: &Document, namespace: &str, target: Target) -> Result<Document, Failure> {
     crate::snapshots::refuse_a_bucket(&original.cluster)?;
-    crate::restore_test::refuse_a_seal(&original.cluster)?;
     let name = "the document of the copy";
     let read = vaultyard_manifest::overlaid((name, original.text.as_bytes()), None, target);
     let read = read.map_err(|findings| bad_input(RuntimeError::Document(findings)))?;
-    document::parse(name, format!("{:#}", declared(read.document, namespace)), target)
+    let copy = declared(read.document, namespace, original.cluster.asked_seal());
+    document::parse(name, format!("{copy:#}"), target)
 }
 
 /// A snapshot of now that reaches nothing elsewhere, in a file without a name. The administrator's login ends with it.
@@ -146,8 +150,24 @@ mod tests {
             "keys": {"encryption": {"awsKms": {}}},
             "dns": {"zone": "example.com"},
             "kubernetes": {"commonLabels": {"vaultyard.dev/rehearsal": "true"}},
-            "servers": {"environment": Value::from_iter(without_http("copy"))},
+            "servers": {"environment": Value::from_iter(without_http("copy", None))},
         }});
-        assert_eq!(declared(document, "copy"), left);
+        assert_eq!(declared(document, "copy", None), left);
+    }
+
+    #[test]
+    fn the_servers_of_a_copy_reach_their_seal_without_the_proxy() {
+        let spec = json!({"servers": {"version": "2.6.2"}, "seal": {"azurekeyvault": {"tenantId": "t", "vaultName": "Corp", "keyName": "k"}}});
+        let text = json!({"apiVersion": "vaultyard.dev/v1alpha1", "kind": "VaultCluster", "metadata": {"name": "vault"}, "spec": spec});
+        let original = document::parse("the original", text.to_string(), Target::Local).unwrap();
+        let copy = copy_of(&original, "copy", Target::Local).unwrap().cluster;
+        assert_eq!(copy.seal, original.cluster.seal);
+        let direct = &copy.servers.environment["NO_PROXY"];
+        assert!(
+            direct.ends_with(
+                ",corp.vault.azure.net:443,login.microsoftonline.com:443,169.254.169.254:80"
+            ),
+            "{direct}"
+        );
     }
 }

@@ -20,7 +20,7 @@ use vaultyard_snapshots::repository::SnapshotRepository;
 use vaultyard_snapshots::restore;
 use vaultyard_snapshots::take::{self, TakeError, Taken};
 use vaultyard_snapshots::verify::{Verified, VerifyError, verify};
-use vaultyard_vault::Client;
+use vaultyard_vault::{Authorised, Client};
 
 use crate::error::RuntimeError;
 use crate::failure::{Failure, Kind, bad_input, failed};
@@ -216,7 +216,11 @@ pub async fn put_in_place(
     };
     given.map_err(|error| failed(RuntimeError::NotTaken(error)))?;
     reading.await.map_err(failed)?;
-    // The token was made after any snapshot, so whoever still knows it has other data.
+    until_forgotten(authorised).await
+}
+
+/// Waits until a snapshot is in place: the token was made after any snapshot, so whoever still knows it has other data.
+pub(crate) async fn until_forgotten(authorised: Authorised<'_>) -> Result<(), Failure> {
     let began = Instant::now();
     loop {
         match authorised.look_up_self().await {

@@ -48,7 +48,7 @@ fn keeps_snapshots_elsewhere(cluster: &Kube, bucket: &str) {
 
 /// Makes the Secret with these files, each under its own name.
 #[track_caller]
-fn hand_in(cluster: &Kube, secret: &str, files: &[&Path]) {
+pub(crate) fn hand_in(cluster: &Kube, secret: &str, files: &[&Path]) {
     let from = files.iter().map(|file| format!("--from-file={}", file.display()));
     let from: Vec<_> = from.collect();
     let mut words = vec!["create", "secret", "generic", secret];
@@ -121,11 +121,19 @@ fn a_bucket_and_a_key_of_google() {
 }
 
 /// All volumes are lost, and all that stood in both namespaces, the authority of certificates too.
-pub(crate) fn only_keys_and_a_snapshot_are_left_in_a_bucket() {
+pub(crate) fn only_keys_and_a_snapshot_are_left_in_a_bucket(auto_unseal: bool) {
     let google = Google::start(BRIDGE.into());
-    let spec = at_google(&google, &google.keys());
+    let seal = if auto_unseal { "  seal: {static: {current: {id: a, file: /key}}}\n" } else { "" };
+    let spec = at_google(&google, &google.keys()) + seal;
     let cluster = Kube::declared(&spec).with_environment(google.environment());
-    cluster.make_namespaces();
+    let key = cluster.write("key", &"a".repeat(64));
+    let prepare = || {
+        cluster.make_namespaces();
+        if auto_unseal {
+            hand_in(&cluster, &format!("{}-key-files", cluster.name()), &[Path::new(&key)]);
+        }
+    };
+    prepare();
     let more = More { environment: google.environment(), files: Vec::new() };
     up_with(&cluster, &more);
     let writing = cluster.start_writing();
@@ -134,7 +142,8 @@ pub(crate) fn only_keys_and_a_snapshot_are_left_in_a_bucket() {
     let name = cluster.vaultyard(&["snapshot", "take"]).done().trim().to_owned();
     let _ = cluster.vaultyard(&["destroy", "--yes", cluster.name(), "--volumes", "--keys"]).done();
 
-    cluster.make_namespaces();
+    let _ = cluster.kubectl(&["delete", "namespace", "--ignore-not-found", cluster.name()]);
+    prepare();
     let image = with(&own_image(), &more);
     let late = cluster.up_within("170s", &["--image", &image]);
     assert_eq!(late.code, Some(1), "{late:#?}");

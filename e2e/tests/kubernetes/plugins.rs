@@ -66,6 +66,10 @@ fn a_seal_and_a_login_come_to_2_7_as_plugins_and_need_their_registry_once() {
         serde_json::from_str(&cluster.vaultyard(&["plugins", "-o", "json"]).done()).unwrap();
     assert_eq!((&listed[0]["servers"], &listed[0]["mounts"]), (&json!(servers), &json!([MOUNT])));
 
+    // The temporary server is opened by the plugin too.
+    let snapshot = cluster.vaultyard(&["snapshot", "take"]).done();
+    let _ = cluster.vaultyard(&["snapshot", "verify", "--restore", snapshot.trim()]).done();
+
     // A version that cannot be fetched costs one pod.
     let mut declared = std::fs::read_to_string(cluster.document()).unwrap();
     declared = declared.replace(&auth, &auth.replace("v1.0.0", "v2.0.0"));

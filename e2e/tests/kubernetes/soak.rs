@@ -124,10 +124,15 @@ fn a_server_in_a_zone_that_is_given_up_joins_anew_in_another() {
 
 #[test]
 fn a_cluster_comes_back_of_which_only_keys_and_a_snapshot_are_left() {
-    measured(
-        "all volumes lost, and brought back",
-        key_stores::only_keys_and_a_snapshot_are_left_in_a_bucket,
-    );
+    measured("all volumes lost, and brought back", || {
+        key_stores::only_keys_and_a_snapshot_are_left_in_a_bucket(false)
+    });
+}
+
+#[test]
+fn one_with_auto_unseal_comes_back_too() {
+    let _machines = Machines::shared();
+    key_stores::only_keys_and_a_snapshot_are_left_in_a_bucket(true);
 }
 
 #[test]

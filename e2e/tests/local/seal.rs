@@ -5,15 +5,17 @@ use std::time::Duration;
 
 use vaultyard_e2e::{Cluster, Faults, Home, SERVERS, journal};
 
+use crate::snapshots::{lost, with_token};
+
 /// The second OpenBao. It ends when this is dropped.
-struct Other {
+pub(crate) struct Other {
     home: Home,
     address: String,
 }
 
 impl Other {
     /// With a key, and with a token that may use it and nothing else.
-    fn start() -> Self {
+    pub(crate) fn start() -> Self {
         let home = Home::new();
         let port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
         let address = format!("127.0.0.1:{port}");
@@ -31,15 +33,11 @@ impl Other {
         Self { home, address }
     }
 
-    /// A home whose document says that this one opens its servers.
-    fn opens(&self) -> Home {
-        let home = Home::new();
+    /// The `spec` of servers that this one opens.
+    pub(crate) fn spec(&self) -> String {
         let (address, folder) = (&self.address, self.home.folder().display());
-        let document = format!(
-            "apiVersion: vaultyard.dev/v1alpha1
-kind: VaultCluster
-metadata: {{name: vault}}
-spec:
+        format!(
+            "spec:
   seal:
     transit:
       address: https://{address}
@@ -47,8 +45,15 @@ spec:
       tokenFile: {folder}/token
       tlsCaCert: {folder}/vault-ca.pem
 "
-        );
-        home.write("vaultyard.yaml", &document);
+        )
+    }
+
+    /// A home whose document says that.
+    fn opens(&self) -> Home {
+        const HEAD: &str =
+            "apiVersion: vaultyard.dev/v1alpha1\nkind: VaultCluster\nmetadata: {name: vault}\n";
+        let home = Home::new();
+        home.write("vaultyard.yaml", &format!("{HEAD}{}", self.spec()));
         home
     }
 }
@@ -88,6 +93,29 @@ fn servers_with_a_seal_become_ready_open_themselves_and_have_recovery_keys() {
     assert!(said.code == Some(2) && said.stderr.contains("spec.seal was transit"), "{said:#?}");
 }
 
+/// The snapshot is from before a rekey, and from before the authority of certificates.
+#[test]
+fn servers_with_a_seal_that_have_lost_all_data_come_back_from_a_snapshot() {
+    let other = Other::start();
+    let cluster = Cluster::of(other.opens(), &[]);
+    let _ = with_token(&cluster, "bao secrets enable -path=notes kv; bao write notes/before it=is")
+        .done();
+    let name = cluster.home().run(&["snapshot", "take"]).done().trim().to_owned();
+    let prove = format!(
+        "vaultyard keys verify --restore; vaultyard keys rekey --key-shares 3 --key-threshold 2 --yes vault
+         vaultyard snapshot verify --restore {name}"
+    );
+    let _ = cluster.home().shell(&prove).done();
+
+    let home = lost(cluster, "pki");
+    let refused = home.run(&["up"]);
+    assert!(refused.stderr.contains("no server has any data"), "{refused:#?}");
+    let _ = home.run(&["snapshot", "restore", &name, "--yes", "vault"]).done();
+    let cluster = Cluster::of(home, &[]);
+    let _ = with_token(&cluster, "bao read notes/before; vaultyard keys generate-root --yes vault")
+        .done();
+}
+
 /// The shares that opened the servers before are what makes root tokens afterwards.
 #[test]
 fn servers_that_had_none_come_to_a_seal_one_after_another() {
@@ -97,6 +125,7 @@ fn servers_that_had_none_come_to_a_seal_one_after_another() {
     home.write("without.yaml", document.split_once("spec:").unwrap().0);
     let cluster = Cluster::of(home, &["-f", "without.yaml"]);
     journal::provide(&cluster.access());
+    let before = cluster.home().run(&["snapshot", "take"]).done();
     let home = cluster.stop();
     let mut cluster = Cluster::of(home, &["-f", "vaultyard.yaml"]);
     let writing = cluster.start_writing();
@@ -109,6 +138,8 @@ fn servers_that_had_none_come_to_a_seal_one_after_another() {
     let status = "eval \"$(vaultyard env)\"; bao status -format=json";
     let status = cluster.home().shell(status).done();
     assert!(status.contains("\"type\": \"transit\""), "{status}");
+    let said = cluster.home().run(&["snapshot", "verify", "--restore", before.trim()]);
+    assert!(said.code == Some(1) && said.stderr.contains("seal does not open"), "{said:#?}");
 
     let _ = cluster.home().run(&["keys", "rewrap"]).done();
     let said = cluster.home().run(&["keys", "verify"]).done();

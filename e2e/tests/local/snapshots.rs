@@ -196,7 +196,7 @@ fn snapshots_in_a_bucket_are_proven_put_in_place_and_removed_from_there() {
 }
 
 /// Logs in, and does this in the cluster's shell.
-fn with_token(cluster: &Cluster, line: &str) -> vaultyard_e2e::Said {
+pub(crate) fn with_token(cluster: &Cluster, line: &str) -> vaultyard_e2e::Said {
     let login = "eval \"$(vaultyard env)\"; vaultyard login 2>/dev/null;";
     cluster.home().shell(&format!("{login} {line}"))
 }
@@ -232,7 +232,7 @@ fn a_restored_cluster_has_the_data_of_its_snapshot_and_goes_on() {
 }
 
 /// A cluster whose servers have lost all data, and what else is named; the keys and a snapshot are left.
-fn lost(cluster: Cluster, more: &str) -> Home {
+pub(crate) fn lost(cluster: Cluster, more: &str) -> Home {
     let home = cluster.stop();
     for server in SERVERS {
         std::fs::remove_dir_all(home.state().join("servers").join(server)).unwrap();

@@ -72,12 +72,11 @@ impl OperationKeeper {
         let Sound { ring, verified: Verified { header, .. }, .. } = sound;
         let candidates = restore_test::candidates(&ring, header.rekey);
         let work = async |asked: &Asked| {
-            let (client, quiet) = (&asked.administrator, Progress::quiet());
+            let (client, stage) = (&asked.administrator, &self.restore_tests.stage);
+            let temporary = stage.temporary(asked, stage.paths.root_tokens());
             let opened =
-                restore_test::restore(client, &candidates, pieces(unlocked), &quiet).await?;
-            let way_in =
-                self.restore_tests.stage.way_in(self.restore_tests.stage.paths.root_tokens());
-            let token = way_in.log_in(client, opened).await?;
+                temporary.restore(&candidates, pieces(unlocked), &Progress::quiet()).await?;
+            let token = temporary.way_in.log_in(client, opened).await?;
             let ports = self.ports(client, &token);
             if header.rekey != ring.current().header.rekey {
                 let kept = reinstate(&ports, &ring, header.rekey, now).await;
@@ -97,14 +96,14 @@ impl OperationKeeper {
         let LeaderAccess { cluster, store, encryption, .. } = &*self.leader_access;
         let keys = stored::load(cluster, &**store, &**encryption).await.map_err(failed)?;
         let work = async |asked: &Asked| {
-            let (client, quiet) = (&asked.administrator, Progress::quiet());
-            restore_test::restore(client, &[&keys], pieces(unlocked), &quiet).await?;
-            let WayIn { socket, record, .. } = self.restore_tests.stage.way_in(
-                self.restore_tests.stage.paths.throw_away_folder().join("root-tokens.json"),
-            );
+            let (client, stage) = (&asked.administrator, &self.restore_tests.stage);
+            let temporary =
+                stage.temporary(asked, stage.paths.throw_away_folder().join("root-tokens.json"));
+            temporary.restore(&[&keys], pieces(unlocked), &Progress::quiet()).await?;
+            let WayIn { socket, record, .. } = temporary.way_in;
             let leader =
                 Leader { vaultyard: &asked.vaultyard, administrator: client, socket: &socket };
-            logins::make(leader, self.restore_tests.stage.access.clone(), keys, record).await
+            logins::make(leader, stage.access.clone(), keys, record).await
         };
         self.give(bytes, work).await?;
         Ok(Value::Null)
@@ -133,7 +132,6 @@ impl OperationKeeper {
             let (name, server, first) = (name.to_owned(), server.clone(), cluster.server(0));
             return Err(bad_input(ControllerError::NotOfTheFirst { name, server, first }));
         }
-        restore_test::refuse_a_seal(&self.restore_tests.stage.cluster)?;
         self.leader_access.sound(name).await
     }
 

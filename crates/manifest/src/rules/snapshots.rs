@@ -7,18 +7,8 @@ use crate::cluster;
 use crate::document::VaultCluster;
 
 impl Rules<'_, '_> {
-    pub(super) fn snapshots(&mut self, document: &VaultCluster) {
-        let spec = &document.spec;
-        if spec.snapshots.restore_test.is_some() && spec.seal.is_some() {
-            let (field, hint) =
-                ("spec.snapshots.restoreTest", "leave spec.snapshots.restoreTest out");
-            self.broken(Rule::NoRestoreTestWithSeal, &[field, "spec.seal"], hint);
-        }
-        self.snapshots_among_keys(document);
-    }
-
     /// What removes snapshots may remove all that lies in their folder.
-    fn snapshots_among_keys(&mut self, document: &VaultCluster) {
+    pub(super) fn snapshots(&mut self, document: &VaultCluster) {
         let Ok(name) = document.metadata.name.value() else { return };
         // What cannot be read was reported where it stands.
         let Ok([keys, snapshots]) = cluster::stores(&document.spec, &name) else { return };

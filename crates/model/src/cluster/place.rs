@@ -233,7 +233,7 @@ impl fmt::Display for Web {
 }
 
 /// Reads `vault.example:8200`, `10.0.0.1` or `[::1]:53`.
-fn host_and_port(text: &str, default: u16) -> Option<Address> {
+pub(super) fn host_and_port(text: &str, default: u16) -> Option<Address> {
     let (host, port) = match text.rsplit_once(':') {
         Some((host, port)) if !port.ends_with(']') => {
             let digits = port.chars().all(|c| c.is_ascii_digit());

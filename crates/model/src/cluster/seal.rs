@@ -1,6 +1,8 @@
 //! What opens the servers by itself. No secret stands here: a token is a file, and a cloud knows its
 //! machines and accounts.
 
+mod services;
+
 use std::fmt;
 use std::path::{Path, PathBuf};
 
@@ -211,16 +213,6 @@ impl Seal {
                 })
             }
             Self::Awskms(_) | Self::Azurekeyvault(_) => self.clone(),
-        }
-    }
-
-    /// The port of the service, when the document says where that is.
-    pub fn port(&self) -> Option<u16> {
-        match self {
-            Self::Transit(transit) => Some(transit.address.address().port),
-            Self::Awskms(aws) => aws.endpoint.as_ref().map(|it| it.address().port),
-            Self::Kmip(kmip) => Some(kmip.endpoint.0.port),
-            Self::Gcpckms(_) | Self::Azurekeyvault(_) | Self::Pkcs11(_) | Self::Static(_) => None,
         }
     }
 }

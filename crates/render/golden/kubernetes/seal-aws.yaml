@@ -1710,7 +1710,7 @@ spec:
   template:
     metadata:
       annotations:
-        eks.amazonaws.com/skip-containers: prover,unsealer
+        eks.amazonaws.com/skip-containers: unsealer
         vaultyard.dev/configuration-hash: 6fa5fa3ba5ba4b183741a18c29668d8514efab2748813c2bec5d423f671f26df
       labels:
         app.kubernetes.io/component: server

@@ -85,12 +85,11 @@ pub(super) fn stateful_set(
 }
 
 /// What is noted on pods. At AWS also whom its webhook does not give the account's role: only who opens the
-/// keys and keeps snapshots needs it, and a server whose seal is there.
+/// keys and keeps snapshots needs it, and servers whose seal is there, temporary ones too.
 fn annotations(cluster: &Cluster) -> BTreeMap<String, String> {
     let mut all = BTreeMap::from([(CONFIGURATION_HASH.to_owned(), configuration_hash(cluster))]);
     let without = match cluster.asked_seal() {
-        Some(Seal::Awskms(_)) if cluster.keeps_at_aws() => Some(PROVER.to_owned()),
-        Some(Seal::Awskms(_)) => Some(format!("{PROVER},{UNSEALER}")),
+        Some(Seal::Awskms(_)) => (!cluster.keeps_at_aws()).then(|| UNSEALER.to_owned()),
         _ => cluster.keeps_at_aws().then(|| format!("{PROVER},{SERVER}")),
     };
     all.extend(without.map(|without| (WITHOUT_AWS_ROLE.to_owned(), without)));

@@ -5,6 +5,9 @@ use std::io;
 
 use landlock::{AccessNet, NetPort, Ruleset, RulesetAttr, RulesetCreatedAttr, RulesetStatus};
 
+/// The one port that is opened for UDP too.
+pub const DNS: u16 = 53;
+
 /// How much this kernel can close.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Closed {
@@ -16,12 +19,14 @@ pub enum Closed {
     Nothing,
 }
 
-/// The calling thread, and all that it starts from now on, can connect to these TCP ports alone.
+/// The calling thread, and all that it starts from now on, can connect to these ports alone.
 pub(super) fn isolate(open: &[u16]) -> io::Result<Closed> {
     let restrict = || {
-        let rules = open.iter().map(|port| Ok(NetPort::new(*port, AccessNet::ConnectTcp)));
+        let both = AccessNet::ConnectTcp | AccessNet::ConnectSendUdp;
+        let access = |port| if port == DNS { both } else { AccessNet::ConnectTcp.into() };
+        let rules = open.iter().map(|port| Ok(NetPort::new(*port, access(*port))));
         Ruleset::default()
-            .handle_access(AccessNet::ConnectTcp | AccessNet::ConnectSendUdp)?
+            .handle_access(both)?
             .create()?
             .add_rules::<_, _, _, landlock::RulesetError>(rules)?
             .restrict_self()
@@ -45,13 +50,15 @@ mod tests {
         let [open, other] = listeners.each_ref().map(|it| it.local_addr().unwrap());
         let udp = UdpSocket::bind("127.0.0.1:0").unwrap();
         let isolated = std::thread::spawn(move || {
-            let closed = isolate(&[open.port()]).unwrap();
+            let closed = isolate(&[open.port(), DNS]).unwrap();
             TcpStream::connect(open).unwrap();
             assert_eq!(TcpStream::connect(other).is_ok(), closed == Closed::Nothing);
             assert_eq!(
                 udp.send_to(b"x", udp.local_addr().unwrap()).is_ok(),
                 closed != Closed::TcpAndUdp
             );
+            // This sends nothing.
+            udp.connect((open.ip(), DNS)).unwrap();
         });
         isolated.join().unwrap();
         TcpStream::connect(other).unwrap();

@@ -78,15 +78,15 @@ impl Spawner {
         Self { environment: environment.into_iter().collect(), ..self }
     }
 
-    /// Its processes can connect to these TCP ports alone, as far as the kernel can see to that. They end when this program
+    /// Its processes can connect to these ports alone, as far as the kernel can see to that. They end when this program
     /// [gives way](Self::give_way).
     ///
     /// # Errors
     /// As [`start`](Self::start), or when the kernel refuses what it offers.
-    pub async fn isolated(self, open: &'static [u16]) -> io::Result<(Self, Closed)> {
+    pub async fn isolated(self, open: Vec<u16>) -> io::Result<(Self, Closed)> {
         let ((requests, received), (answer, answered)) = (mpsc::channel(), oneshot::channel());
         thread::Builder::new().name("isolated".to_owned()).spawn(move || {
-            drop(answer.send(isolate(open)));
+            drop(answer.send(isolate(&open)));
             serve(&received);
         })?;
         let closed = answered.await.map_err(|_| gone())??;

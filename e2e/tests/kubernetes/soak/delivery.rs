@@ -5,10 +5,11 @@ use std::process::Command;
 use std::time::Duration;
 
 use serde_json::{Value, json};
-use vaultyard_e2e::kubernetes::{BRIDGE, Machines, image, own_image, server_image};
+use vaultyard_e2e::kubernetes::{BRIDGE, Machines, OtherCluster, image, own_image, server_image};
 use vaultyard_e2e::{Outside, package, wait};
 
 use crate::delivery::{Written, version};
+use crate::key_stores::hand_in;
 
 /// A request without a token is answered with 403.
 fn expects(status: u16, environment: &str) -> Value {
@@ -39,15 +40,20 @@ fn a_rehearsal_stops_one_release_and_production_takes_another_one_back() {
 
 /// At the port that the unsealer needs for the API server, and at that server's address.
 #[test]
-fn where_policies_are_enforced_a_copy_cannot_reach_the_database_that_production_does() {
+fn where_policies_are_enforced_a_copy_reaches_the_seal_and_not_the_database_of_production() {
     let machines = Machines::own();
     let _enforced = machines.enforce_policies();
     let written = Written::new();
     let Written { production, folder, .. } = &written;
     let name = production.name();
-    let three = json!({"metadata": {"name": name}, "spec": {"servers": {"replicas": 3}}});
+    let other = OtherCluster::start();
+    let seal = json!({"transit": {"address": other.address(), "keyName": "unseal", "tokenFile": "/token", "tlsCaCert": "/ca.pem"}});
+    let three =
+        json!({"metadata": {"name": name}, "spec": {"servers": {"replicas": 3}, "seal": seal}});
     let _ = written.acceptance.write("production.yaml", &three.to_string());
-    production.declare("  servers: {replicas: 3, version: 2.7.1}\n");
+    production.declare(&format!("  servers: {{replicas: 3, version: 2.7.1}}\n  seal: {seal}\n"));
+    production.make_namespaces();
+    hand_in(production, &format!("{name}-key-files"), &[&other.authority(), &other.token()]);
     let _ = production.up(&["--server-image", &server_image("openbao", "2.7.1")]).done();
     let set_up = format!(
         r#"eval "$(vaultyard env -n {name})"; vaultyard login -n {name}

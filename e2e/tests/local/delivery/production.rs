@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 use vaultyard_e2e::{Home, Outside};
 
 use super::{PIPELINE, REFUSED, approve, declare, deliver, in_production, standing, written};
+use crate::seal::Other;
 
 const SET_UP: &str = r#"
     umask 077; echo smoke > password
@@ -60,16 +61,34 @@ fn advise(home: &Home, fixed: &str) {
     let _ = home.run(&["images", "advisories", "import", "advisory.json"]).done();
 }
 
-#[test]
-fn its_copy_reaches_nothing_elsewhere_and_people_change_it_only_when_that_is_approved() {
+/// Production with this overlay and its first release, and a rehearsal before it.
+fn delivered(overlay: &str) -> Home {
     let home = written();
     let pipeline =
         PIPELINE.replace("  - {name: acceptance}\n", "").replace(", after: [acceptance]", "");
     let _ = home.write("pipeline.yaml", &pipeline);
-    let overlay = "spec: {ingress: {proxy: {open: [metrics]}}}";
     let _ = home.write("production.yaml", overlay);
     approve(&home, &standing(&deliver(&home)).0);
     let _ = deliver(&home).done();
+    home
+}
+
+#[test]
+fn with_auto_unseal_its_copy_reaches_the_seal_and_nothing_else() {
+    let (seal, outside) = (Other::start(), Outside::at(Ipv4Addr::LOCALHOST.into(), 0));
+    let home = delivered(&(seal.spec() + "  ingress: {proxy: {open: [metrics]}}\n"));
+    let _ = in_production(&home, SET_UP);
+    declare(&home, "2.7.2", REFUSED);
+    let password = home.folder().join("password").display().to_string();
+    let _ = home.write("checks.yaml", &checks(&password, "127.0.0.1", &outside));
+    let waits = deliver(&home);
+    assert_eq!((waits.code, standing(&waits).1), (Some(5), vec![true, false]), "{waits:#?}");
+    assert_eq!(outside.was_reached(), waits.stderr.contains("takes Linux 6.7"), "{waits:#?}");
+}
+
+#[test]
+fn its_copy_reaches_nothing_elsewhere_and_people_change_it_only_when_that_is_approved() {
+    let home = delivered("spec: {ingress: {proxy: {open: [metrics]}}}");
     let said = in_production(&home, SET_UP);
     let address = said.rsplit("https://").next().unwrap().split(':').next().unwrap();
 

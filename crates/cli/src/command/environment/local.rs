@@ -61,7 +61,8 @@ async fn copy(
         shares: theirs.shares,
         root_token: Secret::new(Vec::new()),
     };
-    let keys = keys.into_keys(&SystemRandom, SystemClock.now()).map_err(failed)?;
+    let mut keys = keys.into_keys(&SystemRandom, SystemClock.now()).map_err(failed)?;
+    keys.header.recovery = theirs.header.recovery;
     let leader = local::login::log_in(&known).await?;
     let archive = rehearsal::data(leader.client.with_token(&leader.login.token), &progress).await?;
     snapshot::import::create(document, (folder, Some(Address::Auto)), (archive, keys), &progress)

@@ -105,8 +105,9 @@ fn text(found: &VerifiedKeys) -> String {
         lines.push("Verified     every share was decrypted and fits the record".to_owned());
     }
     if let Some(snapshot) = &found.proven_by {
+        let do_so = if found.recovery { "make a root token in" } else { "open" };
         lines.push(format!(
-            "Proven       {} of them open a server with the snapshot {snapshot}",
+            "Proven       {} of them {do_so} a server with the snapshot {snapshot}",
             found.threshold
         ));
     }

@@ -66,7 +66,7 @@ fn ports(cluster: &Cluster, open: &BTreeSet<u16>) -> BTreeSet<i32> {
         Store::S3 { endpoint, .. } => endpoint.as_ref(),
         _ => None,
     });
-    let seal = cluster.asked_seal().and_then(Seal::port);
+    let seal = cluster.asked_seal().and_then(Seal::service).map(|it| it.port);
     let ports = encryptions.chain(stores);
     let ports = ports.map(|service: &Web| service.address().port);
     let by_a_cloud =

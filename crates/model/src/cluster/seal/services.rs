@@ -1,0 +1,52 @@
+//! Where a server must connect to for its seal. The names are the defaults of the clouds' Go libraries, in their public regions.
+
+use super::{AwsSeal, Seal};
+use crate::Address;
+use crate::cluster::place::host_and_port;
+
+/// Where a machine asks who it is, in all three clouds.
+const METADATA: &str = "169.254.169.254:80";
+/// The same for EKS Pod Identity.
+const POD_IDENTITY: &str = "169.254.170.23:80";
+
+impl Seal {
+    /// The service that has the key. Where a module of PKCS#11 connects to is not known.
+    pub fn service(&self) -> Option<Address> {
+        match self {
+            Self::Transit(transit) => Some(transit.address.address().clone()),
+            Self::Gcpckms(_) => at("cloudkms.googleapis.com"),
+            Self::Awskms(AwsSeal { endpoint: Some(endpoint), .. }) => {
+                Some(endpoint.address().clone())
+            }
+            Self::Awskms(aws) => at(&format!("kms.{}.amazonaws.com", aws.region)),
+            Self::Azurekeyvault(azure) => at(&format!("{}.vault.azure.net", azure.vault_name)),
+            Self::Kmip(kmip) => Some(kmip.endpoint.0.clone()),
+            Self::Pkcs11(_) | Self::Static(_) => None,
+        }
+    }
+
+    /// That, and where the server logs in for it.
+    pub fn services(&self) -> Vec<Address> {
+        let logins: &[&str] = match self {
+            Self::Gcpckms(_) => &[
+                "oauth2.googleapis.com",
+                "sts.googleapis.com",
+                "iamcredentials.googleapis.com",
+                METADATA,
+            ],
+            Self::Awskms(aws) => &[
+                &format!("sts.{}.amazonaws.com", aws.region),
+                "sts.amazonaws.com",
+                METADATA,
+                POD_IDENTITY,
+            ],
+            Self::Azurekeyvault(_) => &["login.microsoftonline.com", METADATA],
+            Self::Transit(_) | Self::Kmip(_) | Self::Pkcs11(_) | Self::Static(_) => &[],
+        };
+        self.service().into_iter().chain(logins.iter().filter_map(|it| at(it))).collect()
+    }
+}
+
+fn at(host: &str) -> Option<Address> {
+    host_and_port(&host.to_ascii_lowercase(), 443)
+}

@@ -1,0 +1,138 @@
+//! From an empty temporary server to one that has the data of a snapshot, and is unsealed.
+
+use std::fs::File;
+use std::io::BufReader;
+use std::time::{Duration, Instant};
+
+use vaultyard_keys::envelope::Keys;
+use vaultyard_keys::generate_root::{Ways, generate_root};
+use vaultyard_model::Secret;
+use vaultyard_model::observed::State;
+use vaultyard_model::port::clock::Clock;
+use vaultyard_model::port::server::{KeyKind, Server};
+use vaultyard_snapshots::file::Unlocked;
+use vaultyard_vault::Client;
+
+use super::{PAUSE, WayIn, no_keys};
+use crate::error::RuntimeError;
+use crate::failure::{Failure, failed};
+use crate::progress::Progress;
+use crate::snapshots::{IN_PLACE, Pieces, pieces, until_forgotten};
+use crate::system::SystemClock;
+
+/// The longest that the server may take to come to one state.
+const STATE: Duration = Duration::from_secs(60);
+
+/// A server without data that was started just now, with the seal of the cluster.
+pub struct TemporaryServer<'a> {
+    /// With the administrator's certificate.
+    pub client: &'a Client,
+    /// For root tokens, and for data that does not believe that certificate.
+    pub way_in: WayIn,
+    /// What the keys of the cluster are good for.
+    pub kind: KeyKind,
+}
+
+impl TemporaryServer<'_> {
+    /// Has it hold the snapshot, and logs in; how many secret engines it has.
+    pub async fn prove(
+        &self,
+        keys: &[&Keys],
+        unlocked: Unlocked<BufReader<File>>,
+        progress: &Progress,
+    ) -> Result<usize, Failure> {
+        let opened = self.restore(keys, pieces(unlocked), progress).await?;
+        let token = self.way_in.log_in(self.client, opened).await?;
+        let mounts = self.client.with_token(&token).mounts().await.map_err(failed)?;
+        progress.done("the administrator logs in");
+        Ok(mounts.len())
+    }
+
+    /// Initialises it, gives it the snapshot and has it unsealed; which of the keys belong to that data.
+    pub async fn restore<'k>(
+        &self,
+        keys: &[&'k Keys],
+        (pieces, reading): Pieces,
+        progress: &Progress,
+    ) -> Result<&'k Keys, Failure> {
+        let first = &keys.first().ok_or_else(no_keys)?.header;
+        progress.waiting("a temporary server starts");
+        self.until(State::Uninitialised, STATE).await?;
+        // A server goes on counting shares as it was initialised, also when it has other data.
+        let (shares, threshold) = (first.shares, first.threshold);
+        let own = self.client.initialise(self.kind, shares, threshold).await.map_err(failed)?;
+        if self.kind == KeyKind::Unseal {
+            self.unseal(&own.shares, threshold).await?;
+        }
+        self.until(State::Active, STATE).await?;
+        progress.done("a temporary server runs");
+        progress.waiting("it puts the snapshot in place");
+        let root = self.client.with_token(&own.root_token);
+        root.restore_of_other_keys(pieces).await.map_err(failed)?;
+        reading.await.map_err(failed)?;
+        match self.kind {
+            KeyKind::Unseal => self.until(State::Sealed, IN_PLACE).await?,
+            // It asks its seal for the other root key, and seals itself only if that fails (OpenBao, `raftSnapshotRestoreCallback`).
+            KeyKind::Recovery => tokio::select! {
+                forgotten = until_forgotten(root) => forgotten?,
+                Ok(()) = self.until(State::Sealed, IN_PLACE) => return Err(failed(RuntimeError::OtherSeal)),
+            },
+        }
+        progress.done("it has the data of the snapshot");
+        progress.waiting("it is given the keys of the cluster");
+        let opened = self.one_of(keys, threshold).await?;
+        self.until(State::Active, STATE).await?;
+        progress.done("the keys of the cluster open it");
+        Ok(opened)
+    }
+
+    /// The first keys that do what they are for.
+    async fn one_of<'k>(&self, keys: &[&'k Keys], threshold: u8) -> Result<&'k Keys, Failure> {
+        let mut refused = None;
+        for keys in keys {
+            let tried = match self.kind {
+                KeyKind::Unseal => {
+                    self.client.reset_unseal().await.map_err(failed)?;
+                    self.unseal(&keys.shares, threshold).await
+                }
+                KeyKind::Recovery => self.make_and_revoke_root(keys).await,
+            };
+            match tried {
+                Ok(()) => return Ok(keys),
+                Err(failure) => refused = refused.or(Some(failure)),
+            }
+        }
+        Err(refused.unwrap_or_else(no_keys))
+    }
+
+    async fn unseal(&self, shares: &[Secret], threshold: u8) -> Result<(), Failure> {
+        for share in shares.iter().take(usize::from(threshold)) {
+            self.client.unseal(share, false).await.map_err(failed)?;
+        }
+        Ok(())
+    }
+
+    async fn make_and_revoke_root(&self, keys: &Keys) -> Result<(), Failure> {
+        let WayIn { socket, record, .. } = &self.way_in;
+        let made =
+            generate_root(Ways { socket, tls: self.client }, keys, record, SystemClock.now()).await;
+        made.map_err(failed)?.revoke(self.client, record).await.map_err(failed)
+    }
+
+    async fn until(&self, wanted: State, within: Duration) -> Result<(), Failure> {
+        let began = Instant::now();
+        loop {
+            let seen = self.client.health().await;
+            if seen.as_ref().is_ok_and(|health| health.state == wanted) {
+                return Ok(());
+            }
+            if began.elapsed() >= within {
+                let seen =
+                    seen.map_or_else(|error| error.to_string(), |it| format!("{:?}", it.state));
+                let wanted = format!("{wanted:?}");
+                return Err(failed(RuntimeError::ThrowAwayServer { wanted, within, seen }));
+            }
+            tokio::time::sleep(PAUSE).await;
+        }
+    }
+}
