@@ -7,16 +7,14 @@
 use std::fs::File;
 
 use vaultyard_keys::envelope::{Header, Keys};
-use vaultyard_keys::generate_root::{Ways, generate_root};
 use vaultyard_keys::take_over::keep;
-use vaultyard_model::port::clock::Clock;
 use vaultyard_model::port::host::Signal;
 use vaultyard_runtime::failure::{Failure, cannot, failed};
 use vaultyard_runtime::key_store::Missing;
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::snapshots::pieces_of_archive;
 use vaultyard_runtime::stops::Stops;
-use vaultyard_runtime::system::{SystemClock, SystemRandom};
+use vaultyard_runtime::system::SystemRandom;
 use vaultyard_target_local::server_files;
 use vaultyard_vault::Client;
 
@@ -42,12 +40,10 @@ pub async fn run(
     let work = async |other: &Prepared, client: &Client| {
         let temporary = temporary(&known, other, client, other.state.paths().root_tokens())?;
         temporary.restore(&[&keys], pieces_of_archive(archive), progress).await?;
-        let way_in = temporary.way_in;
         // What `up` makes the logins with. It revokes it then, as the first token of any cluster.
-        let ways = Ways { socket: &way_in.socket, tls: client };
-        let root = generate_root(ways, &keys, &way_in.record, SystemClock.now()).await;
+        let root = temporary.way_in.generate_root(client, &keys).await?;
         let server = other.state.paths().server(&other.layout.servers[0].name);
-        Ok((server, root.map_err(failed)?.token))
+        Ok((server, root.token))
     };
     let of = (&known, cluster.servers.version.clone());
     let (restored, root) =

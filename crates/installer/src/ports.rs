@@ -115,11 +115,14 @@ fn number(port: &Value) -> Option<u16> {
 
 /// What a Deployment of the cluster controller tells it.
 fn told(controller: &Value) -> Ports {
-    let containers = &controller["spec"]["template"]["spec"]["containers"];
-    Ports::read(|name| {
-        let mut variables = items(containers).flat_map(|it| items(&it["env"]));
-        variables.find(|it| it["name"] == name)?["value"].as_str().map(str::to_owned)
-    })
+    Ports::read(|name| variable(controller, name))
+}
+
+/// The value that a Deployment gives to a variable of the environment.
+pub(crate) fn variable(deployment: &Value, name: &str) -> Option<String> {
+    let containers = &deployment["spec"]["template"]["spec"]["containers"];
+    let mut variables = items(containers).flat_map(|it| items(&it["env"]));
+    variables.find(|it| it["name"] == name)?["value"].as_str().map(str::to_owned)
 }
 
 #[cfg(test)]

@@ -16,6 +16,7 @@ use vaultyard_target_kubernetes::{Api, Reference};
 
 use crate::check::observe::seen;
 use crate::install::{self, MANAGER};
+use crate::ports::variable;
 
 /// Why no copy is made.
 #[derive(Debug, thiserror::Error)]
@@ -104,11 +105,7 @@ pub async fn give_up(api: &Api, names: &Names) -> Result<(), Failure> {
 pub async fn images(api: &Api, names: &Names) -> Result<Release, Failure> {
     let object = Reference::within(DEPLOYMENT, names.operations(), &names.cluster_controller());
     let found = api.get(&object).await.map_err(failed)?.unwrap_or_default();
-    let variable = |name: &str| {
-        let all = found["spec"]["template"]["spec"]["containers"][0]["env"].as_array()?;
-        all.iter().find(|it| it["name"] == name)?["value"].as_str().map(str::to_owned)
-    };
-    let both = variable("VAULTYARD_IMAGE").zip(variable("VAULTYARD_SERVER_IMAGE"));
+    let both = variable(&found, "VAULTYARD_IMAGE").zip(variable(&found, "VAULTYARD_SERVER_IMAGE"));
     let (vaultyard, server) = both.ok_or_else(|| failed(RehearsalError::NoImages(object)))?;
     Ok(Release { vaultyard, server, ..Release::default() })
 }

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use vaultyard_keys::access;
 use vaultyard_keys::envelope::Keys;
 use vaultyard_keys::generate_root::record::RootRecord;
-use vaultyard_keys::generate_root::{Ways, generate_root};
+use vaultyard_keys::generate_root::{GeneratedRoot, Ways, generate_root};
 use vaultyard_keys::stored::KeyRing;
 use vaultyard_model::access::Identity;
 use vaultyard_model::mount::keeps_to_itself;
@@ -58,6 +58,16 @@ pub struct WayIn {
 }
 
 impl WayIn {
+    /// A root token from these shares, noted in the record.
+    pub async fn generate_root(
+        &self,
+        client: &Client,
+        keys: &Keys,
+    ) -> Result<GeneratedRoot, Failure> {
+        let ways = Ways { socket: &self.socket, tls: client };
+        generate_root(ways, keys, &self.record, SystemClock.now()).await.map_err(failed)
+    }
+
     /// The administrator's token; where it takes one, by a root token from the shares that `opened` the server.
     pub async fn log_in(&self, client: &Client, opened: &Keys) -> Result<Secret, Failure> {
         let log_in = || client.log_in(Identity::Administrator.as_str(), LOGIN);
@@ -66,9 +76,7 @@ impl WayIn {
             Err(CallError::Refused { status: 400..=403, .. }) => {}
             Err(error) => return Err(failed(error)),
         }
-        let ways = Ways { socket: &self.socket, tls: client };
-        let made = generate_root(ways, opened, &self.record, SystemClock.now()).await;
-        let made = made.map_err(failed)?;
+        let made = self.generate_root(client, opened).await?;
         let root = client.with_token(&made.token);
         let believed = access::believe(root, &self.client_authorities).await;
         made.revoke(client, &self.record).await.map_err(failed)?;

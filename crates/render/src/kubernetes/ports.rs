@@ -95,7 +95,9 @@ mod tests {
         .map(|(name, text)| (name, text.to_owned()));
         let ports = Ports::read(|name| told.iter().find(|it| it.0 == name).map(|it| it.1.clone()));
         assert_eq!(Vec::from_iter(ports.variables()), told);
-        assert_eq!(Ports::read(|_| None).variables().count(), 0);
+        assert_eq!(Ports::read(|_| Some("16443,8443".to_owned())).api_server, ports.api_server);
+        assert_eq!(Ports::default().variables().count(), 0);
+        assert_eq!(Ports::read(|_| None), Ports::default());
     }
 
     #[test]

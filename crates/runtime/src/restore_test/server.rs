@@ -5,10 +5,8 @@ use std::io::BufReader;
 use std::time::{Duration, Instant};
 
 use vaultyard_keys::envelope::Keys;
-use vaultyard_keys::generate_root::{Ways, generate_root};
 use vaultyard_model::Secret;
 use vaultyard_model::observed::State;
-use vaultyard_model::port::clock::Clock;
 use vaultyard_model::port::server::{KeyKind, Server};
 use vaultyard_snapshots::file::Unlocked;
 use vaultyard_vault::Client;
@@ -18,7 +16,6 @@ use crate::error::RuntimeError;
 use crate::failure::{Failure, failed};
 use crate::progress::Progress;
 use crate::snapshots::{IN_PLACE, Pieces, pieces, until_forgotten};
-use crate::system::SystemClock;
 
 /// The longest that the server may take to come to one state.
 const STATE: Duration = Duration::from_secs(60);
@@ -113,10 +110,8 @@ impl TemporaryServer<'_> {
     }
 
     async fn make_and_revoke_root(&self, keys: &Keys) -> Result<(), Failure> {
-        let WayIn { socket, record, .. } = &self.way_in;
-        let made =
-            generate_root(Ways { socket, tls: self.client }, keys, record, SystemClock.now()).await;
-        made.map_err(failed)?.revoke(self.client, record).await.map_err(failed)
+        let made = self.way_in.generate_root(self.client, keys).await?;
+        made.revoke(self.client, &self.way_in.record).await.map_err(failed)
     }
 
     async fn until(&self, wanted: State, within: Duration) -> Result<(), Failure> {
