@@ -6,7 +6,8 @@ use std::process::Command;
 
 use tempfile::TempDir;
 
-use crate::process::{Process, free};
+use crate::port::reserve;
+use crate::process::Process;
 
 /// A server that answers for one zone. Dropped, it ends.
 #[derive(Debug)]
@@ -45,7 +46,7 @@ impl Bind {
     }
 
     async fn run(ip: IpAddr, folder: TempDir, zones: &str) -> Self {
-        let (address, place) = (free(ip), folder.path().display().to_string());
+        let (address, place) = (reserve(ip), folder.path().display().to_string());
         let configuration = format!(
             "include \"{place}/update.key\";\ncontrols {{ }};\n\
              options {{ directory \"{place}\"; pid-file none; session-keyfile none;\n\

@@ -7,6 +7,7 @@ use http::Response;
 use http_body_util::Full;
 use tempfile::TempDir;
 
+use crate::port::reserve;
 use crate::process::{self, Process};
 use crate::service::json;
 
@@ -36,7 +37,7 @@ impl Storage {
         for bucket in [BUCKET, DATA_BUCKET] {
             std::fs::create_dir(buckets.path().join(bucket)).unwrap();
         }
-        let address = process::free(ip);
+        let address = reserve(ip);
         let mut command = std::process::Command::new(program);
         command.args(["-scheme", "http", "-host", &ip.to_string(), "-backend", "memory"]);
         // Google's own clients for Go read objects by this name alone.

@@ -13,6 +13,7 @@ pub mod google_dns;
 pub mod google_kms;
 pub mod moto;
 pub mod pebble;
+pub mod port;
 pub mod power_dns;
 mod process;
 pub mod registry;

@@ -3,6 +3,7 @@
 use std::net::IpAddr;
 use std::process::Command;
 
+use crate::port::reserve;
 use crate::process::{self, Process};
 
 /// The bucket of the tests, which each makes for itself.
@@ -31,7 +32,7 @@ impl Moto {
     /// When it cannot be started.
     pub async fn start(ip: IpAddr) -> Self {
         let packages = process::part("VAULTYARD_TEST_MOTO", "moto-5.2.5");
-        let address = process::free(ip);
+        let address = reserve(ip);
         let mut command = Command::new("python3");
         command.args(["-m", "moto.server", "-H", &ip.to_string()]);
         command.args(["-p", &address.port().to_string()]).env("PYTHONPATH", packages);

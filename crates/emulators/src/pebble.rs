@@ -7,7 +7,8 @@ use std::process::Command;
 use serde_json::json;
 use tempfile::TempDir;
 
-use crate::process::{Process, free, part};
+use crate::port::reserve;
+use crate::process::{Process, part};
 
 /// An authority. Dropped, it ends.
 #[derive(Debug)]
@@ -43,7 +44,7 @@ impl Pebble {
         let folder = tempfile::Builder::new().prefix("vaultyard-pebble-").tempdir().unwrap();
         let path = |name: &str| folder.path().join(name);
         crate::certificate::write(folder.path(), ip);
-        let (api, management, http) = (free(ip), free(ip), free(ip));
+        let (api, management, http) = (reserve(ip), reserve(ip), reserve(ip));
         let configuration = json!({"pebble": {
             "listenAddress": api.to_string(),
             "managementListenAddress": management.to_string(),

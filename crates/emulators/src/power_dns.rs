@@ -8,7 +8,8 @@ use std::process::Command;
 
 use tempfile::TempDir;
 
-use crate::process::{Process, free};
+use crate::port::reserve;
+use crate::process::Process;
 
 /// The key of its API.
 pub const KEY: &str = "key-of-the-test";
@@ -31,7 +32,7 @@ impl PowerDns {
     /// When it is missing, or does not answer.
     pub async fn start(ip: IpAddr, zone: &str) -> Self {
         let folder = tempfile::Builder::new().prefix("vaultyard-pdns-").tempdir().unwrap();
-        let (address, api, place) = (free(ip), free(ip), folder.path().display());
+        let (address, api, place) = (reserve(ip), reserve(ip), folder.path().display());
         let configuration = format!(
             "launch=lmdb\nlmdb-filename={place}/zones.lmdb\nsocket-dir={place}\n\
              local-address={ip}\nlocal-port={}\nwebserver=yes\nwebserver-address={ip}\n\

@@ -1,6 +1,6 @@
 //! An emulator as a child process.
 
-use std::net::{IpAddr, SocketAddr, TcpListener};
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
@@ -41,9 +41,4 @@ pub(crate) fn part(variable: &str, name: &str) -> PathBuf {
     let part = std::env::var_os(variable).map_or_else(|| parts.join(name), PathBuf::from);
     assert!(part.exists(), "{} is missing: run `cargo xtask parts`", part.display());
     part
-}
-
-/// A port that is free now.
-pub(crate) fn free(ip: IpAddr) -> SocketAddr {
-    TcpListener::bind((ip, 0)).unwrap().local_addr().unwrap()
 }

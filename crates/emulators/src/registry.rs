@@ -7,7 +7,8 @@ use std::process::Command;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use crate::process::{Process, free};
+use crate::port::reserve;
+use crate::process::Process;
 
 /// Who may log in where that is wanted.
 pub const USER: &str = "tester";
@@ -64,7 +65,7 @@ impl Registry {
         let there = Command::new("docker-registry").arg("--version").output();
         there.expect("docker-registry is missing: run `cargo xtask parts`");
         let folder = tempfile::Builder::new().prefix("vaultyard-registry-").tempdir().unwrap();
-        let address = free(ip);
+        let address = reserve(ip);
         let mut configuration = json!({
             "version": "0.1",
             "log": {"level": "error", "accesslog": {"disabled": true}},

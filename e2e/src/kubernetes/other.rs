@@ -1,13 +1,14 @@
 //! Another OpenBao, outside Kubernetes, whose transit engine opens keys.
 
 use std::fs::File;
-use std::net::{Ipv4Addr, TcpListener};
+use std::net::Ipv4Addr;
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
 use serde_json::json;
 use tempfile::TempDir;
+use vaultyard_emulators::port::reserve;
 
 use super::authority::certify;
 use super::{BRIDGE, Kube};
@@ -36,7 +37,7 @@ impl OtherCluster {
         let folder = tempfile::Builder::new().prefix("vaultyard-other-").tempdir().unwrap();
         let file = |name: &str| folder.path().join(name);
         certify(&folder);
-        let (own, outer) = (free_port(Ipv4Addr::LOCALHOST), free_port(BRIDGE));
+        let (own, outer) = (reserve(Ipv4Addr::LOCALHOST).port(), reserve(BRIDGE).port());
         let configuration = json!({"listener": {"tcp": {
             "address": format!("{BRIDGE}:{outer}"),
             "tls_cert_file": file("tls.crt"),
@@ -162,12 +163,4 @@ impl Drop for OtherCluster {
         drop(self.child.kill());
         drop(self.child.wait());
     }
-}
-
-fn free_port(address: Ipv4Addr) -> u16 {
-    let listener = TcpListener::bind((address, 0));
-    let listener = listener.unwrap_or_else(|error| {
-        panic!("{address}: {error}; these tests run in `cargo xtask cluster exec`")
-    });
-    listener.local_addr().unwrap().port()
 }

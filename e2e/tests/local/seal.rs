@@ -1,9 +1,10 @@
 //! Servers with a seal of their own: the transit engine of a second OpenBao opens them.
 
-use std::net::TcpListener;
+use std::net::Ipv4Addr;
 use std::time::Duration;
 
 use vaultyard_e2e::{Cluster, Faults, Home, SERVERS, journal};
+use vaultyard_emulators::port::reserve;
 
 use crate::snapshots::{lost, with_token};
 
@@ -17,8 +18,7 @@ impl Other {
     /// With a key, and with a token that may use it and nothing else.
     pub(crate) fn start() -> Self {
         let home = Home::new();
-        let port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
-        let address = format!("127.0.0.1:{port}");
+        let address = reserve(Ipv4Addr::LOCALHOST).to_string();
         let begin = format!(
             "export BAO_ADDR=https://{address} BAO_TOKEN=root BAO_CACERT=$PWD/vault-ca.pem
              bao server -dev -dev-tls -dev-no-store-token -dev-root-token-id=root \

@@ -1,7 +1,7 @@
 //! The transit engine of another cluster: a second OpenBao, in development mode with TLS.
 
 use std::fs::File;
-use std::net::TcpListener;
+use std::net::Ipv4Addr;
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
@@ -13,6 +13,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use rcgen::KeyPair;
 use serde_json::json;
 use tempfile::TempDir;
+use vaultyard_emulators::port::reserve;
 use vaultyard_keys::encryption::transit::TransitEncryption;
 use vaultyard_model::Secret;
 use vaultyard_model::cluster::{EnginePath, Transit, TransitLogin, Web};
@@ -35,7 +36,7 @@ impl Other {
     /// Starts it with a transit engine and a key in it.
     pub(crate) fn start() -> Self {
         let folder = tempfile::tempdir().unwrap();
-        let port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
+        let port = reserve(Ipv4Addr::LOCALHOST).port();
         let log = File::create(folder.path().join("log")).unwrap();
         let child = Command::new(program())
             .args(["server", "-dev", "-dev-tls", "-dev-no-store-token"])

@@ -2,7 +2,7 @@
 
 use std::fs::{self, File};
 use std::net::IpAddr;
-use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
+use std::net::{Ipv4Addr, SocketAddr, TcpStream};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
@@ -15,6 +15,7 @@ use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair};
 use rustls_pki_types::ServerName as TlsName;
 use serde_json::{Value, json};
 use tempfile::TempDir;
+use vaultyard_emulators::port::reserve;
 use vaultyard_model::Secret;
 use vaultyard_model::cluster::EnginePath;
 use vaultyard_model::observed::State;
@@ -34,12 +35,6 @@ const LAST_YEAR: i32 = 2089;
 /// For what is expected to come.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
 const PAUSE: Duration = Duration::from_millis(20);
-
-/// Two addresses that are free now.
-fn free_addresses() -> [SocketAddr; 2] {
-    let listeners = [0; 2].map(|port| TcpListener::bind((Ipv4Addr::LOCALHOST, port)).unwrap());
-    listeners.map(|listener| listener.local_addr().unwrap())
-}
 
 /// Writes an authority, the server's certificate and one of a client into the folder.
 fn write_certificates(folder: &Path) {
@@ -97,7 +92,7 @@ impl RealServer {
         let folder = tempfile::Builder::new().prefix("vy-").tempdir().unwrap();
         write_certificates(folder.path());
         fs::create_dir(folder.path().join("data")).unwrap();
-        let [address, cluster] = free_addresses();
+        let [address, cluster] = [Ipv4Addr::LOCALHOST; 2].map(reserve);
         let path = |name: &str| folder.path().join(name).display().to_string();
         let configuration = json!({
             "disable_mlock": true,

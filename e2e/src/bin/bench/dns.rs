@@ -2,13 +2,14 @@
 
 use std::fmt::Write as _;
 use std::fs;
-use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
+use std::net::{Ipv4Addr, SocketAddr, TcpStream};
 use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
 
 use serde::Deserialize;
 use vaultyard_e2e::{Cluster, wait};
+use vaultyard_emulators::port::reserve;
 
 use crate::Effort;
 use crate::process::{self, Owned};
@@ -35,9 +36,7 @@ pub(crate) fn run(effort: Effort) -> Report {
     let records = records(&cluster);
     let first = cluster.home().address();
     // BIND listens only on addresses that an interface has by name; of loopback that is one.
-    let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
-    let bind_address = listener.local_addr().unwrap();
-    drop(listener);
+    let bind_address = reserve(Ipv4Addr::LOCALHOST);
     let bind = start_bind(&folder, bind_address, &records);
     let questions = records.iter().fold(String::new(), |mut text, record| {
         writeln!(text, "{} {}", record.name, record.kind).unwrap();

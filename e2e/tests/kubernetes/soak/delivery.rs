@@ -1,12 +1,12 @@
 //! Releases that fail or are killed, and a pipeline that runs by itself.
 
-use std::net::TcpListener;
 use std::process::Command;
 use std::time::Duration;
 
 use serde_json::{Value, json};
 use vaultyard_e2e::kubernetes::{BRIDGE, Machines, OtherCluster, image, own_image, server_image};
 use vaultyard_e2e::{Outside, package, wait};
+use vaultyard_emulators::port::reserve;
 
 use crate::delivery::{Written, version};
 use crate::key_stores::hand_in;
@@ -133,7 +133,7 @@ fn a_commit_becomes_a_release_in_acceptance() {
         let _ = acceptance.shell(&line).done();
     };
     commit("2.7.1");
-    let port = TcpListener::bind((BRIDGE, 0)).unwrap().local_addr().unwrap().port();
+    let port = reserve(BRIDGE).port();
     let mut git = Command::new("timeout");
     git.args([
         "900",
