@@ -153,6 +153,17 @@ const POWERDNS_ZONES: Debian = Debian {
     purpose: "where PowerDNS keeps zones",
 };
 
+const REGISTRY: Debian = Debian {
+    probe: &["docker-registry", "--version"],
+    package: "docker-registry",
+    purpose: "a registry for the images of tests",
+};
+const SKOPEO: Debian = Debian {
+    probe: &["skopeo", "--version"],
+    package: "skopeo",
+    purpose: "skopeo, to copy and read images as others do",
+};
+
 /// What the nodes of the test cluster are made of, apart from Kubernetes.
 const FOR_CLUSTER: [Debian; 11] = [
     Debian {
@@ -180,16 +191,8 @@ const FOR_CLUSTER: [Debian; 11] = [
         package: "etcd-server",
         purpose: "etcd, the store of the test cluster",
     },
-    Debian {
-        probe: &["docker-registry", "--version"],
-        package: "docker-registry",
-        purpose: "the registry of the test cluster",
-    },
-    Debian {
-        probe: &["skopeo", "--version"],
-        package: "skopeo",
-        purpose: "skopeo, to put images into the test cluster",
-    },
+    REGISTRY,
+    SKOPEO,
     Debian {
         probe: &["iptables", "--version"],
         package: "iptables",
@@ -217,7 +220,9 @@ pub(crate) fn for_cluster() -> Result<(), String> {
 
 /// Installs everything that the tests start.
 pub(crate) fn for_tests() -> Result<(), String> {
-    [DIG, AGE, SOFTHSM, BIND, POWERDNS, POWERDNS_ZONES].iter().try_for_each(Debian::install)?;
+    [DIG, AGE, SOFTHSM, BIND, POWERDNS, POWERDNS_ZONES, REGISTRY, SKOPEO]
+        .iter()
+        .try_for_each(Debian::install)?;
     acme::fetch()?;
     cert_manager::fetch()?;
     external_dns::fetch()?;
@@ -265,8 +270,7 @@ pub(crate) fn cargo_deny() -> Result<PathBuf, String> {
 
 /// The syft of the benchmarks, with the registry and the skopeo that go with it.
 pub(crate) fn syft() -> Result<PathBuf, String> {
-    let of_images = |part: &&Debian| ["docker-registry", "skopeo"].contains(&part.package);
-    FOR_CLUSTER.iter().filter(of_images).try_for_each(Debian::install)?;
+    [REGISTRY, SKOPEO].iter().try_for_each(Debian::install)?;
     SYFT.fetch()
 }
 
