@@ -153,6 +153,25 @@ const POWERDNS_ZONES: Debian = Debian {
     purpose: "where PowerDNS keeps zones",
 };
 
+/// What most machines have, and tests use as people do.
+const COMMON: [Debian; 3] = [
+    Debian {
+        probe: &["curl", "--version"],
+        package: "curl",
+        purpose: "curl, a client of the proxy",
+    },
+    Debian {
+        probe: &["openssl", "version"],
+        package: "openssl",
+        purpose: "openssl, to verify certificates and signatures",
+    },
+    Debian {
+        probe: &["python3", "-c", "import ensurepip"],
+        package: "python3-venv",
+        purpose: "virtual environments, to install the wheel in",
+    },
+];
+
 const REGISTRY: Debian = Debian {
     probe: &["docker-registry", "--version"],
     package: "docker-registry",
@@ -220,6 +239,7 @@ pub(crate) fn for_cluster() -> Result<(), String> {
 
 /// Installs everything that the tests start.
 pub(crate) fn for_tests() -> Result<(), String> {
+    COMMON.iter().try_for_each(Debian::install)?;
     [DIG, AGE, SOFTHSM, BIND, POWERDNS, POWERDNS_ZONES, REGISTRY, SKOPEO]
         .iter()
         .try_for_each(Debian::install)?;
