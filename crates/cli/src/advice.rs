@@ -6,6 +6,7 @@ use std::error::Error;
 use vaultyard_controllers::error::ControllerError;
 use vaultyard_controllers::protection::NotApproved;
 use vaultyard_daemon::error::DaemonError;
+use vaultyard_delivery::approval::{Refusal, Refused};
 use vaultyard_delivery::log::Untrusted;
 use vaultyard_pipeline::PipelineError;
 use vaultyard_plan::versions::NoWayBack;
@@ -39,6 +40,13 @@ fn of_pipeline(error: &PipelineError) -> Option<String> {
     let advice = match error {
         E::NoImages => "write spec.images into the pipeline, or give --image and --server-image",
         E::NoAuthor => "give --author",
+        E::NoRelease(_) | E::Ambiguous(_) => {
+            "`vaultyard deliver` names the newest, `vaultyard history` earlier ones"
+        }
+        E::DoesNotCount(Refused { why: Refusal::UnknownKey, .. }) => {
+            "a new key counts only after the present approvers have approved the release that adds it"
+        }
+        E::Log { .. } => "put the file back from a backup, and find out who has changed it",
         E::WhichEnvironment(_) => "name one with --environment",
         E::NeverVerified { .. } => "`vaultyard promote` brings another release, with its approvals",
         E::NoMaintenance(..) => {

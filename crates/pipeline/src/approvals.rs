@@ -4,14 +4,14 @@ use std::time::Duration;
 
 use jiff::{SignedDuration, Timestamp};
 use ssh_key::PrivateKey;
-use vaultyard_delivery::approval::{self, Accepted, FORMAT, Signed, Statement, enough};
+use vaultyard_delivery::approval::{self, Accepted, FORMAT, Signed, Statement, enough, judge};
 use vaultyard_delivery::canonical::Digest;
 use vaultyard_delivery::log::{Event, Log};
 use vaultyard_delivery::protection::{Permit, maintenance};
 use vaultyard_delivery::release::{Policy, Release};
 use vaultyard_model::ClusterName;
 use vaultyard_model::pipeline::Pipeline;
-use vaultyard_runtime::failure::{Failure, bad_input, cannot, failed};
+use vaultyard_runtime::failure::{Failure, bad_input, cannot, failed, refused};
 
 use crate::folder::APPROVALS;
 use crate::{Folder, PipelineError, environment_of};
@@ -41,6 +41,10 @@ impl<'a> Subject<'a> {
     /// That people change an environment by hand.
     pub fn maintenance(pipeline: &Pipeline) -> Self {
         Self { digest: maintenance(pipeline.name.as_str()), release: None }
+    }
+
+    fn author(&self) -> Option<&str> {
+        self.release?.author.as_deref()
     }
 }
 
@@ -74,7 +78,7 @@ impl Folder {
     /// Signs and keeps an approval. Returns what is still missing, for people.
     ///
     /// # Errors
-    /// It cannot be signed or kept.
+    /// It would not count, or cannot be signed or kept.
     pub async fn approve(
         &self,
         environment: &ClusterName,
@@ -93,12 +97,20 @@ impl Folder {
             until: now.saturating_add(lasts).map_err(failed)?,
         };
         let signed = approval::sign(&statement, of.key).map_err(bad_input)?;
+        let log = self.history(environment)?;
+        if let Some(policy) = self.policy(environment, &log, subject.release)? {
+            let (digest, alone) = (&subject.digest, std::slice::from_ref(&signed));
+            let judged = judge(digest, environment.as_str(), subject.author(), &policy, alone, now);
+            if let Some(refusal) = judged.refused.into_iter().next() {
+                return Err(refused(PipelineError::DoesNotCount(refusal)));
+            }
+        }
         // No lock: a delivery may be under way, and nothing is replaced here.
         let bytes = serde_json::to_vec_pretty(&signed).map_err(failed)?;
         let name =
             format!("{}-{environment}-{}.json", subject.digest.short(), Digest::of(&bytes).short());
         self.create(APPROVALS, &name, &bytes).await?;
-        Ok(self.approved(environment, subject, &self.history(environment)?, now)?.err())
+        Ok(self.approved(environment, subject, &log, now)?.err())
     }
 
     /// The policy of the release that was accepted there before: nobody changes the approvers and passes with them in one step. The first
@@ -131,7 +143,7 @@ impl Folder {
         // Approvals are used up once another release was accepted after theirs.
         let used = accepted.enumerate().find(|(_, it)| it.release.as_ref() == Some(digest));
         let used = used.filter(|(since, _)| *since > 0).map(|(_, it)| it.at);
-        let of = (digest, environment.as_str(), release.and_then(|it| it.author.as_deref()));
+        let of = (digest, environment.as_str(), subject.author());
         Ok(enough(of, &policy, &self.signed(digest, environment, now)?, used, now))
     }
 

@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use vaultyard_delivery::approval::Refused;
 use vaultyard_delivery::log::{LogError, Untrusted};
 use vaultyard_model::ClusterName;
 
@@ -58,6 +59,9 @@ pub enum PipelineError {
     /// Approvals are for one environment.
     #[error("more than one environment wants approvals: {0}")]
     WhichEnvironment(String),
+    /// The approval that was just signed is not kept.
+    #[error("an approval by {} does not count: {}", .0.who, .0.why)]
+    DoesNotCount(Refused),
     /// The log of an environment cannot be trusted.
     #[error("the log of {environment}, {}, is broken: {why}", file.display())]
     Log {

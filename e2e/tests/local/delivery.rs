@@ -1,5 +1,6 @@
 //! Releases on their way from acceptance to production, on one machine.
 
+mod approvals;
 mod production;
 mod shared;
 

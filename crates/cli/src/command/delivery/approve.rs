@@ -2,7 +2,7 @@
 
 use std::process::ExitCode;
 
-use ssh_key::PrivateKey;
+use ssh_key::{PrivateKey, PublicKey};
 use vaultyard_model::port::clock::Clock;
 use vaultyard_pipeline::{Approval, Subject};
 use vaultyard_runtime::failure::{Failure, Kind, cannot};
@@ -45,16 +45,20 @@ pub(crate) async fn run(common: &Common, arguments: &Approve) -> Result<ExitCode
 
 /// The private key, opened with what the person types if it is encrypted.
 fn key(arguments: &Approve) -> Result<PrivateKey, Failure> {
-    let file = &arguments.key;
-    let unusable = |why: ssh_key::Error| {
-        let what = format!("{} cannot be used: {why}", file.display());
-        Failure::text(Kind::BadInput, what).hint("it takes a private key in OpenSSH's format")
-    };
-    let key = PrivateKey::from_openssh(read_text(file)?).map_err(unusable)?;
+    let file = arguments.key.display();
+    let bad = |what: &str| Failure::text(Kind::BadInput, format!("{file} {what}"));
+    let text = read_text(&arguments.key)?;
+    if PublicKey::from_openssh(text.trim()).is_ok() {
+        return Err(bad("is a public key").hint("give the private one, usually without .pub"));
+    }
+    let key = PrivateKey::from_openssh(text).map_err(|why| {
+        bad(&format!("cannot be used: {why}"))
+            .hint("it takes a private key in OpenSSH's format, as `ssh-keygen -p` writes it")
+    })?;
     if !key.is_encrypted() {
         return Ok(key);
     }
-    let typed = rpassword::prompt_password(format!("Passphrase of {}: ", file.display()));
+    let typed = rpassword::prompt_password(format!("Passphrase of {file}: "));
     let typed = zeroize::Zeroizing::new(typed.map_err(cannot("read", "the passphrase"))?);
-    key.decrypt(typed.as_bytes()).map_err(|_| unusable(ssh_key::Error::Crypto))
+    key.decrypt(typed.as_bytes()).map_err(|_| bad("is not opened by that passphrase"))
 }

@@ -1,0 +1,37 @@
+//! What `approve` refuses.
+
+use vaultyard_e2e::write_approvers;
+
+use super::{deliver, standing, written};
+
+const PIPELINE: &str = "\
+apiVersion: vaultyard.dev/v1alpha1
+kind: Pipeline
+metadata: {name: vault}
+spec:
+  base: vaultyard.yaml
+  environments: [{name: production, approvals: {required: 1, approvers: approvers}}]
+";
+
+#[test]
+fn an_approval_that_would_not_count_is_refused_and_not_kept() {
+    let home = written();
+    let _ = home.write("pipeline.yaml", PIPELINE);
+    write_approvers(&["stranger"], |name, text| home.write(name, text));
+    write_approvers(&["ann", "bob"], |name, text| home.write(name, text));
+    let _ = home.shell("sed -n 's/^bob@example.com //p' approvers > bob.pub").done();
+    let before = deliver(&home);
+    let (release, _) = standing(&before);
+    for (release, key, code, why) in [
+        (release.as_str(), "ann", 5, "the author of a release cannot approve it"),
+        (&release, "stranger", 5, "a key that is not in the approvers' file"),
+        (&release, "bob.pub", 2, "bob.pub is a public key"),
+        ("vault-none", "bob", 2, "there is no release vault-none"),
+    ] {
+        let said = home.run(&["approve", release, "--key", key, "--reason", "seen"]);
+        assert!(said.code == Some(code) && said.stderr.contains(why), "{said:#?}");
+    }
+    let after = deliver(&home);
+    assert_eq!((after.code, standing(&after).0), (Some(5), release));
+    assert!(!after.stdout.contains("does not count"), "{after:#?}");
+}
