@@ -26,6 +26,7 @@ use crate::parts;
 
 pub(crate) use images::References;
 use layout::{FABRIC, Layout, NODES, Node, within};
+pub(crate) use policies::policy_enforcer;
 use programs::Programs;
 
 const HELP: &str = "\

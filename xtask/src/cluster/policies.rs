@@ -1,5 +1,6 @@
 //! NetworkPolicies, which the bridge plugin does not enforce: a program on each node does, for as long as somebody asks for it.
 
+use std::path::PathBuf;
 use std::time::Duration;
 
 use crate::cluster::layout::{Layout, NODES, Node, within};
@@ -15,8 +16,8 @@ fn name(node: &Node) -> String {
     format!("{PROGRAM}:{}", node.name)
 }
 
-/// From now on each new connection is judged.
-pub(super) fn enforce(layout: &Layout) -> Result<(), String> {
+/// The program that enforces them, built unless it is kept from before.
+pub(crate) fn policy_enforcer() -> Result<PathBuf, String> {
     let build = Build {
         name: PROGRAM.to_owned(),
         what: "kube-network-policies (once; a minute)".to_owned(),
@@ -26,8 +27,13 @@ pub(super) fn enforce(layout: &Layout) -> Result<(), String> {
         flags: Vec::new(),
         linked_with: "-s -w".to_owned(),
     };
+    Ok(build.ready()?.folder.join(PROGRAM))
+}
+
+/// From now on each new connection is judged.
+pub(super) fn enforce(layout: &Layout) -> Result<(), String> {
     let command = vec![
-        build.ready()?.folder.join(PROGRAM).display().to_string(),
+        policy_enforcer()?.display().to_string(),
         format!("--kubeconfig={}", layout.kubernetes("super-admin.conf").display()),
     ];
     let _held = ownership::lock()?;

@@ -34,6 +34,8 @@ pub(super) fn run() -> Result<(), String> {
 
 /// Runs what `run` leaves out, and shows what it measures.
 pub(super) fn soak(name: &str) -> Result<(), String> {
+    // A test starts it, and nothing can be fetched where tests run.
+    cluster::policy_enforcer()?;
     on_the_cluster(|tests| {
         let tests = tests.with_the_released_program()?;
         let name = format!("soak::{name}");
