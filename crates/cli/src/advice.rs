@@ -46,7 +46,6 @@ fn of_pipeline(error: &PipelineError) -> Option<String> {
         E::DoesNotCount(Refused { why: Refusal::UnknownKey, .. }) => {
             "a new key counts only after the present approvers have approved the release that adds it"
         }
-        E::Log { .. } => "put the file back from a backup, and find out who has changed it",
         E::WhichEnvironment(_) => "name one with --environment",
         E::NeverVerified { .. } => "`vaultyard promote` brings another release, with its approvals",
         E::NoMaintenance(..) => {
