@@ -31,7 +31,10 @@ pub fn reserve(ip: impl Into<IpAddr>) -> SocketAddr {
                 std::mem::forget(reservation);
                 return address;
             }
-            Err(error) => assert!(error.kind() == ErrorKind::AddrInUse, "{address}: {error}"),
+            Err(error) => assert!(
+                error.kind() == ErrorKind::AddrInUse,
+                "{address}: {error}; tests on Kubernetes run in `cargo xtask cluster exec`"
+            ),
         }
     }
     panic!("no port of {PORTS:?} is free at {ip}");

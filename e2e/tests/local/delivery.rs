@@ -44,6 +44,15 @@ pub(crate) fn written() -> Home {
     home
 }
 
+/// Makes it a pipeline in which no cluster starts before so many have approved. `more` is a field of its `spec`.
+fn production_alone(home: &Home, required: u8, more: &str) {
+    let pipeline = format!(
+        "apiVersion: vaultyard.dev/v1alpha1\nkind: Pipeline\nmetadata: {{name: vault}}\nspec:\n  base: vaultyard.yaml\n  \
+         {more}\n  environments: [{{name: production, approvals: {{required: {required}, approvers: approvers}}}}]\n"
+    );
+    let _ = home.write("pipeline.yaml", &pipeline);
+}
+
 pub(crate) fn declare(home: &Home, version: &str, refused: &str) {
     let document = format!(
         "apiVersion: vaultyard.dev/v1alpha1\nkind: VaultCluster\nmetadata: {{name: vault}}\nspec:\n  \

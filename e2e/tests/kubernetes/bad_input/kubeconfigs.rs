@@ -2,6 +2,7 @@
 
 use serde_json::json;
 use vaultyard_e2e::kubernetes::{Kube, Machines};
+use vaultyard_emulators::port::reserve;
 
 use super::BAD_INPUT;
 
@@ -97,8 +98,8 @@ fn credentials_that_are_not_accepted() {
 #[test]
 fn an_api_server_that_is_not_there() {
     let cluster = Kube::declared("");
-    // Nobody listens at a port that was just given back.
-    let port = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
+    // Nobody listens there, and no other test will.
+    let port = reserve(std::net::Ipv4Addr::LOCALHOST).port();
     let address = format!("https://127.0.0.1:{port}");
     let kubeconfig = json!({
         "apiVersion": "v1",

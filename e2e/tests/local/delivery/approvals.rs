@@ -2,21 +2,12 @@
 
 use vaultyard_e2e::write_approvers;
 
-use super::{deliver, standing, written};
-
-const PIPELINE: &str = "\
-apiVersion: vaultyard.dev/v1alpha1
-kind: Pipeline
-metadata: {name: vault}
-spec:
-  base: vaultyard.yaml
-  environments: [{name: production, approvals: {required: 1, approvers: approvers}}]
-";
+use super::{deliver, production_alone, standing, written};
 
 #[test]
 fn an_approval_that_would_not_count_is_refused_and_not_kept() {
     let home = written();
-    let _ = home.write("pipeline.yaml", PIPELINE);
+    production_alone(&home, 1, "");
     write_approvers(&["stranger"], |name, text| home.write(name, text));
     write_approvers(&["ann", "bob"], |name, text| home.write(name, text));
     let _ = home.shell("sed -n 's/^bob@example.com //p' approvers > bob.pub").done();

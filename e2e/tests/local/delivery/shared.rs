@@ -4,7 +4,7 @@ use std::net::Ipv4Addr;
 
 use vaultyard_e2e::{Google, write_approvers};
 
-use super::{REFUSED, approve, declare, deliver, standing, written};
+use super::{REFUSED, approve, declare, deliver, production_alone, standing, written};
 
 #[test]
 fn another_machine_approves_and_a_release_without_a_safe_way_back_stops() {
@@ -60,11 +60,7 @@ fn an_approval_that_is_killed_and_given_again_counts_once() {
         [(String::new(), [2, 1]), (format!("store: {}", google.snapshots()), [1, 1])]
     {
         let home = written().with_environment(google.environment());
-        let pipeline = format!(
-            "apiVersion: vaultyard.dev/v1alpha1\nkind: Pipeline\nmetadata: {{name: vault}}\nspec:\n  base: vaultyard.yaml\n  \
-             {store}\n  environments: [{{name: production, approvals: {{required: 2, approvers: approvers}}}}]\n"
-        );
-        let _ = home.write("pipeline.yaml", &pipeline);
+        production_alone(&home, 2, &store);
         write_approvers(&["bob", "cy"], |name, text| home.write(name, text));
         let waits_for = |missing: u8| {
             let waits = deliver(&home);
