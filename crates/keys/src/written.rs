@@ -1,5 +1,5 @@
-//! Unseal keys as people have them who have initialised a server themselves: what `operator init` printed, as text or JSON, what the
-//! API answered, or one share a line.
+//! Parses unseal keys as users have them: the output of `operator init` as text, JSON or YAML, the
+//! response of the API, or one share on each line.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -28,15 +28,16 @@ pub enum WrittenError {
     Recovery,
 }
 
-/// The fields of `operator init -format=json`, and those of `PUT /v1/sys/init`.
+/// The fields of `operator init -format=json`, and those of `PUT /v1/sys/init`. Go writes `null`
+/// for an empty list.
 #[derive(Deserialize)]
 struct InitOutput {
-    #[serde(default, alias = "keys_base64")]
-    unseal_keys_b64: Vec<String>,
-    #[serde(default, alias = "keys")]
-    unseal_keys_hex: Vec<String>,
-    #[serde(default, alias = "recovery_keys_base64")]
-    recovery_keys_b64: Vec<String>,
+    #[serde(alias = "keys_base64")]
+    unseal_keys_b64: Option<Vec<String>>,
+    #[serde(alias = "keys")]
+    unseal_keys_hex: Option<Vec<String>>,
+    #[serde(alias = "recovery_keys_base64")]
+    recovery_keys_b64: Option<Vec<String>>,
     unseal_threshold: Option<u8>,
 }
 
@@ -45,11 +46,12 @@ struct InitOutput {
 /// # Errors
 /// [`WrittenError`]
 pub fn read(text: &str) -> Result<Written, WrittenError> {
-    let text = text.trim_start_matches('\u{feff}');
-    let (written, recovery) = match serde_json::from_str::<InitOutput>(text) {
-        Ok(answer) => of_answer(answer),
-        Err(_) => of_lines(text),
-    };
+    let text = without_colours(text.trim_start_matches('\u{feff}'));
+    // `kubectl exec` and warnings can add lines around the JSON.
+    let json = text.find('{').and_then(|start| {
+        serde_json::Deserializer::from_str(&text[start..]).into_iter().next()?.ok()
+    });
+    let (written, recovery) = json.map_or_else(|| of_lines(&text), of_answer);
     match written.shares.is_empty() {
         false => Ok(written),
         true if recovery => Err(WrittenError::Recovery),
@@ -57,30 +59,46 @@ pub fn read(text: &str) -> Result<Written, WrittenError> {
     }
 }
 
+/// Removes the colour codes that the CLI writes to a terminal, as under `kubectl exec -it`.
+fn without_colours(text: &str) -> Zeroizing<String> {
+    let mut parts = text.split("\u{1b}[");
+    let mut plain = Zeroizing::new(String::with_capacity(text.len()));
+    plain.extend(parts.next());
+    plain.extend(parts.map(|part| part.split_once('m').map_or(part, |(_, rest)| rest)));
+    plain
+}
+
 fn of_answer(answer: InitOutput) -> (Written, bool) {
-    let recovery = !answer.recovery_keys_b64.is_empty();
-    let mut shares = answer.unseal_keys_b64;
-    if shares.is_empty() {
-        shares = answer.unseal_keys_hex;
-    }
-    let shares = shares.into_iter().map(Zeroizing::new);
+    let recovery = answer.recovery_keys_b64.is_some_and(|keys| !keys.is_empty());
+    let shares = answer.unseal_keys_b64.filter(|keys| !keys.is_empty()).or(answer.unseal_keys_hex);
+    let shares = shares.into_iter().flatten().map(Zeroizing::new);
     let shares = shares.filter_map(|share| as_share(&share)).collect();
     (Written { shares, threshold: answer.unseal_threshold.filter(|it| *it > 0) }, recovery)
 }
 
 fn of_lines(text: &str) -> (Written, bool) {
     let (mut shares, mut threshold, mut recovery) = (Vec::new(), None, false);
+    // The YAML field that list items belong to.
+    let mut field = "";
     for line in text.lines().map(str::trim) {
-        if let Some((_, said)) = line.split_once("key threshold of ") {
+        let said = line.split_once("key threshold of ").or(line.split_once("unseal_threshold: "));
+        if let Some((_, said)) = said {
             let digits = said.split(|c: char| !c.is_ascii_digit()).next();
             threshold = digits.and_then(|digits| digits.parse().ok());
         }
-        match line.split_once(':') {
-            Some((name, share)) if name.starts_with("Unseal Key") => {
+        match (line.strip_prefix("- "), line.split_once(':')) {
+            (Some(share), _) if field == "unseal_keys_b64" => {
+                shares.extend(as_share(share.trim_matches(['"', '\''])));
+            }
+            (Some(_), _) => recovery |= field == "recovery_keys_b64",
+            (None, Some((name, share))) if name.starts_with("Unseal Key") => {
                 shares.extend(as_share(share.trim()));
             }
-            Some((name, _)) => recovery |= name.starts_with("Recovery Key"),
-            None => shares.extend(as_share(line)),
+            (None, Some((name, _))) => {
+                recovery |= name.starts_with("Recovery Key");
+                field = name;
+            }
+            (None, None) => shares.extend(as_share(line)),
         }
     }
     (Written { shares, threshold }, recovery)
@@ -132,6 +150,20 @@ mod tests {
         );
         check(&format!(r#"{{"keys": ["{}", "{}"], "root_token": "s.x"}}"#, hex(1), hex(2)), None);
         check(&format!(r#"{{"keys": ["x"], "keys_base64": ["{one}", "{two}"]}}"#), None);
+        let real = format!(
+            r#"{{"unseal_keys_b64": ["{one}", "{two}"], "unseal_threshold": 2, "recovery_keys_b64": null}}"#
+        );
+        check(&real, Some(2));
+        let yaml = format!(
+            "recovery_keys_b64: null\nunseal_keys_b64:\n- {one}\n- {two}\nunseal_threshold: 2\n"
+        );
+        check(&yaml, Some(2));
+        check(
+            &format!(
+                "\u{1b}[0mUnseal Key 1: {one}\u{1b}[0m\n\u{1b}[0mUnseal Key 2: {two}\u{1b}[0m\n"
+            ),
+            None,
+        );
         let printed = format!(
             "Unseal Key 1: {one}\nUnseal Key 2: {two}\n\nInitial Root Token: s.x\n\n\
              Vault initialized with 2 key shares and a key threshold of 2. Please securely"
