@@ -12,6 +12,7 @@ mod export;
 mod group;
 mod import;
 mod matching;
+mod merge;
 mod opinion;
 mod osv;
 mod range;
@@ -28,7 +29,7 @@ use std::path::{Path, PathBuf};
 
 pub use build::Skipped;
 pub use export::export;
-pub use import::{ImportError, Imported, import};
+pub use import::{ImportError, Imported, import, replace};
 pub use matching::Findings;
 pub use source::{NoSource, Source};
 pub use table::{About, TableError};

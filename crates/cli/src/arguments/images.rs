@@ -210,10 +210,13 @@ Examples:
         #[command(flatten)]
         folder: AdvisoryFolder,
     },
-    /// Take them from a file: an export, or an all.zip of OSV
+    /// Add advisories from a file: an export, an all.zip of OSV, or a single advisory
     Import {
         /// The file
         file: PathBuf,
+        /// Delete all other advisories of the sources in the file
+        #[arg(long)]
+        replace: bool,
         #[command(flatten)]
         folder: AdvisoryFolder,
     },

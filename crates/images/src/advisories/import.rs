@@ -12,6 +12,7 @@ use jiff::Timestamp;
 use vaultyard_durable as durable;
 
 use super::build::{Build, Skipped, TooMany};
+use super::merge::merge;
 use super::source::Source;
 use super::table::{About, Contents, Table, TableError};
 use read::{Found, read};
@@ -64,7 +65,7 @@ pub enum ImportError {
         first: String,
     },
     /// Two would write the same files.
-    #[error("somebody else is changing the advisories in {folder}; try again when that is done")]
+    #[error("someone else is changing the advisories in {folder}; try again when that is done")]
     Busy {
         /// The folder.
         folder: PathBuf,
@@ -80,13 +81,31 @@ impl ImportError {
     }
 }
 
-/// Takes the advisories of a file or folder in place of those that are there. Each file is replaced as a whole.
+/// What becomes of the advisories of the same source that are there already.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Existing {
+    /// They stay, unless a new one has the same id.
+    Keep,
+    /// They are deleted.
+    Replace,
+}
+
+/// Adds the advisories of a file or directory to those that are there.
 ///
 /// # Errors
 /// [`ImportError`]
 pub fn import(folder: &Path, file: &Path, now: Timestamp) -> Result<Imported, ImportError> {
     let _lock = lock(folder)?;
-    take(folder, file, None, None, now)
+    take(folder, (file, Existing::Keep), None, None, now)
+}
+
+/// Imports a file or directory, and deletes all other advisories of the sources in it.
+///
+/// # Errors
+/// [`ImportError`]
+pub fn replace(folder: &Path, file: &Path, now: Timestamp) -> Result<Imported, ImportError> {
+    let _lock = lock(folder)?;
+    take(folder, (file, Existing::Replace), None, None, now)
 }
 
 /// As long as it is open, nobody else changes the folder.
@@ -105,7 +124,7 @@ pub(super) fn lock(folder: &Path) -> Result<File, ImportError> {
 /// Of a folder that is locked. `only`: the file was asked for as that, and has no other use.
 pub(super) fn take(
     folder: &Path,
-    file: &Path,
+    (file, existing): (&Path, Existing),
     only: Option<Source>,
     tag: Option<String>,
     now: Timestamp,
@@ -113,7 +132,7 @@ pub(super) fn take(
     let mut build = Build::default();
     let brought = now.as_second();
     let (contents, skipped) = match read(file, folder, brought, &mut build)? {
-        Found::Exported(files) => return restore(folder, files),
+        Found::Exported(files) => return restore(folder, files, existing),
         Found::Exploits(contents) => (vec![contents], Skipped::default()),
         Found::Advisories => {
             let skipped = std::mem::take(&mut build.skipped);
@@ -130,26 +149,48 @@ pub(super) fn take(
     let mut sources = Vec::new();
     for mut contents in contents {
         contents.tag.clone_from(&tag);
-        sources.push(contents.write(folder)?);
+        sources.push(store(folder, contents, existing)?);
     }
     Ok(Imported { sources, skipped })
 }
 
-/// Gives the files their names when all are whole.
-fn restore(folder: &Path, files: Vec<(Source, PathBuf)>) -> Result<Imported, ImportError> {
-    let opened = files.iter().map(|(_, path)| Table::open(path)).collect::<Result<Vec<_>, _>>();
-    let sources = opened.map(|tables| tables.into_iter().flatten().map(|it| it.about).collect());
-    let mut renamed = Ok(());
-    for (source, path) in files {
-        if sources.is_ok() && renamed.is_ok() {
-            let to = source.path(folder);
-            renamed = durable::rename(&path, &to).map_err(ImportError::io(&to));
-        } else {
-            // A file that is left would be overwritten by the next import; the error that is told is the first one.
-            let _ = fs::remove_file(&path);
+fn store(folder: &Path, new: Contents, existing: Existing) -> Result<About, TableError> {
+    let old = Table::open(&new.source.path(folder));
+    let old = old.and_then(|old| {
+        old.filter(|_| existing == Existing::Keep).map(Table::into_contents).transpose()
+    });
+    match old {
+        Ok(Some(old)) => merge(old, new).write(folder),
+        // An import is how a damaged file is repaired.
+        Ok(None) | Err(TableError::Damaged { .. } | TableError::OtherFormat { .. }) => {
+            new.write(folder)
         }
+        Err(error @ TableError::Io { .. }) => Err(error),
     }
-    renamed?;
+}
+
+/// Imports the files of an export, once all of them are known to be complete.
+fn restore(
+    folder: &Path,
+    files: Vec<(Source, PathBuf)>,
+    existing: Existing,
+) -> Result<Imported, ImportError> {
+    let opened = files.iter().map(|(_, path)| Table::open(path)).collect::<Result<Vec<_>, _>>();
+    let sources = opened.map_err(ImportError::from).and_then(|tables| {
+        let tables = files.iter().zip(tables).filter_map(|(file, table)| Some((file, table?)));
+        let take = |((source, path), table): (&(Source, PathBuf), Table)| {
+            let to = source.path(folder);
+            if existing == Existing::Keep && to.exists() {
+                return Ok(store(folder, table.into_contents()?, existing)?);
+            }
+            durable::rename(path, &to).map(|()| table.about).map_err(ImportError::io(&to))
+        };
+        tables.map(take).collect()
+    });
+    for (_, path) in files {
+        // A file that is left is overwritten by the next import.
+        let _ = fs::remove_file(path);
+    }
     Ok(Imported { sources: sources?, skipped: Skipped::default() })
 }
 

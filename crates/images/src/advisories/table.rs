@@ -54,7 +54,7 @@ pub enum TableError {
         source: io::Error,
     },
     /// Bytes of it are lost or changed.
-    #[error("{path} is damaged ({why}); update the advisories, or import them anew")]
+    #[error("{path} is damaged ({why}); update the advisories, or import them again")]
     Damaged {
         /// The file.
         path: PathBuf,
@@ -63,7 +63,7 @@ pub enum TableError {
     },
     /// It is of another version of this program.
     #[error(
-        "{path} was written by another version of Vaultyard; update the advisories, or import them anew"
+        "{path} was written by another version of Vaultyard; update the advisories, or import them again"
     )]
     OtherFormat {
         /// The file.
@@ -127,6 +127,21 @@ impl Table {
             }
             finish(copy, &about)
         })
+    }
+
+    /// Reads all of it.
+    pub(super) fn into_contents(mut self) -> Result<Contents, TableError> {
+        let damaged =
+            |why: ZipError| TableError::Damaged { path: self.path.clone(), why: why.to_string() };
+        let names =
+            self.archive.file_names_raw().map(|name| String::from_utf8_lossy(name).into_owned());
+        let names: Vec<_> = names.filter(|name| name != ABOUT).collect();
+        let mut texts = Vec::new();
+        for name in names {
+            texts.extend(text(&mut self.archive, &name).map_err(damaged)?.map(|text| (name, text)));
+        }
+        let About { source, count, skipped, newest, brought, tag, .. } = self.about;
+        Ok(Contents { source, count, skipped, newest, brought, tag, texts })
     }
 
     /// The lines of JSON of this name; none where there is no such text.

@@ -13,7 +13,7 @@ use tokio::fs::{self, File};
 use tokio::io::AsyncWriteExt;
 use vaultyard_model::chain;
 
-use super::import::{ImportError, Imported, lock, take};
+use super::import::{Existing, ImportError, Imported, lock, take};
 use super::source::Source;
 use super::table::Table;
 
@@ -125,7 +125,10 @@ pub async fn update_from_export(
         return Ok(known);
     };
     let (folder, file) = (folder.to_owned(), download.clone());
-    let taken = tokio::task::spawn_blocking(move || take(&folder, &file, None, None, now)).await;
+    let taken = tokio::task::spawn_blocking(move || {
+        take(&folder, (&file, Existing::Replace), None, None, now)
+    })
+    .await;
     // One that is left is overwritten by the next update.
     let _ = fs::remove_file(&download).await;
     taken.map_err(|error| lost(address)(error.to_string()))??;
@@ -161,7 +164,7 @@ async fn update_one(
         Ok(Some(tag)) => {
             let (folder, file, source) = (folder.to_owned(), download.clone(), feed.source);
             // Minutes of work for the largest ones.
-            let work = move || take(&folder, &file, Some(source), tag, now);
+            let work = move || take(&folder, (&file, Existing::Keep), Some(source), tag, now);
             match tokio::task::spawn_blocking(work).await {
                 Ok(taken) => taken.map(Updated::Changed).map_err(UpdateError::from),
                 Err(error) => Err(lost(&feed.address)(error.to_string())),

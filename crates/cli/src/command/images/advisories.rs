@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 use vaultyard_api::ListedAdvisories;
 use vaultyard_images::advisories::{
-    About, Database, Source, Updated, export, import, update as fetch,
+    About, Database, Source, Updated, export, import, replace, update as fetch,
 };
 use vaultyard_model::port::clock::Clock;
 use vaultyard_runtime::failure::{Failure, Kind, failed};
@@ -36,7 +36,8 @@ pub(super) async fn run(command: Advisories) -> Result<ExitCode, Failure> {
         Advisories::Update { sources, from, folder } => {
             return update(&folder, sources, from.as_deref()).await;
         }
-        Advisories::Import { file, folder } => {
+        Advisories::Import { file, replace: replaces, folder } => {
+            let import = if replaces { replace } else { import };
             let imported = import(&at(&folder)?, &file, SystemClock.now()).map_err(failed)?;
             output::data(
                 table(&imported.sources.iter().map(listed).collect::<Vec<_>>()).trim_end(),

@@ -29,7 +29,7 @@ fn a_damaged_file_is_refused_with_what_to_do() {
     let refused = |bytes: &[u8]| {
         fs::write(&path, bytes).unwrap();
         let error = database.findings(&crypto(), None, now()).unwrap_err().to_string();
-        assert!(error.contains("update the advisories, or import them anew"), "{error}");
+        assert!(error.contains("update the advisories, or import them again"), "{error}");
     };
     refused(&whole[..whole.len() / 2]);
     refused(b"");
@@ -110,7 +110,7 @@ fn what_a_crash_has_left_is_in_nobodys_way_but_two_writers_are() {
     assert!(matches!(error, ImportError::Busy { .. }), "{error}");
     drop(lock);
     import(folder.path(), &file, now()).unwrap();
-    assert_eq!(found(&database, &crypto()), []);
+    assert_eq!(found(&database, &crypto()).len(), 1, "an import keeps the other advisories");
 }
 
 #[test]
