@@ -47,6 +47,9 @@ pub struct Report {
     pub reached: bool,
     /// Room on its volume, in bytes.
     pub free_bytes: Option<u64>,
+    /// The last restart by the unsealer.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub restart: Option<RestartTold>,
     /// The certificate that it serves.
     pub certificate: Option<CertificateTold>,
     /// The keepers beside it, each a field of its own.
@@ -134,6 +137,10 @@ pub enum ProbeTold {
     Answered {
         /// What.
         error: String,
+        /// Set for a server error. It is a field and not a variant, so that older controllers can
+        /// read the report.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        failing: Option<FailingTold>,
     },
     /// The leader does not answer.
     Silent {
@@ -144,6 +151,24 @@ pub enum ProbeTold {
         /// How often it was asked.
         times: u32,
     },
+}
+
+/// See [`Probe::Failing`].
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct FailingTold {
+    leader: String,
+    lasted_micros: u64,
+    times: u32,
+}
+
+/// Why and when the unsealer last restarted its server.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct RestartTold {
+    /// The reason.
+    pub why: String,
+    /// When the process had exited.
+    pub at: Timestamp,
 }
 
 /// What an unsealer has to tell, as its loops publish it.
@@ -185,6 +210,10 @@ impl From<Sources<'_>> for Report {
             raft: seen.and_then(|seen| seen.raft.as_ref()).map(Into::into),
             reached: seen.is_none_or(|seen| seen.reached),
             free_bytes: seen.and_then(|seen| seen.free_bytes),
+            restart: seen.and_then(|seen| {
+                let end = seen.last_end.as_ref()?;
+                Some(RestartTold { why: end.exit.reason.clone()?, at: end.at })
+            }),
             certificate: served.map(Into::into),
             keepers: sources.keepers.into(),
             snapshot: sources.snapshot,
@@ -209,6 +238,7 @@ impl Report {
             reached: self.reached,
             last_end: None,
             free_bytes: self.free_bytes,
+            usage: None,
         }
     }
 
@@ -226,7 +256,14 @@ impl Report {
         match &self.probe {
             ProbeTold::NotTried => Probe::NotTried,
             ProbeTold::Read { micros } => Probe::Read(Duration::from_micros(*micros)),
-            ProbeTold::Answered { error } => Probe::Answered(error.clone()),
+            ProbeTold::Answered { error, failing } => {
+                let failing = failing.as_ref().and_then(|told| {
+                    let (lasted, times) = (Duration::from_micros(told.lasted_micros), told.times);
+                    let leader = cluster.server_named(&told.leader)?;
+                    Some(Probe::Failing { leader, lasted, times, error: error.clone() })
+                });
+                failing.unwrap_or_else(|| Probe::Answered(error.clone()))
+            }
             ProbeTold::Silent { leader, lasted_micros, times } => {
                 let lasted = Duration::from_micros(*lasted_micros);
                 match cluster.server_named(leader) {
@@ -303,7 +340,12 @@ impl From<&Probe> for ProbeTold {
         match probe {
             Probe::NotTried => Self::NotTried,
             Probe::Read(took) => Self::Read { micros: micros(took) },
-            Probe::Answered(error) => Self::Answered { error: error.clone() },
+            Probe::Answered(error) => Self::Answered { error: error.clone(), failing: None },
+            Probe::Failing { leader, lasted, times, error } => {
+                let (leader, lasted_micros) = (leader.to_string(), micros(lasted));
+                let failing = Some(FailingTold { leader, lasted_micros, times: *times });
+                Self::Answered { error: error.clone(), failing }
+            }
             Probe::Silent { leader, lasted, times } => Self::Silent {
                 leader: leader.to_string(),
                 lasted_micros: micros(lasted),
@@ -338,6 +380,7 @@ mod tests {
             reached: false,
             last_end: None,
             free_bytes: Some(1 << 30),
+            usage: None,
         };
         let observed = Observed {
             at: at(10),
@@ -378,7 +421,13 @@ mod tests {
         let probes = [
             Probe::NotTried,
             Probe::Read(Duration::from_millis(2)),
-            Probe::Answered("500".to_owned()),
+            Probe::Answered("403".to_owned()),
+            Probe::Failing {
+                leader: ClusterName::new("vault").unwrap().server(0),
+                lasted: Duration::from_secs(2),
+                times: 3,
+                error: "500".to_owned(),
+            },
             silent,
         ];
         for probe in probes {

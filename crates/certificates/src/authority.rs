@@ -7,13 +7,15 @@
 //! exists is ever overwritten.
 
 mod ca;
+mod error;
 pub mod given;
 pub mod rotation;
+mod secret;
+mod slots;
+mod verify;
 
 use std::time::Duration;
 
-use aws_lc_rs::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
-use aws_lc_rs::hmac;
 use jiff::Timestamp;
 use rustls_pki_types::CertificateDer;
 use vaultyard_model::port::clock::Random;
@@ -21,105 +23,20 @@ use vaultyard_model::{ClusterName, Secret};
 use zeroize::Zeroizing;
 
 use self::ca::{Ca, Plan};
+pub use self::error::{AuthorityError, IssueError};
 use crate::inspect::{self, Certificate};
-use crate::store::{Access, FileError, Location, PemStore, certificate_name};
+use crate::store::{Access, FileError, PemStore, certificate_name};
 use crate::wanted::{Usage, Wanted};
 
 /// The names of the three in their store.
 const ROOT: &str = "root";
 const SERVERS: &str = "servers";
 const CLIENTS: &str = "clients";
-/// The key of the first root, once another one has taken its place: what was derived from it goes on.
-const FIRST_KEY: &str = "first-root.key";
 const DAY: Duration = Duration::from_secs(86_400);
 /// Ten years.
 const ROOT_LIFETIME: Duration = DAY.saturating_mul(3_653);
 /// Five years.
 const CA_LIFETIME: Duration = DAY.saturating_mul(1_827);
-
-/// Why the authority cannot be used. Nothing that was there was changed.
-#[derive(Debug, thiserror::Error)]
-pub enum AuthorityError {
-    /// A file could not be read or written.
-    #[error("the certificate authority's files cannot be used")]
-    File(#[from] FileError),
-    /// A text holds something else than it should.
-    #[error("{file} {what}; {}", file.remedy())]
-    Damaged {
-        /// Which one.
-        file: Location,
-        /// What is wrong with it.
-        what: String,
-    },
-    /// A certificate is there without its key.
-    #[error("{key} is missing, without which {certificate} signs nothing; {}", key.remedy())]
-    KeyMissing {
-        /// Where the key should lie.
-        key: Location,
-        /// Where the certificate lies.
-        certificate: Location,
-    },
-    /// Key and certificate are not of one pair.
-    #[error("{key} is not the key of {certificate}; {}", key.remedy())]
-    KeyMismatch {
-        /// Where the key lies.
-        key: Location,
-        /// Where the certificate lies.
-        certificate: Location,
-    },
-    /// The root is missing, and another CA, which it signed, is there.
-    #[error("{root} is missing, but not {found}, which it signed; {}", root.remedy())]
-    RootMissing {
-        /// The root's certificate.
-        root: Location,
-        /// The text that is there.
-        found: Location,
-    },
-    /// A CA was signed by another root.
-    #[error("{file} is not signed by {root}; {}", file.remedy())]
-    ForeignIssuer {
-        /// The CA's certificate.
-        file: Location,
-        /// The root's certificate.
-        root: Location,
-    },
-    /// It is to be replaced by itself.
-    #[error(
-        "the certificate authority that is given is in use already; put the next one into its files first"
-    )]
-    InUse,
-    /// No random number or key could be made, or nothing signed.
-    #[error("the certificate authority cannot be made: {0}")]
-    Crypto(String),
-}
-
-/// Why no leaf can be issued.
-#[derive(Debug, thiserror::Error)]
-pub enum IssueError {
-    /// The clock stands outside the authority's validity.
-    #[error(
-        "the clock says {now}, and {subject} is valid from {not_before} to {not_after}: set the \
-         clock right, or start a new authority"
-    )]
-    NotValid {
-        /// The CA.
-        subject: String,
-        /// The first moment of its validity.
-        not_before: Timestamp,
-        /// The last moment of its validity.
-        not_after: Timestamp,
-        /// What the clock says.
-        now: Timestamp,
-    },
-    /// No random number or key could be made, or a name does not fit into a certificate.
-    #[error("the certificate of {common_name} cannot be made: {what}")]
-    Crypto {
-        /// For whom.
-        common_name: String,
-        /// What failed.
-        what: String,
-    },
-}
 
 /// A certificate with its key, as it is stored.
 pub struct Issued {
@@ -158,7 +75,7 @@ impl Authority {
     ) -> Result<Self, AuthorityError> {
         store.prepare()?;
         refuse_a_second_root(store)?;
-        rotation::go_on(store)?;
+        slots::complete_move(store)?;
         let [root, servers, clients] = open_all(store, cluster, ("", ""), random, now)?;
         let roots = rotation::believed(store, ROOT, &root.pem)?;
         let of_clients = rotation::believed(store, CLIENTS, &clients.pem)?;
@@ -166,11 +83,9 @@ impl Authority {
         if store.read(&published)?.is_none_or(|it| it.as_slice() != roots.as_bytes()) {
             store.write(&published, roots.as_bytes(), Access::Public)?;
         }
-        let secret = match store.read(FIRST_KEY)? {
-            Some(pem) => ca::read_key(&store.location(FIRST_KEY), &pem)?.serialize_der(),
-            None => root.issuer.key().serialize_der(),
-        };
-        let (believed, secret) = ([roots, of_clients], Zeroizing::new(secret));
+        let of_root = || Zeroizing::new(root.issuer.key().serialize_der());
+        let (believed, secret) =
+            ([roots, of_clients], secret::read(store)?.unwrap_or_else(of_root));
         Ok(Self { root, servers, clients, believed, secret })
     }
 
@@ -192,89 +107,22 @@ impl Authority {
         &self.believed[1]
     }
 
-    /// A word that only who has the first root's key can say, 32 hexadecimal digits, for something between servers and their
-    /// proxy. It is always the same, so that nothing else has to be kept.
-    pub fn word(&self, purpose: &str) -> String {
-        let tag = hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, &self.secret), purpose.as_bytes());
-        tag.as_ref()[..16].iter().map(|byte| format!("{byte:02x}")).collect()
-    }
-
-    /// Encrypts what only who has the root's key is to read (AES-256-GCM); `purpose` says what it is.
-    ///
-    /// # Errors
-    /// Why there is no randomness.
-    pub fn conceal(
-        &self,
-        purpose: &str,
-        plain: &[u8],
-        random: &dyn Random,
-    ) -> Result<Vec<u8>, String> {
-        let mut nonce = [0; NONCE_LEN];
-        random.fill(&mut nonce)?;
-        let mut text = plain.to_vec();
-        let key = self.concealing(purpose)?;
-        let sealed = key.seal_in_place_append_tag(
-            Nonce::assume_unique_for_key(nonce),
-            Aad::from(purpose.as_bytes()),
-            &mut text,
-        );
-        sealed.map_err(|_| "it cannot be encrypted".to_owned())?;
-        Ok([&nonce[..], &text].concat())
-    }
-
-    /// Decrypts what [`conceal`](Self::conceal) gave.
-    ///
-    /// # Errors
-    /// That it was changed, or is of another authority.
-    pub fn reveal(&self, purpose: &str, concealed: &[u8]) -> Result<Zeroizing<Vec<u8>>, String> {
-        let odd = || "it was changed, or another certificate authority wrote it".to_owned();
-        let (nonce, text) = concealed.split_first_chunk::<NONCE_LEN>().ok_or_else(odd)?;
-        let mut text = Zeroizing::new(text.to_vec());
-        let key = self.concealing(purpose)?;
-        let nonce = Nonce::assume_unique_for_key(*nonce);
-        let plain = key.open_in_place(nonce, Aad::from(purpose.as_bytes()), &mut text);
-        let length = plain.map_err(|_| odd())?.len();
-        text.truncate(length);
-        Ok(text)
-    }
-
-    fn concealing(&self, purpose: &str) -> Result<LessSafeKey, String> {
-        let key = hmac::sign(
-            &hmac::Key::new(hmac::HMAC_SHA256, &self.secret),
-            format!("conceal {purpose}").as_bytes(),
-        );
-        let key = UnboundKey::new(&AES_256_GCM, key.as_ref());
-        key.map(LessSafeKey::new).map_err(|_| "there is no key".to_owned())
-    }
-
     /// Root, server CA and client CA, for people.
     pub fn certificates(&self) -> [&Certificate; 3] {
         [&self.root.certificate, &self.servers.certificate, &self.clients.certificate]
     }
 
-    /// Makes a key and a leaf for it.
+    /// Makes a key and a leaf for it, and verifies them with a TLS handshake for every name.
     ///
     /// # Errors
-    /// [`IssueError`], also when the clock stands outside the authority's own validity.
+    /// [`IssueError`], also when the time is outside the CA's own validity.
     pub fn issue(
         &self,
         wanted: &Wanted,
         random: &dyn Random,
         now: Timestamp,
     ) -> Result<Issued, IssueError> {
-        let ca = self.ca(wanted.usage);
-        for certificate in [&self.root.certificate, &ca.certificate] {
-            let Certificate { not_before, not_after, .. } = *certificate;
-            if now < not_before || now >= not_after {
-                let subject = certificate.subject.clone();
-                return Err(IssueError::NotValid { subject, not_before, not_after, now });
-            }
-        }
-        // Who knows only what stands above a given root needs its certificate too.
-        let is_given = self.root.certificate.issuer != self.root.certificate.subject;
-        let above = if is_given { &self.root.pem } else { "" };
-        ca.issue(wanted, above, random, now)
-            .map_err(|what| IssueError::Crypto { common_name: wanted.common_name.clone(), what })
+        verify::issue([&self.root, self.ca(wanted.usage)], &[], wanted, random, now)
     }
 
     /// The end of the validity of the CA that signs for this usage.

@@ -7,6 +7,7 @@ use jiff::Timestamp;
 use rustls_pki_types::CertificateDer;
 use rustls_pki_types::pem::PemObject;
 use x509_parser::certificate::X509Certificate;
+use x509_parser::extensions::X509Extension;
 use x509_parser::extensions::{ExtendedKeyUsage, GeneralName};
 use x509_parser::prelude::FromDer;
 
@@ -108,11 +109,23 @@ impl Certificate {
     }
 }
 
-/// Whether it is an authority below which another one may stand.
-pub(crate) fn signs_authorities(der: &[u8]) -> bool {
-    let Ok(x509) = x509(der) else { return false };
+/// Returns why Go or OpenSSL would refuse server certificates from an intermediate CA below this
+/// one. A handshake with rustls does not show it, because rustls ignores these parts of a root.
+pub(crate) fn unfit_as_root(der: &[u8]) -> Option<String> {
+    let x509 = x509(der).ok()?;
     let constraints = x509.basic_constraints().ok().flatten();
-    constraints.is_some_and(|it| it.value.ca && it.value.path_len_constraint != Some(0))
+    let has_depth =
+        constraints.is_some_and(|it| it.value.ca && it.value.path_len_constraint != Some(0));
+    if !has_depth || x509.key_usage().ok().flatten().is_some_and(|it| !it.value.key_cert_sign()) {
+        return Some("may not sign other certificate authorities".to_owned());
+    }
+    let usages = x509.extended_key_usage().ok().flatten();
+    if usages.is_some_and(|it| !it.value.server_auth && !it.value.any) {
+        return Some("has an extended key usage without serverAuth".to_owned());
+    }
+    let is_unknown = |it: &&X509Extension<'_>| it.critical && it.parsed_extension().unsupported();
+    let unknown = x509.extensions().iter().find(is_unknown)?;
+    Some(format!("has the critical extension {}, which TLS clients do not know", unknown.oid))
 }
 
 /// The certificate's public key, as the whole `SubjectPublicKeyInfo` in DER.

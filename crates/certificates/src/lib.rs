@@ -28,6 +28,7 @@ pub mod renew;
 mod sign;
 pub mod store;
 pub mod tls;
+mod trial;
 pub mod wanted;
 
 pub use authority::Authority;

@@ -1,11 +1,13 @@
 //! What rustls needs: a certificate with its key, settings for clients, and a certificate that
 //! can be replaced while a server runs.
 
+mod by_host;
 mod roots;
 
 use std::fmt;
 use std::sync::{Arc, PoisonError, RwLock};
 
+use jiff::Timestamp;
 use rustls::client::ClientConfig;
 use rustls::client::ResolvesClientCert;
 use rustls::client::WantsClientCert;
@@ -15,10 +17,10 @@ use rustls::sign::CertifiedKey;
 use rustls::{ConfigBuilder, RootCertStore, SignatureScheme};
 use rustls_pki_types::pem::PemObject;
 use rustls_pki_types::{CertificateDer, PrivateKeyDer};
-use vaultyard_model::DnsName;
 
 use crate::inspect::{Certificate, InspectError};
 
+pub use by_host::ByHost;
 pub use roots::{Roots, client_config_with};
 
 /// Why rustls cannot work with what it was given.
@@ -33,6 +35,19 @@ pub enum TlsError {
     /// The two do not fit each other, or rustls does not accept them.
     #[error("certificate and key cannot be used together")]
     Pair(#[source] rustls::Error),
+    /// The certificate or its issuer is expired, or not valid yet.
+    #[error("cannot serve the certificate: {subject} is valid from {not_before} until {not_after}")]
+    NotValid {
+        /// The certificate in the chain.
+        subject: String,
+        /// The start of its validity.
+        not_before: Timestamp,
+        /// The end of its validity.
+        not_after: Timestamp,
+    },
+    /// Clients would refuse the certificate.
+    #[error("cannot serve the certificate, because a TLS handshake with it fails")]
+    Refused(#[source] rustls::Error),
     /// A root cannot be trusted, or TLS cannot be set up.
     #[error("TLS cannot be set up")]
     Setup(#[source] rustls::Error),
@@ -75,7 +90,7 @@ pub fn certificates(pem: &[u8]) -> Result<Vec<CertificateDer<'static>>, InspectE
     read.ok().filter(|certificates| !certificates.is_empty()).ok_or(InspectError::NotPem)
 }
 
-fn provider() -> CryptoProvider {
+pub(crate) fn provider() -> CryptoProvider {
     aws_lc_rs::default_provider()
 }
 
@@ -116,16 +131,18 @@ pub fn trusting(authorities: &[CertificateDer<'static>]) -> Result<Arc<ClientCon
 fn believing(
     authorities: &[CertificateDer<'static>],
 ) -> Result<ConfigBuilder<ClientConfig, WantsClientCert>, TlsError> {
-    let trusted = root_store(authorities)?;
+    let trusted = root_store(authorities).map_err(TlsError::Setup)?;
     let builder = ClientConfig::builder_with_provider(Arc::new(provider()));
     let builder = builder.with_safe_default_protocol_versions().map_err(TlsError::Setup)?;
     Ok(builder.with_root_certificates(trusted))
 }
 
-fn root_store(authorities: &[CertificateDer<'static>]) -> Result<RootCertStore, TlsError> {
+pub(crate) fn root_store(
+    authorities: &[CertificateDer<'static>],
+) -> Result<RootCertStore, rustls::Error> {
     let mut trusted = RootCertStore::empty();
     for authority in authorities {
-        trusted.add(authority.clone()).map_err(TlsError::Setup)?;
+        trusted.add(authority.clone())?;
     }
     Ok(trusted)
 }
@@ -139,7 +156,7 @@ pub fn server_config(
     identity: Arc<dyn ResolvesServerCert>,
     authorities: &[u8],
 ) -> Result<Arc<ServerConfig>, TlsError> {
-    let trusted = root_store(&certificates(authorities)?)?;
+    let trusted = root_store(&certificates(authorities)?).map_err(TlsError::Setup)?;
     let provider = Arc::new(provider());
     let verifier = WebPkiClientVerifier::builder_with_provider(Arc::new(trusted), provider.clone());
     let verifier = verifier
@@ -191,41 +208,6 @@ impl Swappable {
 impl ResolvesServerCert for Swappable {
     fn resolve(&self, _hello: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
         Some(self.present())
-    }
-}
-
-/// Two certificates of one server: clients who come by the host name see that of an authority which the world trusts, as soon
-/// as there is one; all others, and who names nobody, see that of the private CA.
-#[derive(Debug)]
-pub struct ByHost {
-    host: DnsName,
-    others: Arc<Swappable>,
-    public: RwLock<Option<Arc<CertifiedKey>>>,
-}
-
-impl ByHost {
-    /// Shows `others` to everybody until there is a public one.
-    pub fn new(host: DnsName, others: Arc<Swappable>) -> Self {
-        Self { host, others, public: RwLock::default() }
-    }
-
-    /// Shows this one to those who come by the host name from now on.
-    ///
-    /// # Errors
-    /// [`TlsError::Pair`] when rustls cannot use it; what was shown is then shown on.
-    pub fn show(&self, pair: &Pair) -> Result<(), TlsError> {
-        let certified = Arc::new(pair.certified()?);
-        *self.public.write().unwrap_or_else(PoisonError::into_inner) = Some(certified);
-        Ok(())
-    }
-}
-
-impl ResolvesServerCert for ByHost {
-    fn resolve(&self, hello: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
-        let by_host =
-            hello.server_name().is_some_and(|it| it.eq_ignore_ascii_case(self.host.as_str()));
-        let public = self.public.read().unwrap_or_else(PoisonError::into_inner);
-        public.clone().filter(|_| by_host).or_else(|| Some(self.others.present()))
     }
 }
 

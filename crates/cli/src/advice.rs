@@ -8,10 +8,13 @@ use vaultyard_controllers::protection::NotApproved;
 use vaultyard_daemon::error::DaemonError;
 use vaultyard_delivery::approval::{Refusal, Refused};
 use vaultyard_delivery::log::Untrusted;
+use vaultyard_installer::forward::ForwardError;
 use vaultyard_pipeline::PipelineError;
 use vaultyard_plan::versions::NoWayBack;
 use vaultyard_runtime::error::RuntimeError;
 
+const RESTORES: &str =
+    "`vaultyard rollback --restore` returns to the old version and that snapshot; it asks first";
 const WAITS: &str = "`vaultyard why` says what each server waits for";
 /// Where the shares of the data that was put in place could not be kept as the newest.
 const OTHER_SHARES: &str = "the data is restored, but its key shares are not stored as the newest; run `vaultyard keys rekey`";
@@ -32,6 +35,17 @@ pub(crate) fn of(error: &(dyn Error + 'static)) -> Option<String> {
             "`vaultyard deliver` brings releases to it, and `vaultyard maintenance {environment}` lets people change it"
         ));
     }
+    if let Some(error) = error.downcast_ref::<ForwardError>() {
+        let advice = match error {
+            ForwardError::NoProxy { .. } => {
+                "`vaultyard status --target kubernetes` says how the cluster is"
+            }
+            ForwardError::Forbidden { .. } => {
+                "ask for a Role there with the rule {apiGroups: [\"\"], resources: [pods/portforward], verbs: [get, create]}"
+            }
+        };
+        return Some(advice.to_owned());
+    }
     error.downcast_ref::<ControllerError>().and_then(of_controller).map(str::to_owned)
 }
 
@@ -48,6 +62,17 @@ fn of_pipeline(error: &PipelineError) -> Option<String> {
         }
         E::WhichEnvironment(_) => "name one with --environment",
         E::NeverVerified { .. } => "`vaultyard promote` brings another release, with its approvals",
+        E::NoWayBack { environment, restores: true, .. } => {
+            return Some(format!(
+                "run `vaultyard rollback {environment} --restore`; it asks first"
+            ));
+        }
+        E::NeedsMaintenance(environment) => {
+            return Some(format!(
+                "run `vaultyard approve maintenance --environment {environment} --key SSH_KEY --reason TEXT \
+                 --valid-for 1h`, then `vaultyard maintenance {environment}`"
+            ));
+        }
         E::NoMaintenance(..) => {
             "`vaultyard approve maintenance --key SSH_KEY --reason TEXT --valid-for 1h`"
         }
@@ -84,6 +109,8 @@ fn of_runtime(error: &RuntimeError) -> Option<String> {
         E::NoWayBack(NoWayBack::NotChanged { .. }) => {
             "to change to another version, run `vaultyard upgrade --to VERSION`"
         }
+        E::NoWayBack(NoWayBack::Passed { snapshot: Some(_), .. }) => RESTORES,
+        E::NotOfSnapshot { .. } => "a restore can only undo the last upgrade; nothing was changed",
         E::KeysBesideCluster => "keep them in googleStorage or s3, encrypted by anything but local",
         E::NoAddress { .. } => {
             "write scheme, host and port, or unset it; http is for this machine only"
@@ -169,18 +196,24 @@ fn of_daemon(error: &DaemonError) -> Option<String> {
         E::KeysNotCopied { .. } => {
             "`vaultyard keys copy -f FILE` copies the keys there; nothing was changed"
         }
+        E::LoginDamaged(_) => {
+            "run `vaultyard keys repair-login` to restore it with the stored keys"
+        }
         E::NobodyLeads(_) => "`vaultyard status` says how the cluster is",
         E::SecretEnginesUnknown(_) => {
             "only the running cluster tells whether its secret engines reach others"
-        }
-        E::ThrowAwayServerEnded { end, .. } => {
-            return Some(format!("its process has ended: {end}"));
         }
         E::NotReplaced(_) => "`vaultyard up` continues where it stopped",
         E::TaskEnded(_) | E::TaskFailed(..) => {
             "this is a fault of Vaultyard; `up` again continues where it stopped"
         }
-        E::NotBegun | E::Interrupted | E::NoThrowAwayServer | E::NoClient(_) | E::GaveUp(_) => {
+        E::NotBegun
+        | E::Interrupted
+        | E::NoThrowAwayServer
+        | E::NoClient(_)
+        | E::NotReady { .. }
+        | E::ThrowAwayServerEnded(_)
+        | E::GaveUp(_) => {
             return None;
         }
     };
@@ -196,9 +229,6 @@ fn of_controller(error: &ControllerError) -> Option<&'static str> {
         E::NoTrust(_) => {
             "the certificates controller writes it; `vaultyard status --target kubernetes` says \
              how the cluster is, and `vaultyard up` brings an older one up to date"
-        }
-        E::NotOfTheFirst { .. } => {
-            "name one that lies in a bucket, or on the volume of that server"
         }
         E::HasData | E::NotAllEmpty(_) => WAITS,
         E::SharesNotKept(_) => OTHER_SHARES,

@@ -24,6 +24,7 @@ mod plugins;
 mod render;
 mod replace;
 mod restart;
+mod rollback;
 mod run;
 pub(crate) mod snapshot;
 mod status;
@@ -35,9 +36,7 @@ use std::process::ExitCode;
 
 use vaultyard_runtime::failure::{Failure, Kind, cannot};
 
-use crate::arguments::{
-    self, Arguments, Certificates, CertificatesCommand, Command, Dns, DnsCommand, Target,
-};
+use crate::arguments::{self, Arguments, Certificates, Command, Dns, DnsCommand, Target};
 use crate::kubernetes::operations;
 
 /// Runs what the command line says.
@@ -70,6 +69,8 @@ pub(crate) fn run(arguments: Arguments) -> Result<ExitCode, Failure> {
         (Command::Upgrade(change), Kubernetes) => wait(apply::kubernetes::upgrade(common, &change)),
         (Command::Rollback(back), target) => match (back.environment.as_deref(), target) {
             (Some(name), _) => wait(delivery::roll_back(common, name, &back)),
+            (None, Local) if back.restore => rollback::local::run(common, &back),
+            (None, Kubernetes) if back.restore => wait(rollback::kubernetes::run(common, &back)),
             (None, Local) => wait(apply::local::rollback(common, &back.change)),
             (None, Kubernetes) => wait(apply::kubernetes::rollback(common, &back.change)),
         },
@@ -118,10 +119,10 @@ pub(crate) fn run(arguments: Arguments) -> Result<ExitCode, Failure> {
             wait(operations::of_snapshots(common, &snapshot))
         }
         (Command::Certificates(Certificates { command: Some(command), .. }), target) => {
-            let CertificatesCommand::RotateCa { finish } = command;
+            let goal = certificates::rotation::Goal::from(command);
             match target {
-                Local => wait(certificates::rotation::local::run(common, finish)),
-                Kubernetes => wait(certificates::rotation::kubernetes::run(common, finish)),
+                Local => wait(certificates::rotation::local::run(common, goal)),
+                Kubernetes => wait(certificates::rotation::kubernetes::run(common, goal)),
             }
         }
         (Command::Certificates(Certificates { output, .. }), Local) => {

@@ -1,12 +1,13 @@
 //! The snapshot of another cluster and the keys that open it, as a person gives them to an import.
 
 use std::fs::File;
-use std::io::{BufReader, IsTerminal, Seek};
+use std::io::IsTerminal;
 use std::path::Path;
 
 use vaultyard_keys::envelope::Keys;
 use vaultyard_keys::take_over::Left;
 use vaultyard_keys::written::{self, Written};
+use vaultyard_manifest::Encoding;
 use vaultyard_model::port::clock::Clock;
 use vaultyard_model::{Cluster, Secret};
 use vaultyard_runtime::failure::{Failure, Kind, bad_input, cannot};
@@ -19,7 +20,7 @@ use crate::arguments::Import;
 /// The largest file of keys. What `operator init` prints of 255 of them is a twentieth of it.
 const LARGEST_KEYS: u64 = 1 << 20;
 
-/// The archive, once every byte of it was held against its checksums.
+/// Verifies the archive's checksums, and returns it without the other cluster's audit devices.
 pub(crate) fn whole(path: &Path) -> Result<File, Failure> {
     let wrong = |what: String| {
         Failure::text(Kind::BadInput, what).hint(
@@ -27,11 +28,11 @@ pub(crate) fn whole(path: &Path) -> Result<File, Failure> {
         )
     };
     let unreadable = |error| wrong(format!("cannot read {}: {error}", path.display()));
-    let mut file = File::open(path).map_err(unreadable)?;
-    archive::check(BufReader::new(&file))
-        .map_err(|error| wrong(format!("{} {error}", path.display())))?;
-    file.rewind().map_err(unreadable)?;
-    Ok(file)
+    let file = File::open(path).map_err(unreadable)?;
+    let archive = archive::without_audit_devices(file);
+    let archive = archive.map_err(|error| wrong(format!("{} {error}", path.display())))?;
+    eprintln!("Note: audit devices are not imported; the servers write their own audit file");
+    Ok(archive)
 }
 
 /// What opens it.
@@ -59,14 +60,16 @@ fn of_file(path: &Path) -> Result<Written, Failure> {
     let wrong = |what: String| {
         let what = format!("{}: {what}", path.display());
         Failure::text(Kind::BadInput, what).hint(
-            "it is to hold what `operator init` printed, as text or JSON, or one share a line",
+            "it must hold the output of `operator init` as text, JSON or YAML, or one share on each line",
         )
     };
     let size = std::fs::metadata(path).map_err(|error| wrong(error.to_string()))?.len();
     if size > LARGEST_KEYS {
         return Err(wrong(format!("{size} bytes are too many for keys")));
     }
-    let text = std::fs::read_to_string(path).map_err(|error| wrong(error.to_string()))?;
+    let bytes = Zeroizing::new(std::fs::read(path).map_err(|error| wrong(error.to_string()))?);
+    let text = Encoding::of(&bytes).decode(&bytes);
+    let text = text.ok_or_else(|| wrong("it is not text in UTF-8 or UTF-16".to_owned()))?;
     written::read(&Zeroizing::new(text)).map_err(|error| wrong(error.to_string()))
 }
 

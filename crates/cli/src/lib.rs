@@ -7,7 +7,6 @@ mod command;
 #[cfg(test)]
 mod commands_page;
 mod environment;
-mod following;
 mod foreign_snapshot;
 mod kubernetes;
 mod output;

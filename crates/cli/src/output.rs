@@ -1,22 +1,18 @@
 //! What goes to standard output: tables for eyes, JSON and YAML for programs.
 
-pub(crate) mod ask;
 pub(crate) mod document;
 pub(crate) mod keys;
-mod progress;
 pub(crate) mod root_token;
 pub(crate) mod servers;
 pub(crate) mod snapshots;
-pub(crate) mod timeline;
 pub(crate) mod verdict;
 pub(crate) mod watch;
 
 use serde::Serialize;
-pub(crate) use vaultyard_console::{changes, or_dash, status, table};
+pub(crate) use vaultyard_console::{ask, changes, or_dash, progress, status, table};
 use vaultyard_runtime::failure::{Failure, failed};
 pub(crate) use vaultyard_runtime::system::print as data;
 
-pub(crate) use self::progress::progress;
 use crate::arguments::Format;
 
 /// Prints `value` in the form that was asked for; `table` makes the one for eyes.

@@ -1,17 +1,22 @@
-//! A cluster as a person sees it on a terminal: tables, what has changed, and the picture that `status --watch` draws.
+//! What people see on a terminal: tables, progress, confirmations, a rollout as it happens, and `status --watch`.
 
+pub mod ask;
 pub mod changes;
+pub mod following;
 mod picture;
+mod progress;
 mod screen;
 mod seen;
 pub mod status;
 #[cfg(test)]
 mod tests;
+pub mod timeline;
 
 use std::time::Duration;
 
 use comfy_table::{Table, presets};
 
+pub use progress::progress;
 pub use screen::show;
 
 /// Between two looks at a cluster that is watched.

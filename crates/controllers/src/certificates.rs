@@ -1,6 +1,8 @@
 //! `vaultyard controller certificates`: the cluster's certificate authority, and every certificate
 //! from it, as Secrets; and its root, which everybody may read.
 
+mod needed;
+
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
@@ -10,13 +12,11 @@ use futures_util::stream::{SelectAll, StreamExt};
 use jiff::Timestamp;
 use serde_json::Value;
 use tracing::info;
-use vaultyard_certificates::authority::rotation::{self, Asked, Step};
+use vaultyard_certificates::authority::rotation::{self, Asked, Rotation, Step};
 use vaultyard_certificates::leaves::{Content, UpToDate, bring_up_to_date};
-use vaultyard_certificates::{Authority, Ensured, Entries, Wanted};
-use vaultyard_model::access::Identity;
-use vaultyard_model::cluster::PrivateCa;
+use vaultyard_certificates::{Authority, Ensured, Entries};
+use vaultyard_model::Cluster;
 use vaultyard_model::port::clock::{Clock, Random};
-use vaultyard_model::{Cluster, DnsName};
 use vaultyard_render::kubernetes::Names;
 use vaultyard_render::kubernetes::controllers::CERTIFICATES;
 use vaultyard_render::kubernetes::labels::labels;
@@ -29,9 +29,10 @@ use vaultyard_target_kubernetes::kind::SECRET;
 use vaultyard_target_kubernetes::secret_map::{Contents, SecretMap};
 use vaultyard_target_kubernetes::{Api, Reference};
 
+use self::needed::{of_identities, of_proxies, of_servers};
 use super::declared::{self, AUTHORITY, Changes, Followed};
 use super::leader_election::{self, Context};
-use super::{proxy, sites, standing, trust};
+use super::{instance, proxy, standing, trust};
 use crate::error::ControllerError;
 use crate::public::PublicKeepers;
 
@@ -73,22 +74,23 @@ async fn work(context: &Context) -> Result<std::convert::Infallible, Failure> {
     let mut public = PublicKeepers::default();
     loop {
         followed.look(api, names, now.as_ref()).await?;
-        let next = match (&followed.document, &followed.refused) {
+        let (next, refusal) = match (&followed.document, &followed.refused) {
             (Some(document), _) => {
                 // One that is still to leave needs its certificate until then.
                 let servers = standing::largest(now.as_ref(), &document.cluster);
                 let cluster = document.cluster.standing(servers);
                 let asked = asked(now.as_ref());
                 let account = public.account.borrow_and_update().clone();
+                let opened = keeper.authority(&cluster, names, asked, SystemClock.now()).await?;
                 let next =
-                    keeper.keep(&cluster, names, (asked, account), SystemClock.now()).await?;
-                public.follow(context, &document.cluster, now.as_ref());
-                next
+                    keeper.keep(&cluster, names, (&opened, account), SystemClock.now()).await?;
+                public.follow(context, &document.cluster, now.as_ref(), opened.instance);
+                (next, opened.refusal)
             }
             (None, Some(why)) => return Err(failed(ControllerError::DocumentRefused(why.clone()))),
-            (None, None) => None,
+            (None, None) => (None, None),
         };
-        context.hindrance.set(None);
+        context.hindrance.set(refusal);
         let pause = next.map_or(LOOK_AT_LEAST, |next| until(next, SystemClock.now()));
         tokio::select! {
             other = declared::next(&mut document, now.as_ref()) => now = other?,
@@ -140,6 +142,24 @@ impl Secrets {
     }
 }
 
+/// What the Secret of the CA holds.
+struct Opened {
+    authority: Authority,
+    /// The id of the cluster instance.
+    instance: String,
+    /// Why the step of a rotation that was asked for is not done. Certificates are still renewed.
+    refusal: Option<String>,
+}
+
+/// Returns why this step was refused, if that is what the controller's Lease says.
+pub fn refusal_in<'a>(hindrance: &'a str, step: &Asked) -> Option<&'a str> {
+    hindrance.strip_prefix(&refused(step))
+}
+
+fn refused(step: &Asked) -> String {
+    format!("rotate-ca ({}) is refused: ", step.step.as_str())
+}
+
 struct Keeper {
     api: Api,
     secrets: Secrets,
@@ -152,10 +172,9 @@ impl Keeper {
         &self,
         cluster: &Cluster,
         names: &Names,
-        (asked, account): (Option<Asked>, Option<String>),
+        (Opened { authority, instance, .. }, account): (&Opened, Option<String>),
         now: Timestamp,
     ) -> Result<Option<Timestamp>, Failure> {
-        let authority = self.authority(cluster, names, asked, now).await?;
         let (root, clients) = (authority.root_pem(), authority.clients_pem());
         let each = [
             (&self.secrets.servers, of_servers(cluster, names)?, (ROOT, root)),
@@ -165,6 +184,9 @@ impl Keeper {
         let mut next: Option<Timestamp> = None;
         for (secret, leaves, (name, pem)) in each {
             let mut authorities = BTreeMap::from([(name.to_owned(), pem.to_owned())]);
+            if name == CLIENTS {
+                authorities.insert(instance::ENTRY.to_owned(), instance.clone());
+            }
             if leaves.contains_key(proxy::SERVED) && cluster.acme().is_some() {
                 let known = match &account {
                     Some(account) => Some(account.clone()),
@@ -173,7 +195,7 @@ impl Keeper {
                 authorities.extend(known.map(|account| (proxy::ACCOUNT.to_owned(), account)));
             }
             let content = Content { leaves, authorities };
-            let due = self.leaves(secret, &content, &authority, now).await?;
+            let due = self.leaves(secret, &content, authority, now).await?;
             next = next.into_iter().chain(due).min();
         }
         trust::publish(&self.api, names, MANAGER, root).await?;
@@ -187,7 +209,7 @@ impl Keeper {
         names: &Names,
         asked: Option<Asked>,
         now: Timestamp,
-    ) -> Result<Authority, Failure> {
+    ) -> Result<Opened, Failure> {
         let secret = &self.secrets.authority;
         let kept = secret.read().await.map_err(failed)?;
         let mut entries = entries(secret, kept.as_ref());
@@ -201,24 +223,39 @@ impl Keeper {
             let cluster = cluster.with_provider_files_in(Path::new(PROVIDER_FOLDER));
             identities::given_authority(&cluster, now)
         };
+        let (name, needed, random) = (&cluster.name, needed::all(cluster, names)?, &*self.random);
         if !Authority::has_root(&entries).map_err(failed)?
             && let Some(given) = given()?
         {
+            given.try_out(name, &needed, random, now).map_err(failed)?;
             given.provide(&mut entries).map_err(failed)?;
         }
-        if let Some(asked) = asked.filter(|_| kept.is_some()) {
-            let given = if asked.step == Step::Begin { given()? } else { None };
-            let (name, random) = (&cluster.name, &*self.random);
-            rotation::advance(&mut entries, &asked, given.as_ref(), name, random, now)
-                .map_err(failed)?;
-        }
+        let refusal = asked.filter(|_| kept.is_some()).and_then(|asked| {
+            let mut advance = || {
+                let begins = asked.step == Step::Begin
+                    && rotation::state(&entries).map_err(failed)?.0 == Rotation::None;
+                let given = if begins { given()? } else { None };
+                rotation::advance(
+                    &mut entries,
+                    &asked,
+                    given.as_ref(),
+                    (name, &needed),
+                    random,
+                    now,
+                )
+                .map_err(failed)
+            };
+            advance().err().map(|failure| format!("{}{failure}", refused(&asked)))
+        });
+        let published = self.secrets.identities.entry(instance::ENTRY).await.map_err(failed)?;
+        let instance = instance::ensure(&mut entries, published, random)?;
         let authority = Authority::open(&mut entries, &cluster.name, &*self.random, now);
         let authority = authority.map_err(failed)?;
         if entries.changed() {
             info!("made or changed the certificate authority in {}", secret.object());
             write(secret, kept.as_ref(), entries).await?;
         }
-        Ok(authority)
+        Ok(Opened { authority, instance, refusal })
     }
 
     /// Where an authority is known by that was there before; nowhere in a new cluster.
@@ -277,36 +314,4 @@ async fn write(
 fn lost(authority: &Reference, believed: &Reference) -> Failure {
     let (authority, believed) = (authority.clone(), believed.clone());
     failed(ControllerError::AuthorityLost { authority, believed })
-}
-
-/// One for each server, under its name in the cluster's DNS.
-fn of_servers(cluster: &Cluster, names: &Names) -> Result<BTreeMap<String, Wanted>, Failure> {
-    let PrivateCa { lifetime } = cluster.certificates.servers;
-    let one = |ordinal| {
-        let server = cluster.name.server(ordinal);
-        let own = [name(server.as_str())?, sites::host(names, &server)?];
-        let wanted = Wanted::server_by_name(&server, &cluster.dns, own, lifetime);
-        Ok((server.to_string(), wanted))
-    };
-    (0..cluster.servers.replicas.count()).map(one).collect()
-}
-
-fn of_identities() -> BTreeMap<String, Wanted> {
-    Identity::ALL.map(|it| (it.as_str().to_owned(), identities::wanted(it))).into()
-}
-
-/// One that all proxies share, under the names of their Service, and one by which unsealers know them.
-fn of_proxies(cluster: &Cluster, names: &Names) -> Result<BTreeMap<String, Wanted>, Failure> {
-    let lifetime = cluster.certificates.private_lifetime();
-    let (service, namespace) = (names.service(), names.namespace());
-    let own = [service.to_owned(), format!("{service}.{namespace}"), names.service_host()];
-    let own = own.iter().map(|text| name(text)).collect::<Result<Vec<_>, _>>()?;
-    let wanted = Wanted::proxy_by_name(&cluster.name, &cluster.dns, own, lifetime);
-    let client = identities::wanted_of_proxies(&cluster.name);
-    let both = [(proxy::SERVED, wanted), (proxy::CLIENT, client)];
-    Ok(both.map(|(name, wanted)| (name.to_owned(), wanted)).into())
-}
-
-fn name(text: &str) -> Result<DnsName, Failure> {
-    DnsName::new(text).map_err(failed)
 }

@@ -16,6 +16,7 @@ use std::convert::Infallible;
 use serde_json::Value;
 use tokio::sync::watch;
 use tracing::{info, warn};
+use vaultyard_render::kubernetes::config_map::{self, ROLLBACK_FILE};
 use vaultyard_render::kubernetes::controllers::CLUSTER;
 use vaultyard_render::kubernetes::{Ports, Release, at_rest, workload_of};
 use vaultyard_runtime::document::Document;
@@ -103,7 +104,7 @@ async fn keep(
     object: &ClusterObject,
     declared: Option<&Value>,
     standing: Standing,
-    Followed { document, refused, protection }: &Followed,
+    Followed { document, refused, protection, rollback }: &Followed,
 ) -> Result<Infallible, Failure> {
     let Some(declared) = declared else {
         context.hindrance.set(None);
@@ -122,6 +123,9 @@ async fn keep(
     let stopped = declared::is_stopped(declared);
     let mut working = workload_of(cluster, standing.servers, standing.runs, release, text);
     protection::keep(protection.as_ref(), &context.names, &mut working)?;
+    if let Some(rollback) = rollback {
+        config_map::add(&mut working, &context.names, ROLLBACK_FILE, &rollback.snapshot);
+    }
     let objects = if stopped { at_rest(working) } else { working };
     let (drift, servers) = (watch::channel(None).0, watch::channel(None).0);
     let optional = watch::channel(None).0;

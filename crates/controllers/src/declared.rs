@@ -16,12 +16,14 @@ use vaultyard_render::kubernetes::pod::DOCUMENT_FILE;
 use vaultyard_render::kubernetes::{Names, Object};
 use vaultyard_runtime::document::{self, Document};
 use vaultyard_runtime::failure::{Failure, failed};
+use vaultyard_runtime::rollback::restore::Restore;
 use vaultyard_runtime::system::SystemClock;
 use vaultyard_target_kubernetes::cluster::ClusterObject;
 use vaultyard_target_kubernetes::kind::CONFIG_MAP;
 use vaultyard_target_kubernetes::{Api, ApiError, Reference};
 
 use super::protection::{self, Allowed, PERMIT};
+use super::rollback::{self, ROLLBACK};
 use super::{standing, version_change};
 use crate::error::ControllerError;
 
@@ -159,6 +161,8 @@ pub(crate) struct Followed {
     pub(crate) refused: Option<String>,
     /// Who must approve another one.
     pub(crate) protection: Option<Protection>,
+    /// The rollback for which new pods discard their data.
+    pub(crate) rollback: Option<Restore>,
 }
 
 impl Followed {
@@ -181,17 +185,23 @@ impl Followed {
             Some(Err(failure)) => Some(failure.message().to_owned()),
             Some(Ok(document)) => {
                 let before = self.document.as_ref();
-                let refused =
-                    match allowed.document(before.map(|it| &it.cluster), &document.cluster) {
-                        Ok(()) => cannot_follow(before, &document, declared),
-                        Err(failure) => Some(failure.message().to_owned()),
-                    };
+                let mut approved =
+                    allowed.document(before.map(|it| &it.cluster), &document.cluster);
+                if rollback::requested(object, &document.cluster).is_some() {
+                    approved = approved.and(allowed.by_hand());
+                }
+                let refused = match approved {
+                    Ok(()) => cannot_follow(before, &document, declared),
+                    Err(failure) => Some(failure.message().to_owned()),
+                };
                 if refused.is_none() {
                     self.document = Some(document);
                 }
                 refused
             }
         };
+        let followed = self.document.as_ref().filter(|_| self.refused.is_none());
+        self.rollback = followed.and_then(|it| rollback::requested(object, &it.cluster));
         self.protection = allowed.protection;
         Ok(())
     }
@@ -215,7 +225,9 @@ pub fn unfollowed(old: &Cluster, new: &Cluster, object: Option<&Value>) -> Vec<F
     // Documents say less of versions than what servers run.
     faults.retain(|fault| !fault.is_refused_passage());
     let wanted = &new.servers.version;
-    if old.servers.version != *wanted {
+    let restores =
+        object.is_some_and(|it| is_stopped(it) && rollback::requested(it, new).is_some());
+    if old.servers.version != *wanted && !restores {
         let running = object.and_then(version_change::running);
         let running = running.unwrap_or_else(|| [old.servers.version.clone()].into());
         let change = object.and_then(version_change::read);
@@ -241,7 +253,7 @@ pub async fn next(changes: &mut Changes, before: Option<&Value>) -> Result<Optio
         let metadata = &object["metadata"];
         let said = |annotation| &metadata["annotations"][annotation];
         let (uid, generation) = (&metadata["uid"], &metadata["generation"]);
-        let asked = [RESUMED, WITHOUT_SNAPSHOT, DNS_APPROVED, AUTHORITY, LEAVES, PERMIT]
+        let asked = [RESUMED, WITHOUT_SNAPSHOT, DNS_APPROVED, AUTHORITY, LEAVES, PERMIT, ROLLBACK]
             .map(|it| said(it).clone());
         (uid.clone(), generation.clone(), asked, is_stopped(object), standing::identity(object))
     };
@@ -323,14 +335,24 @@ mod tests {
         // It was declared and came to no server.
         assert_eq!(refused(&new, &old, &run(&[Some("2.6.2"); 3])), "");
         let unknown = refused(&new, &old, &run(&[Some("2.6.2"), None]));
-        assert!(unknown.contains("2.6 cannot lead on"), "{unknown}");
+        assert!(unknown.contains("2.6 cannot read data"), "{unknown}");
         let mut half = run(&[Some("2.6.2"), Some("2.7.2")]);
-        assert!(refused(&new, &old, &half).contains("2.6 cannot lead on"));
+        assert!(refused(&new, &old, &half).contains("2.6 cannot read data"));
         half["status"]["versionChange"] = json!({"from": ["2.6.2"], "towards": "2.7.2", "led": false,
             "snapshot": "20261129T225620Z", "taken": "2026-11-29T22:56:20Z"});
         assert_eq!(refused(&new, &old, &half), "");
         half["status"]["versionChange"]["led"] = json!(true);
-        assert!(refused(&new, &old, &half).contains("2.6 cannot lead on"));
+        assert!(refused(&new, &old, &half).contains("2.6 cannot read data"));
+
+        let snapshot = "20261129T225620Z";
+        for (annotations, restores) in [
+            (json!({ROLLBACK: snapshot, STOPPED: "true"}), true),
+            (json!({ROLLBACK: snapshot}), false),
+            (json!({ROLLBACK: "of an earlier upgrade", STOPPED: "true"}), false),
+        ] {
+            half["metadata"] = json!({"annotations": annotations});
+            assert_eq!(refused(&new, &old, &half).is_empty(), restores, "{half}");
+        }
 
         let mut stopped = run(&[Some("2.6.2")]);
         stopped["metadata"] = json!({"annotations": {STOPPED: "true"}});

@@ -78,18 +78,6 @@ pub enum ControllerError {
     /// A snapshot lies where the server that leads cannot read it.
     #[error("it lies on the volume of {0}, which does not lead any more")]
     SnapshotElsewhere(String),
-    /// A snapshot lies where the first server cannot read it.
-    #[error(
-        "the snapshot {name} lies on the volume of {server}, and the others would join {first}"
-    )]
-    NotOfTheFirst {
-        /// The snapshot.
-        name: String,
-        /// Where it lies.
-        server: ServerName,
-        /// Whom the others join.
-        first: ServerName,
-    },
     /// A cluster with data gets none of a snapshot this way.
     #[error("the cluster has data already")]
     HasData,

@@ -118,6 +118,7 @@ mod tests {
             reached: true,
             last_end: None,
             free_bytes: None,
+            usage: None,
         });
         let mut registry = Registry::with_prefix("vaultyard");
         server(&mut registry, seen.as_ref());

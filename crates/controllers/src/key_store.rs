@@ -6,6 +6,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use vaultyard_keys::encryption::local::{LocalEncryption, key_text};
 use vaultyard_keys::stored;
+use vaultyard_model::Cluster;
 use vaultyard_model::cluster::{Keys, Store};
 use vaultyard_model::port::clock::Random;
 use vaultyard_model::port::custody::{CustodyError, KeyEncryption, KeyStore, KeyText};
@@ -14,17 +15,53 @@ use vaultyard_render::kubernetes::labels::labels;
 use vaultyard_render::kubernetes::server_pod::KEY_FILES_FOLDER;
 use vaultyard_runtime::failure::{Failure, failed};
 use vaultyard_runtime::key_store::{self, Missing, Opened, Own};
-use vaultyard_runtime::system::SystemRandom;
+use vaultyard_runtime::ownership::{Identify, Role, Stores};
+use vaultyard_runtime::system::{self, SystemRandom};
 use vaultyard_target_kubernetes::kind::SECRET;
 use vaultyard_target_kubernetes::secret_text::SecretText;
 use vaultyard_target_kubernetes::{Api, Reference, SecretStore};
 
+use crate::{instance, pod};
+
 /// Opens what the document names, from within a server's pod. A key beside the data is made when
 /// there is none and the store holds nothing either.
-pub async fn open(api: &Api, names: &Names, keys: &Keys) -> Result<Opened, Failure> {
-    let keys = keys.with_files_in(Path::new(KEY_FILES_FOLDER));
-    let missing = Missing::Create;
-    key_store::open(&keys, &Secrets { api, names, random: Arc::new(SystemRandom), missing }).await
+pub async fn open(api: &Api, cluster: &Cluster) -> Result<Opened, Failure> {
+    let (names, stores) = (&Names::of(cluster), stores(api, cluster)?);
+    let keys = cluster.keys.with_files_in(Path::new(KEY_FILES_FOLDER));
+    let secrets = Secrets { api, names, random: Arc::new(SystemRandom), missing: Missing::Create };
+    match key_store::open(&keys, &secrets).await {
+        Ok((_, encryption)) => Ok((stores.keys(), encryption)),
+        // The key that opens another cluster's keys is not lost; it was never here.
+        Err(failure) => {
+            let foreign = stores.foreign().await.into_iter().find(|it| it.role == Role::Keys);
+            Err(foreign.map_or(failure, failed))
+        }
+    }
+}
+
+/// Returns the stores of the cluster, from within a server's pod.
+pub(crate) fn stores(api: &Api, cluster: &Cluster) -> Result<Arc<Stores>, Failure> {
+    stores_as(api, cluster, instance::in_pod(&Names::of(cluster)))
+}
+
+/// Returns the stores that a document names, with the user's own credentials.
+pub async fn stores_from_outside(api: &Api, cluster: &Cluster) -> Result<Arc<Stores>, Failure> {
+    stores_as(api, cluster, instance::from_outside(api, &Names::of(cluster)).await?)
+}
+
+fn stores_as(api: &Api, cluster: &Cluster, us: Identify) -> Result<Arc<Stores>, Failure> {
+    let secrets = || SecretStore::new(api.clone(), Names::of(cluster), Arc::new(SystemRandom));
+    Ok(match key_store::elsewhere(&cluster.keys.store)? {
+        Some(bucket) => Stores::of(cluster, bucket, true, us),
+        None => Stores::of(cluster, Arc::new(secrets()), false, us),
+    })
+}
+
+/// Runs `vaultyard controller adopt`: takes over the stores that another cluster owns.
+pub async fn adopt() -> Result<(), Failure> {
+    let api = Api::in_cluster().map_err(failed)?;
+    let stores = stores(&api, &pod::document()?.cluster)?;
+    system::print(stores.adopt().await.map_err(failed)?)
 }
 
 /// Opens what the document names, from anywhere, with files where the document says that they are. Nothing is made.
@@ -60,8 +97,8 @@ enum KeyError {
     /// There is none, and there are keys that only it opens.
     #[error(
         "{key} is gone, and there are {store} that only it can decrypt; restore it from a backup. \
-         Vaultyard never makes a new one in its place. If it is lost for good, so are the keys: \
-         `vaultyard destroy --volumes --keys` is the way to begin anew"
+         Vaultyard never makes a new one in its place. If these keys belong to another cluster, set \
+         spec.keys.store to another location"
     )]
     Lost {
         /// Its Secret.

@@ -8,9 +8,11 @@ use vaultyard_certificates::Leaf;
 use vaultyard_certificates::leaf::LeafError;
 use vaultyard_certificates::tls::{ByHost, Swappable};
 use vaultyard_model::chain;
+use vaultyard_model::port::clock::Clock;
 use vaultyard_render::kubernetes::pod::PUBLIC_FOLDER;
 use vaultyard_runtime::failure::{Failure, failed};
 use vaultyard_runtime::identities;
+use vaultyard_runtime::system::SystemClock;
 
 /// What is shown at handshakes; follows its file.
 pub(crate) struct Mounted {
@@ -67,7 +69,7 @@ impl Public {
         };
         if leaf.certificate.serial != self.serial {
             let pair = leaf.pair().map_err(|error| chain(&error))?;
-            self.shown.show(&pair).map_err(|error| chain(&error))?;
+            self.shown.show(&pair, SystemClock.now()).map_err(|error| chain(&error))?;
             self.serial = leaf.certificate.serial;
         }
         Ok(())

@@ -94,11 +94,13 @@ impl Keeper for OperationKeeper {
 }
 
 impl OperationKeeper {
-    /// A snapshot on a volume is read where it lies; everything else is done beside the server that leads, or beside the first
-    /// one while none has any data.
+    /// A snapshot on a volume is read in that pod. Everything else is done in the leader's pod, or in the first pod if
+    /// the work needs no leader and there is none.
     fn is_mine(&self, work: &Work) -> bool {
-        let leads =
-            self.leader_access.leads() || self.leader_access.server.initialises() && self.is_lost();
+        let leaderless =
+            matches!(work, Work::VerifySnapshot { .. }) && self.leader_access.leader().is_none();
+        let leads = self.leader_access.leads()
+            || self.leader_access.server.initialises() && (leaderless || self.is_lost());
         let Some(name) = work.snapshot() else { return leads };
         let kept = self.kept.borrow();
         let kept = kept.iter().flatten().find(|kept| kept.name == name);

@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use vaultyard_keys::access::Settings;
 use vaultyard_manifest::Target;
 use vaultyard_model::{Cluster, ServerName};
 use vaultyard_render::Paths;
@@ -9,10 +10,11 @@ use vaultyard_render::kubernetes::Names;
 use vaultyard_render::kubernetes::server_configuration::{paths, server_configuration};
 use vaultyard_runtime::document::{self, Document};
 use vaultyard_runtime::failure::{Failure, bad_input};
+use vaultyard_runtime::keepers::access;
 use vaultyard_runtime::system;
 
 use crate::error::ControllerError;
-use crate::plugins;
+use crate::{plugins, reviewer};
 
 /// The document of the cluster that this pod belongs to.
 pub fn document() -> Result<Document, Failure> {
@@ -53,6 +55,14 @@ impl ServerPod {
     pub(crate) fn configuration(&self) -> String {
         let paths = Paths { plugins: plugins::folder(), ..paths() };
         server_configuration(&self.cluster, &self.server, &[], &paths)
+    }
+
+    /// Returns the logins that are set up in its cluster.
+    pub(crate) fn access_settings(&self, client_authorities: &str) -> Settings {
+        Settings {
+            service_accounts: Some(reviewer::service_accounts(&self.names)),
+            ..access::settings(&self.cluster, self.built_in, client_authorities)
+        }
     }
 
     /// The pod that this program runs in.

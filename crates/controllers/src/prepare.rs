@@ -7,8 +7,8 @@ use tokio::time::sleep;
 use vaultyard_runtime::failure::{Failure, failed};
 use vaultyard_target_kubernetes::pod::{Paths, files};
 
-use super::plugins;
 use super::pod::ServerPod;
+use super::{plugins, rollback};
 
 /// Between two looks for the files.
 const LOOK: Duration = Duration::from_millis(10);
@@ -20,6 +20,7 @@ pub async fn run() -> Result<(), Failure> {
     if !paths.configuration().exists() {
         let pod = ServerPod::this()?;
         plugins::fetch(&pod.cluster).await?;
+        rollback::discard_data(&paths)?;
         files::prepare(&paths, &pod.server, &pod.configuration()).map_err(failed)?;
     }
     Ok(())

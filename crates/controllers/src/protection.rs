@@ -51,7 +51,8 @@ pub fn keep(
     workload: &mut [Object],
 ) -> Result<(), Failure> {
     if let Some(protection) = protection {
-        config_map::protect(workload, names, &serde_json::to_string(protection).map_err(failed)?);
+        let text = serde_json::to_string(protection).map_err(failed)?;
+        config_map::add(workload, names, PROTECTION_FILE, &text);
     }
     Ok(())
 }

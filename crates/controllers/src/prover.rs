@@ -16,12 +16,12 @@ use vaultyard_durable as durable;
 use vaultyard_durable::absent;
 use vaultyard_model::chain;
 use vaultyard_model::duration::Short;
+use vaultyard_render::server_log::reason_of_end;
 use vaultyard_runtime::failure::{Failure, cannot, failed};
 use vaultyard_runtime::stops::Stops;
 use vaultyard_runtime::system;
 use vaultyard_target_kubernetes::pod::{Paths, server_process};
 use vaultyard_target_local::Spawner;
-use vaultyard_target_local::process::log::reason_of_end;
 use zeroize::Zeroizing;
 
 use crate::error::ControllerError;
@@ -33,7 +33,7 @@ const SOON: Duration = Duration::from_millis(100);
 /// The longest that one runs: it is a copy of everything, and who wanted it may be gone.
 const LONGEST: Duration = Duration::from_secs(15 * 60);
 /// What it writes.
-const LOG: &str = "log";
+pub(crate) const LOG: &str = "log";
 const MODE: u32 = 0o600;
 
 /// Runs one after the other until it is told to stop.

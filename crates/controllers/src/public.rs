@@ -32,7 +32,7 @@ use vaultyard_runtime::keepers::existing_certificate::ExistingCertificate;
 use vaultyard_runtime::keepers::names::{Before, Desired, Names};
 use vaultyard_runtime::keepers::public_certificate::{Found, PublicCertificate};
 use vaultyard_runtime::keepers::{After, never};
-use vaultyard_runtime::names::{Provider, naming};
+use vaultyard_runtime::names::{self, Provider, naming};
 use vaultyard_runtime::system::SystemClock;
 use vaultyard_target_kubernetes::Reference;
 use vaultyard_target_kubernetes::cluster::ClusterObject;
@@ -71,6 +71,8 @@ struct Words {
     approved: watch::Receiver<Option<String>>,
     leaves: watch::Receiver<bool>,
     account: watch::Sender<Option<String>>,
+    /// The id of the cluster instance.
+    instance: String,
 }
 
 impl Default for PublicKeepers {
@@ -88,6 +90,7 @@ impl PublicKeepers {
         context: &Context,
         cluster: &Cluster,
         declared: Option<&Value>,
+        instance: String,
     ) {
         let said = |annotation: &str| {
             declared?["metadata"]["annotations"][annotation].as_str().map(str::to_owned)
@@ -106,6 +109,7 @@ impl PublicKeepers {
                 approved: self.approved.subscribe(),
                 leaves: self.leaves.subscribe(),
                 account: self.found.clone(),
+                instance,
             };
             self.task.spawn(keep(context.clone(), cluster, words));
         }
@@ -188,7 +192,7 @@ async fn wait(heard: &mut [Heard]) {
 fn start(
     context: &Context,
     cluster: &Cluster,
-    Words { approved, leaves, account }: Words,
+    Words { approved, leaves, account, instance }: Words,
     told: watch::Sender<Vec<Record>>,
 ) -> Result<Running, Failure> {
     let clock = Arc::new(SystemClock);
@@ -230,6 +234,7 @@ fn start(
         host: RecordName::of(&cluster.dns.host),
         approved,
         owner: cluster.dns.ownership.id.clone(),
+        instance: names::instance(&cluster.dns.ownership, instance),
         policy: cluster.dns.policy,
         naming: naming(&cluster.dns.ownership)?,
         after: After { report: certificate, why },

@@ -13,7 +13,6 @@ use vaultyard_runtime::system::{self, SystemClock, SystemRandom};
 use vaultyard_snapshots::file::Header;
 use vaultyard_snapshots::take::take;
 use vaultyard_target_kubernetes::Api;
-use vaultyard_target_kubernetes::pod::Paths;
 
 use super::pod::ServerPod;
 use super::{key_store, unsealer};
@@ -24,9 +23,9 @@ const PIECES: usize = 16;
 
 /// Takes so many bytes from its standard input, and says the snapshot's name.
 pub async fn receive(bytes: u64) -> Result<(), Failure> {
-    let (pod, paths) = (ServerPod::this()?, Paths::default());
+    let pod = ServerPod::this()?;
     let api = Api::in_cluster().map_err(failed)?;
-    let (store, encryption) = key_store::open(&api, &pod.names, &pod.cluster.keys).await?;
+    let (store, encryption) = key_store::open(&api, &pod.cluster).await?;
     let keys = stored::load(&pod.cluster.name, &*store, &*encryption).await.map_err(failed)?;
     let header = Header {
         cluster: pod.cluster.name.to_string(),
@@ -53,7 +52,7 @@ pub async fn receive(bytes: u64) -> Result<(), Failure> {
         reading.await.ok();
         Ok(())
     };
-    let repository = unsealer::repository(&paths, &pod.cluster.snapshots);
+    let repository = unsealer::repository(&key_store::stores(&api, &pod.cluster)?, &pod.cluster);
     let taken = take(header, read, pieces, &repository, &*encryption, &SystemRandom).await;
     system::print(taken.map_err(failed)?.name)?;
     Ok(())

@@ -115,7 +115,8 @@ enum GiveError {
     Call(#[from] CallError),
     #[error(
         "a login that must work is refused (the server {error}): is {host} reached from the \
-         servers' pods, and may {account} create tokenreviews?"
+         servers' pods, and may {account} create tokenreviews? If the auth method was changed, \
+         run `vaultyard keys repair-login --target kubernetes`"
     )]
     Unproven { error: CallError, host: String, account: String },
     #[error("not finished within {} s", DEADLINE.as_secs())]
@@ -181,8 +182,9 @@ impl Reviewer {
     /// Gives the servers a token if the one that they have is old or of other authorities, and
     /// proves that a login works. What they have stays known when something of that fails.
     async fn renew(&mut self, authorities: String, now: Timestamp) -> Result<(), GiveError> {
-        let given = self.given.as_ref().filter(|given| given.serves(&authorities, now));
-        if given.is_none() {
+        // After a refused login the auth method may be a new one, without any configuration.
+        let serves = |given: &Given| given.proven.is_some() && given.serves(&authorities, now);
+        if !self.given.as_ref().is_some_and(serves) {
             let (token, span) = self.ask(None, LIFETIME, now).await?;
             self.write(&authorities, &token).await?;
             info!(until = %span.until, "the servers have a token to review others with");

@@ -27,11 +27,11 @@ use vaultyard_runtime::identities;
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::restore_test::{TemporaryServer, WayIn};
 use vaultyard_snapshots::file::Unlocked;
-use vaultyard_target_kubernetes::pod::Paths;
+use vaultyard_target_kubernetes::pod::{Paths, log};
 use vaultyard_vault::Client;
 
 use crate::error::ControllerError;
-use crate::plugins;
+use crate::{plugins, prover};
 
 /// The server has what it was given, what it unpacked of that and what it made of it, each about as large as the
 /// snapshot.
@@ -160,7 +160,10 @@ impl ThrowAwayServer {
             record: RootRecord::new(record),
             client_authorities: self.access.client_authorities.clone(),
         };
-        TemporaryServer { client: &asked.administrator, way_in, kind: self.cluster.key_kind() }
+        let file = self.paths.throw_away_folder().join(prover::LOG);
+        let (kind, last_error) =
+            (self.cluster.key_kind(), Box::new(move || log::last_error(&file)));
+        TemporaryServer { client: &asked.administrator, way_in, kind, last_error }
     }
 
     fn admin_socket(&self) -> PathBuf {

@@ -27,7 +27,6 @@ use vaultyard_keys::generate_root::record::RootRecord;
 use vaultyard_keys::initialise::{self, Subject, Unsealer};
 use vaultyard_keys::last_unsealed::UnsealLog;
 use vaultyard_keys::volume::directory::DirectoryVolume;
-use vaultyard_model::ServerName;
 use vaultyard_model::access::Identity;
 use vaultyard_model::cluster::Snapshots;
 use vaultyard_model::layout::API_PORT;
@@ -35,22 +34,24 @@ use vaultyard_model::port::clock::{Clock, Random};
 use vaultyard_model::port::custody::{KeyEncryption, KeyStore};
 use vaultyard_model::port::host::Host;
 use vaultyard_model::port::server::Server;
+use vaultyard_model::{Cluster, ServerName};
 use vaultyard_plan::history::History;
 use vaultyard_plan::keepers;
 use vaultyard_runtime::failure::{Failure, cannot, failed};
 use vaultyard_runtime::keepers::access::{self, AccessKeeper, Ways};
 use vaultyard_runtime::keepers::key_check::{self, KeyCheck};
+use vaultyard_runtime::keepers::never;
+use vaultyard_runtime::keepers::ownership::OwnershipKeeper;
 use vaultyard_runtime::keepers::plugins::PluginKeeper;
 use vaultyard_runtime::keepers::reload::ConfigurationKeeper;
 use vaultyard_runtime::keepers::restore_schedule::RestoreTestKeeper;
 use vaultyard_runtime::keepers::served_certificate::Loading;
 use vaultyard_runtime::keepers::snapshot_schedule::ScheduleKeeper;
-use vaultyard_runtime::keepers::{UnsealKeeper, never};
-use vaultyard_runtime::key_store::for_snapshots;
+use vaultyard_runtime::keepers::unseal::UnsealKeeper;
+use vaultyard_runtime::ownership::Stores;
 use vaultyard_runtime::stops::Stops;
 use vaultyard_runtime::system::{self, SystemClock, SystemRandom};
 use vaultyard_runtime::{faults, identities};
-use vaultyard_snapshots::folder::Folder;
 use vaultyard_snapshots::repository::SnapshotRepository;
 use vaultyard_target_kubernetes::Api;
 use vaultyard_target_kubernetes::cluster::ClusterObject;
@@ -68,7 +69,7 @@ use super::plugins::PodSite;
 use super::pod::ServerPod;
 use super::prepare::{self, prepared};
 use super::restore_tests::RestoreTests;
-use super::reviewer::{self, Reviewer};
+use super::reviewer::Reviewer;
 use super::snapshots::SnapshotKeeper;
 use super::standing::{self, Part, Role};
 use super::throw_away::{self, ThrowAwayServer};
@@ -190,7 +191,7 @@ impl ServerPorts {
         let random: Arc<dyn Random> = Arc::new(SystemRandom);
         let paths = Paths::default();
         let (store, encryption) = loop {
-            match key_store::open(&api, &pod.names, &pod.cluster.keys).await {
+            match key_store::open(&api, &pod.cluster).await {
                 Ok(opened) => break opened,
                 Err(failure) => {
                     unsealer_api.cannot_begin(failure.message());
@@ -288,20 +289,15 @@ impl ServerPorts {
         let (process, wake) = watch::channel(());
         loops.spawn(wake_on_change(host.watch_process(), process));
         let server = Some(&pod.server);
-        running.start(&keepers::UNSEALER, server, UnsealKeeper(unsealer), wake);
+        let stores = key_store::stores(&api, &pod.cluster)?;
+        let unsealer = UnsealKeeper::new(unsealer, &pod.cluster, stores.clone(), &log);
+        running.start(&keepers::UNSEALER, server, unsealer, wake);
         let ways = Ways {
             vaultyard: clients.get(&pod.server).cloned().ok_or_else(missing)?,
             administrator: administrator.clone(),
             socket: Client::unix(paths.admin_socket()),
         };
-        let settings = Settings {
-            audit_file: access::audit_file(pod.cluster.servers.software),
-            client_authorities,
-            raft: pod.cluster.servers.bucket.is_none(),
-            secret_mount: pod.built_in,
-            stabilization_time: access::STABILIZATION_TIME.to_owned(),
-            service_accounts: Some(reviewer::service_accounts(&pod.names)),
-        };
+        let settings = pod.access_settings(&client_authorities);
         let access = AccessKeeper::new(access::Parts {
             cluster: pod.cluster.name.clone(),
             software: pod.cluster.servers.software,
@@ -331,7 +327,10 @@ impl ServerPorts {
             given: None,
         };
         running.start(&keepers::OWN_LOGINS, server, own_logins, never());
-        let (shelf_in, repository) = watch::channel(repository(&paths, &pod.cluster.snapshots));
+        let (shelf_in, repository) = watch::channel(repository(&stores, &pod.cluster));
+        let (stores_in, stores) = watch::channel(stores);
+        let ownership = OwnershipKeeper::new(stores, server.cloned(), observed.clone());
+        running.start(&keepers::OWNERSHIP, server, ownership, never());
         let leader_access = Arc::new(LeaderAccess {
             cluster: pod.cluster.name.clone(),
             server: pod.server.clone(),
@@ -350,7 +349,7 @@ impl ServerPorts {
         let (asked_in, asked) = watch::channel(());
         let (wanted_in, wanted) = watch::channel(pod.cluster.snapshots.clone());
         loops.spawn(wake_on_change(declared.clone(), asked_in));
-        loops.spawn(follow_schedule(wanted_in, shelf_in, paths.clone()));
+        loops.spawn(follow_schedule(wanted_in, (shelf_in, stores_in), api.clone()));
         let (answered_in, answered) = watch::channel(None);
         let snapshots = SnapshotKeeper {
             leader_access: leader_access.clone(),
@@ -529,23 +528,25 @@ async fn read_on_change(object: ClusterObject, declared: watch::Sender<Value>) {
 }
 
 /// Where snapshots are kept.
-pub fn repository(paths: &Paths, wanted: &Snapshots) -> Arc<SnapshotRepository> {
-    Arc::new(SnapshotRepository::new(Folder::at(paths.snapshots()), for_snapshots(&wanted.store)))
+pub(crate) fn repository(stores: &Arc<Stores>, cluster: &Cluster) -> Arc<SnapshotRepository> {
+    Arc::new(stores.snapshots(Paths::default().snapshots(), &cluster.snapshots.store))
 }
 
 /// Passes on which snapshots are to be taken by themselves, and where all are kept, as the document says that
 /// is followed: kubelet brings it into the pod.
 async fn follow_schedule(
     wanted: watch::Sender<Snapshots>,
-    kept: watch::Sender<Arc<SnapshotRepository>>,
-    paths: Paths,
+    (kept, stores): (watch::Sender<Arc<SnapshotRepository>>, watch::Sender<Arc<Stores>>),
+    api: Api,
 ) {
     loop {
         tokio::time::sleep(READ_AGAIN).await;
         // A document that cannot be read says nothing.
         if let Ok(pod) = ServerPod::this() {
             if wanted.borrow().store != pod.cluster.snapshots.store {
-                kept.send_replace(repository(&paths, &pod.cluster.snapshots));
+                let Ok(new) = key_store::stores(&api, &pod.cluster) else { continue };
+                kept.send_replace(repository(&new, &pod.cluster));
+                stores.send_replace(new);
             }
             wanted.send_if_modified(|wanted| {
                 let news = *wanted != pod.cluster.snapshots;

@@ -19,7 +19,6 @@ use tokio::net::UnixListener;
 use tokio::sync::{mpsc, watch};
 use tokio::task::{JoinError, JoinSet};
 use tokio::time::{Instant, timeout};
-use vaultyard_certificates::Folder;
 use vaultyard_certificates::tls::Swappable;
 use vaultyard_engine::keeping::Running;
 use vaultyard_engine::prober::{self, Probed};
@@ -154,10 +153,7 @@ pub async fn assemble(mut prepared: Prepared, control: UnixListener) -> Result<A
         proxy: Some(listeners.proxy.handle.clone()),
         end: channels.end.clone(),
         change: Some(change),
-        authority: Some((
-            Folder::new(target_ports.paths().pki().join("ca")),
-            target_ports.cluster().clone(),
-        )),
+        authority: Some(target_ports.prepared.known()),
         program: control::server::own_program(),
     };
     let changer = Changer {

@@ -25,8 +25,10 @@ use vaultyard_model::port::host::Host;
 use vaultyard_model::port::keeper::{Keeper, Round, Waiting};
 use vaultyard_model::status::CertificateStatus;
 use vaultyard_model::{Cluster, Layout, ServerName, chain};
+use vaultyard_runtime::failure::{Failure, bad_input};
 use vaultyard_runtime::identities;
 use vaultyard_runtime::keepers::served_certificate::{self, Loading, Shown};
+use vaultyard_runtime::system::SystemRandom;
 use vaultyard_target_local::server_files::{self, ServerFilesError};
 use vaultyard_target_local::{Paths, ServerFolder};
 
@@ -95,6 +97,25 @@ pub fn of_server(cluster: &Cluster, place: &vaultyard_model::layout::ServerPlace
 pub(crate) fn of_proxy(cluster: &Cluster, layout: &Layout) -> Wanted {
     let lifetime = cluster.certificates.private_lifetime();
     Wanted::proxy(&cluster.name, &cluster.dns, layout.proxy.ip(), lifetime)
+}
+
+/// Returns every certificate that the cluster needs.
+pub fn needed(cluster: &Cluster, layout: &Layout) -> Vec<Wanted> {
+    let servers = layout.servers.iter().map(|place| of_server(cluster, place));
+    servers
+        .chain([of_proxy(cluster, layout)])
+        .chain(Identity::ALL.map(identities::wanted))
+        .collect()
+}
+
+/// Refuses a CA in the document whose certificates would not work for this cluster.
+pub fn refuse_unusable_ca(
+    cluster: &Cluster,
+    layout: &Layout,
+    now: Timestamp,
+) -> Result<(), Failure> {
+    let Some(given) = identities::given_authority(cluster, now)? else { return Ok(()) };
+    given.try_out(&cluster.name, &needed(cluster, layout), &SystemRandom, now).map_err(bad_input)
 }
 
 /// Why a server has no certificate in its folder.

@@ -148,15 +148,25 @@ pub(crate) fn refuse_at_rest(
     state: &StateDirectory,
     old: &Cluster,
     new: &Cluster,
-    mut faults: Vec<Fault>,
+    faults: Vec<Fault>,
 ) -> Result<Passage, Failure> {
+    refuse_documents(old, new, faults)?;
+    passage(state, old, new)
+}
+
+/// Refuses the differences between two documents that no cluster can follow, with the other `faults`.
+pub(crate) fn refuse_documents(
+    old: &Cluster,
+    new: &Cluster,
+    mut faults: Vec<Fault>,
+) -> Result<(), Failure> {
     // Documents say less of versions than what servers run.
     faults.splice(0..0, change::refuse(old, new).into_iter().filter(|it| !it.is_refused_passage()));
     if !faults.is_empty() {
         let lines: Vec<String> = faults.iter().map(ToString::to_string).collect();
         return Err(bad_input(DaemonError::NotFollowed(lines.join("\n       "))));
     }
-    passage(state, old, new)
+    Ok(())
 }
 
 /// What it is to come from the versions that servers were last started as to the one of the new document.

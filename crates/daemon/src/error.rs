@@ -2,8 +2,10 @@
 
 use std::io;
 use std::path::PathBuf;
+use std::time::Duration;
 
 use tokio::task::JoinError;
+use vaultyard_keys::access::repair::Missing;
 use vaultyard_keys::stored::LoadError;
 use vaultyard_model::port::server::CallError;
 use vaultyard_model::{ServerName, Software, Version};
@@ -147,17 +149,23 @@ pub enum DaemonError {
     /// There is no temporary server.
     #[error("there is no temporary server")]
     NoThrowAwayServer,
-    /// A temporary server did not do what it is there for, and has ended.
-    #[error("{failure}")]
-    ThrowAwayServerEnded {
-        /// What it did not do.
-        failure: Failure,
-        /// How its process has ended.
-        end: String,
-    },
+    /// A temporary server has exited, in this way.
+    #[error("cannot run a temporary server: it exited ({0})")]
+    ThrowAwayServerEnded(String),
     /// A server was given no client.
     #[error("there is no client of {0}")]
     NoClient(ServerName),
+    /// The cluster did not become ready in time.
+    #[error("not ready within {within:?}: {reason}")]
+    NotReady {
+        /// How long was waited.
+        within: Duration,
+        /// What it still lacks.
+        reason: String,
+    },
+    /// Something that the administrator's login needs was deleted.
+    #[error("cannot log in: {0}")]
+    LoginDamaged(Missing),
     /// The cluster has given up.
     #[error("{0}")]
     GaveUp(String),

@@ -33,7 +33,7 @@ pub async fn run(
 ) -> Result<Header, Failure> {
     let known = prepared.known();
     let (paths, cluster) = (known.state.paths(), &known.document.cluster);
-    let custody = keys::open(cluster, paths, Missing::Create).await?;
+    let custody = keys::open(cluster, &known.state, Missing::Create).await?;
     let folder = paths.recovery();
     let address = Some(Address::First(first(&known.layout)));
     let site = Site { address, ..Site::throw_away(&folder, paths.binaries())? };

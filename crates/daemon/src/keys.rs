@@ -15,12 +15,13 @@ use vaultyard_model::{Cluster, ClusterName};
 use vaultyard_runtime::failure::{Failure, bad_input, cannot, failed};
 use vaultyard_runtime::faults;
 use vaultyard_runtime::key_store::{self, Missing, Own};
+use vaultyard_runtime::ownership::{Role, Stores};
 use vaultyard_runtime::system::SystemRandom;
 use vaultyard_target_local::{Paths, StateDirectory};
 use vaultyard_vault::Authorised;
 
-use super::document;
 use super::state::{self, Known};
+use super::{document, ownership};
 use crate::error::DaemonError;
 
 /// The key store and the encryption of a cluster.
@@ -32,6 +33,8 @@ pub struct Custody {
     pub encryption: Arc<dyn KeyEncryption>,
     /// When they last unsealed a server.
     pub log: UnsealLog,
+    /// All stores of the cluster, and their owner.
+    pub stores: Arc<Stores>,
 }
 
 impl Custody {
@@ -62,7 +65,7 @@ impl Custody {
 /// The cluster in the state directory, and where its keys are.
 pub async fn of_state(state: Option<&Path>) -> Result<(Known, Custody), Failure> {
     let known = state::known(state)?;
-    let custody = open(&known.document.cluster, known.state.paths(), Missing::Refuse).await?;
+    let custody = open(&known.document.cluster, &known.state, Missing::Refuse).await?;
     Ok((known, custody))
 }
 
@@ -72,9 +75,13 @@ pub(crate) async fn refuse_unopened(state: &StateDirectory, new: &Cluster) -> Re
     if old.cluster.keys == new.keys {
         return Ok(());
     }
-    let custody = open(new, state.paths(), Missing::Refuse).await?;
+    // A cluster that was refused another one's store has no keys to keep.
+    if !ownership::was_initialised(state) && !ownership::owns_keys(&old.cluster, state).await {
+        return Ok(());
+    }
+    let custody = open(new, state, Missing::Refuse).await?;
     let copied = old.cluster.keys.store == new.keys.store
-        || is_copied(&old.cluster, state.paths(), &*custody.store).await?;
+        || is_copied(&old.cluster, state, &*custody.store).await?;
     match stored::load(&new.name, &*custody.store, &*custody.encryption).await {
         Ok(_) => Ok(()),
         Err(LoadError::NoKeys { .. }) if copied => Ok(()),
@@ -84,8 +91,12 @@ pub(crate) async fn refuse_unopened(state: &StateDirectory, new: &Cluster) -> Re
 
 /// Whether the new store has all that the one of before holds. Nobody knows it of one that is gone; then there must be keys in the
 /// new one.
-async fn is_copied(old: &Cluster, paths: &Paths, new: &dyn KeyStore) -> Result<bool, Failure> {
-    let before = open(old, paths, Missing::Refuse).await?.store;
+async fn is_copied(
+    old: &Cluster,
+    state: &StateDirectory,
+    new: &dyn KeyStore,
+) -> Result<bool, Failure> {
+    let before = open(old, state, Missing::Refuse).await?.store;
     match copy::missing(&*before, new).await {
         Ok(None) => Ok(true),
         Ok(Some(name)) => {
@@ -100,20 +111,30 @@ async fn is_copied(old: &Cluster, paths: &Paths, new: &dyn KeyStore) -> Result<b
 pub async fn store_of(known: &Known, file: &Path) -> Result<Arc<dyn KeyStore>, Failure> {
     let document = document::from_file(file)?;
     known.state.refuse_other(&document.cluster.name).map_err(failed)?;
-    let paths = known.state.paths();
-    let store = &document.cluster.keys.store;
-    if let Store::Directory { path } = store {
-        let folder = path.clone().unwrap_or_else(|| paths.keys());
-        return Ok(Arc::new(DirectoryStore::open(folder.clone()).map_err(cannot("use", &folder))?));
+    if let Store::Directory { path } = &document.cluster.keys.store {
+        let folder = path.clone().unwrap_or_else(|| known.state.paths().keys());
+        DirectoryStore::open(folder.clone()).map_err(cannot("use", &folder))?;
     }
-    key_store::store(store, &StateFolder { paths, missing: Missing::Refuse }).await
+    Ok(ownership::stores(&document.cluster, &known.state)?.keys())
 }
 
-/// Opens both.
-pub async fn open(cluster: &Cluster, paths: &Paths, missing: Missing) -> Result<Custody, Failure> {
-    let (store, encryption) =
-        key_store::open(&cluster.keys, &StateFolder { paths, missing }).await?;
-    Ok(Custody { store, encryption, log: UnsealLog::new(paths.last_unsealed()) })
+/// Opens the key store and its encryption.
+pub async fn open(
+    cluster: &Cluster,
+    state: &StateDirectory,
+    missing: Missing,
+) -> Result<Custody, Failure> {
+    let (paths, stores) = (state.paths(), ownership::stores(cluster, state)?);
+    let encryption = match key_store::open(&cluster.keys, &StateFolder { paths, missing }).await {
+        Ok((_, encryption)) => encryption,
+        // The key that opens another cluster's keys is not lost; it was never here.
+        Err(failure) => {
+            let foreign = stores.foreign().await.into_iter().find(|it| it.role == Role::Keys);
+            return Err(foreign.map_or(failure, bad_input));
+        }
+    };
+    let log = UnsealLog::new(paths.last_unsealed());
+    Ok(Custody { store: stores.keys(), encryption, log, stores })
 }
 
 /// What stands in the state directory.

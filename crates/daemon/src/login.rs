@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use vaultyard_certificates::{Authority, Folder, Leaf};
+use vaultyard_keys::access::repair::refused_login;
 use vaultyard_keys::generate_root::record::RootRecord;
 use vaultyard_model::ServerName;
 use vaultyard_model::access::Identity;
@@ -37,49 +38,65 @@ pub struct LoggedIn {
 /// Logs in as the administrator, straight at the server that leads: the proxy ends TLS, so it
 /// cannot pass a client certificate on.
 pub async fn log_in(known: &Known) -> Result<LoggedIn, Failure> {
-    let clients = clients(known)?;
-    let session = Session::new(clients.clone(), Identity::Administrator);
-    let client = leader(&session).await?;
-    let login = client.log_in(Identity::Administrator.as_str(), DEADLINE).await.map_err(failed)?;
-    let at = |(name, other): (&ServerName, _)| Arc::ptr_eq(other, &client).then(|| name.clone());
-    let server =
-        clients.iter().find_map(at).unwrap_or_else(|| known.layout.servers[0].name.clone());
+    let (server, client) = leader(known).await?;
+    let identity = Identity::Administrator;
+    let login = client.log_in(identity.as_str(), DEADLINE).await.map_err(|error| {
+        match refused_login(identity, &error) {
+            Some(missing) => failed(DaemonError::LoginDamaged(missing)),
+            None => failed(error),
+        }
+    })?;
     Ok(LoggedIn { login, server, client })
 }
 
 /// The way into a server with data of an earlier time, by its unix socket; `record` is where it is noted what was made for that.
 pub fn way_in(known: &Known, socket: PathBuf, record: PathBuf) -> Result<WayIn, Failure> {
-    let mut folder = Folder::new(known.state.paths().pki().join("ca"));
-    let (name, now) = (&known.document.cluster.name, SystemClock.now());
-    let authority = Authority::open(&mut folder, name, &SystemRandom, now).map_err(failed)?;
     Ok(WayIn {
         socket: Client::unix(socket),
         record: RootRecord::new(record),
-        client_authorities: authority.clients_pem().to_owned(),
+        client_authorities: client_authorities(known)?,
     })
 }
 
-/// Every server, asked with the administrator's certificate.
+/// Returns the CAs of the client certificates, as PEM.
+pub(crate) fn client_authorities(known: &Known) -> Result<String, Failure> {
+    let mut folder = Folder::new(known.state.paths().pki().join("ca"));
+    let (name, now) = (&known.document.cluster.name, SystemClock.now());
+    let authority = Authority::open(&mut folder, name, &SystemRandom, now).map_err(failed)?;
+    Ok(authority.clients_pem().to_owned())
+}
+
+/// Returns a client of every server that shows the administrator's certificate.
 pub fn clients(known: &Known) -> Result<BTreeMap<ServerName, Arc<Client>>, Failure> {
+    clients_of(known, Identity::Administrator)
+}
+
+/// Returns a client of every server that shows the certificate of this identity.
+pub(crate) fn clients_of(
+    known: &Known,
+    identity: Identity,
+) -> Result<BTreeMap<ServerName, Arc<Client>>, Failure> {
     let pki = known.state.paths().pki();
-    let folder = identities::folder(&pki, Identity::Administrator);
-    let leaf = Leaf::load(&folder).map_err(bad_input)?;
+    let leaf = Leaf::load(&identities::folder(&pki, identity)).map_err(bad_input)?;
     let root = system::read_text(&pki.join("ca/root.crt"))?;
     let tls = identities::tls(&root, &leaf)?;
     let software = known.document.cluster.servers.software;
     identities::clients(&known.layout.sites(), software, &tls)
 }
 
-/// The server that leads; an election is waited for.
-async fn leader(session: &Session) -> Result<Arc<Client>, Failure> {
+/// Returns the leader and the administrator's client of it. Waits for an election.
+pub(crate) async fn leader(known: &Known) -> Result<(ServerName, Arc<Client>), Failure> {
+    let clients = clients(known)?;
+    let session = Session::new(clients.clone(), Identity::Administrator);
     let began = Instant::now();
-    loop {
+    let client = loop {
         match session.leader().await {
-            Ok(leader) => return Ok(leader),
+            Ok(leader) => break leader,
             Err(_) if began.elapsed() < ELECTION => tokio::time::sleep(PAUSE).await,
-            Err(error) => {
-                return Err(failed(DaemonError::NobodyLeads(error)));
-            }
+            Err(error) => return Err(failed(DaemonError::NobodyLeads(error))),
         }
-    }
+    };
+    let at = |(name, other): (&ServerName, _)| Arc::ptr_eq(other, &client).then(|| name.clone());
+    let server = clients.iter().find_map(at);
+    Ok((server.unwrap_or_else(|| known.layout.servers[0].name.clone()), client))
 }

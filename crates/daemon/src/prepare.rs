@@ -129,9 +129,7 @@ pub async fn prepare(
     let mut layout = layout(cluster, standing, address, kept, &random)?;
     if kept.is_none() {
         refuse_still_taken(&layout, &BTreeSet::new(), Addresses::Open).await?;
-    }
-    if kept.is_none() {
-        identities::given_authority(cluster, clock.now())?;
+        certificates::refuse_unusable_ca(cluster, &layout, clock.now())?;
     }
     seal::refuse_unusable(cluster)?;
     let found = program::look(cluster, &binaries).await?;
@@ -190,6 +188,7 @@ pub async fn prepare(
     if !Authority::has_root(&folder).map_err(failed)?
         && let Some(given) = identities::given_authority(cluster, now)?
     {
+        certificates::refuse_unusable_ca(cluster, &layout, now)?;
         given.provide(&mut folder).map_err(failed)?;
     }
     let authority = Authority::open(&mut folder, &cluster.name, &random, now).map_err(failed)?;

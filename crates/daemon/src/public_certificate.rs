@@ -11,10 +11,11 @@ use vaultyard_certificates::tls::{ByHost, Pair};
 use vaultyard_certificates::{Authority, Certificate, Folder, PemStore};
 use vaultyard_durable::PRIVATE;
 use vaultyard_keys::encryption::read_private;
-use vaultyard_model::port::clock::Random;
+use vaultyard_model::port::clock::{Clock, Random};
 use vaultyard_model::{DnsName, Secret, chain};
 use vaultyard_runtime::keepers::existing_certificate::Existing;
 use vaultyard_runtime::keepers::public_certificate::{PublicStore, is_shown};
+use vaultyard_runtime::system::SystemClock;
 use vaultyard_target_local::Paths;
 use zeroize::Zeroizing;
 
@@ -88,7 +89,7 @@ impl PublicStore for LocalStore {
     async fn shown(&self, issued: &Issued, certificate: &Certificate) -> Result<(), String> {
         let pair = Pair::from_pem(issued.chain.as_bytes(), issued.key.expose());
         let pair = pair.map_err(|error| chain(&error))?;
-        self.served.show(&pair).map_err(|error| chain(&error))?;
+        self.served.show(&pair, SystemClock.now()).map_err(|error| chain(&error))?;
         is_shown(self.address, &self.host, &issued.chain, certificate).await
     }
 }
@@ -121,7 +122,9 @@ impl Existing for ExistingFiles {
         let key = blocking(move || read_private(&path)).await?;
         let pair = Pair::from_pem(chain.as_bytes(), &key);
         let pair = pair.map_err(|error| vaultyard_model::chain(&error))?;
-        self.served.show(&pair).map_err(|error| vaultyard_model::chain(&error))?;
+        self.served
+            .show(&pair, SystemClock.now())
+            .map_err(|error| vaultyard_model::chain(&error))?;
         is_shown(self.address, &self.host, chain, certificate).await
     }
 }

@@ -8,30 +8,34 @@ use std::fs::File;
 use std::io::BufReader;
 
 use vaultyard_api as api;
+use vaultyard_durable as durable;
 use vaultyard_keys::loss;
 use vaultyard_keys::rekey::reinstate;
 use vaultyard_keys::stored::KeyRing;
-use vaultyard_model::Version;
 use vaultyard_model::port::clock::Clock;
 use vaultyard_model::port::host::Signal;
+use vaultyard_model::port::rollout::VersionChange;
 use vaultyard_model::port::server::Server;
+use vaultyard_model::{Cluster, Version};
 use vaultyard_plan::versions;
 use vaultyard_runtime::error::RuntimeError;
 use vaultyard_runtime::failure::{Failure, bad_input, cannot, failed, refused};
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::restore_test;
+use vaultyard_runtime::rollback::restore::Restore;
 use vaultyard_runtime::snapshots::pieces;
 use vaultyard_runtime::stops::Stops;
-use vaultyard_runtime::system::SystemClock;
+use vaultyard_runtime::system::{self, SystemClock};
 use vaultyard_snapshots::file::{Header, Unlocked};
 use vaultyard_target_local::server_files;
 use vaultyard_vault::Client;
 
-use super::keys::Custody;
-use super::login;
+use super::keys::{self, Custody};
 use super::prepare::{Prepared, Site, first};
+use super::program::{self, Program};
 use super::state::Known;
 use super::throw_away::{temporary, with_server};
+use super::{change, login, plugins, settings, snapshots};
 use crate::address::Address;
 use crate::error::DaemonError;
 
@@ -72,7 +76,7 @@ pub async fn run(
     let paths = known.state.paths();
     let version = declared_after(known, &header)?;
     let folder = paths.recovery();
-    std::fs::remove_dir_all(&folder).map_err(cannot("remove", &folder))?;
+    system::remove_folder(&folder)?;
     let address = Some(Address::First(first(&known.layout)));
     let site = Site { address, ..Site::throw_away(&folder, paths.binaries())? };
     let candidates = restore_test::candidates(ring, header.rekey);
@@ -99,6 +103,43 @@ pub async fn run(
     }
     server_files::take_data(&restored, &paths.server(&first.name)).map_err(failed)?;
     std::fs::remove_dir_all(&folder).map_err(cannot("remove", &folder))
+}
+
+/// Checks everything that a rollback to the `old` document needs, while the cluster still serves.
+pub async fn check_rollback(
+    known: &Known,
+    restore: &Restore,
+    old: &Cluster,
+    progress: &Progress,
+) -> Result<(), Failure> {
+    known.state.refuse_other(&old.name).map_err(failed)?;
+    // The version is the one difference that the restore makes acceptable.
+    let mut current = known.document.cluster.clone();
+    current.servers.version = old.servers.version.clone();
+    change::refuse_documents(&current, old, Vec::new())?;
+    let (_, custody) = keys::of_state(Some(known.state.paths().root())).await?;
+    progress.waiting(format!("verifying the snapshot {}", restore.snapshot_name()));
+    snapshots::check(known, &custody, restore.snapshot_name()).await?;
+    let (binaries, servers) = (known.state.paths().binaries(), &old.servers);
+    let program = match program::look(old, &binaries).await? {
+        Program::Here(program) => program,
+        Program::Fetch => {
+            program::fetch(servers.software, &servers.version, &binaries, progress).await?
+        }
+    };
+    settings::refuse_unreadable(old, &program, known.state.paths().root()).await?;
+    plugins::fetch(old, &binaries, progress).await
+}
+
+/// Declares the `old` document once [`run`] has restored its data.
+pub fn declare_rollback(old: &Known, record: &VersionChange) -> Result<(), Failure> {
+    // A server with a release record would start as the version that it ran last.
+    for place in &old.layout.servers {
+        let release = old.state.paths().server(&place.name).release();
+        durable::remove(&release).map_err(cannot("remove", &release))?;
+    }
+    old.state.keep_document(&old.document.text).map_err(failed)?;
+    old.state.keep_version_change(record).map_err(failed)
 }
 
 /// The version that the document declares, if it may follow that of the snapshot.

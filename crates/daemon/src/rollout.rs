@@ -123,7 +123,9 @@ impl Rollout for LocalRollout {
         }
         let snapshot = if self.wants_snapshot(&towards) {
             let known = self.known();
-            let repository = snapshots::repository(&known);
+            let directory = known.state.paths().snapshots();
+            let store = &known.document.cluster.snapshots.store;
+            let repository = self.custody.0.stores.snapshots(directory, store);
             let taking =
                 snapshots::take(&known, &self.custody.0, &repository, Moment::asked(taken));
             let kept = self.step("take-snapshot", taking).await;

@@ -6,7 +6,7 @@ use tokio::time::timeout;
 use vaultyard_api as api;
 use vaultyard_model::observed::Observed;
 use vaultyard_model::status::{Phase, Status};
-use vaultyard_runtime::failure::{Failure, failed};
+use vaultyard_runtime::failure::{Failure, Kind, failed};
 use vaultyard_runtime::milestones::Told;
 use vaultyard_runtime::progress::Progress;
 
@@ -19,21 +19,24 @@ pub enum Outcome {
     Ready(Box<Status>),
     /// Somebody wants it to stop.
     Stop,
-    /// The time is over.
-    Late {
-        /// What it still waits for.
-        reason: String,
-        /// Whether somebody leads and reads are answered: clients are served all the same.
-        serves: bool,
-    },
+    /// It is not ready, but it has a leader and serves clients. Stopping it would make that worse.
+    Degraded(Failure),
 }
 
-fn late(assembly: &Assembly) -> Outcome {
+/// Returns the outcome of a wait that has failed.
+fn not_ready(assembly: &Assembly, failure: Failure) -> Result<Outcome, Failure> {
+    let seen = assembly.channels.observed.borrow();
+    match seen.as_ref().and_then(Observed::leader) {
+        Some(_) => Ok(Outcome::Degraded(failure)),
+        None => Err(failure),
+    }
+}
+
+fn late(assembly: &Assembly, within: Duration) -> Failure {
     let status = assembly.channels.status.borrow();
     let reason = status.as_ref().map(|status| status.reason.clone());
     let reason = reason.unwrap_or_else(|| "the servers are started".to_owned());
-    let seen = assembly.channels.observed.borrow();
-    Outcome::Late { reason, serves: seen.as_ref().is_some_and(Observed::serves) }
+    Failure::new(Kind::NotInTime, DaemonError::NotReady { within, reason })
 }
 
 /// Shows progress until the cluster is ready, or `stop` completes, or the time is over.
@@ -69,7 +72,8 @@ pub async fn until_ready(
     loop {
         tokio::select! {
             ended = &mut ready => {
-                return ended.unwrap_or_else(|_| Ok(late(assembly)));
+                let ended = ended.unwrap_or_else(|_| Err(late(assembly, within)));
+                return ended.or_else(|failure| not_ready(assembly, failure));
             }
             resized = assembly.resized() => resized?,
             () = &mut stop => return Ok(Outcome::Stop),

@@ -12,25 +12,26 @@ use vaultyard_model::observed::Observed;
 use vaultyard_runtime::failure::{Failure, failed};
 use vaultyard_runtime::keepers::restore_schedule::Restoring;
 use vaultyard_runtime::keepers::snapshot_schedule::Taking;
-use vaultyard_runtime::key_store;
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::restore_test::candidates;
 use vaultyard_runtime::snapshots::{self, Leader, Moment, named};
 use vaultyard_runtime::stops::Stops;
-use vaultyard_snapshots::folder::{Folder, Name};
+use vaultyard_snapshots::folder::Name;
 use vaultyard_snapshots::repository::SnapshotRepository;
 use vaultyard_snapshots::take::Taken;
 
 use super::keys::Custody;
 use super::login::{self, LoggedIn};
 use super::members::Members;
+use super::ownership;
 use super::restore_test::prove;
 use super::state::Known;
 
 /// Where the cluster's snapshots are kept.
-pub fn repository(known: &Known) -> SnapshotRepository {
-    let elsewhere = key_store::for_snapshots(&known.document.cluster.snapshots.store);
-    SnapshotRepository::new(Folder::at(known.state.paths().snapshots()), elsewhere)
+pub fn repository(known: &Known) -> Result<SnapshotRepository, Failure> {
+    let cluster = &known.document.cluster;
+    let stores = ownership::stores(cluster, &known.state)?;
+    Ok(stores.snapshots(known.state.paths().snapshots(), &cluster.snapshots.store))
 }
 
 /// Takes one of the server that leads, with a login of the administrator that ends at once.
@@ -55,7 +56,7 @@ pub async fn check(known: &Known, custody: &Custody, name: &str) -> Result<(), F
     let (name, cluster) = (named(name)?, &known.document.cluster.name);
     let ring = custody.load_all(cluster).await?;
     let sound =
-        snapshots::sound(&name, &repository(known), cluster, &ring, &*custody.encryption).await;
+        snapshots::sound(&name, &repository(known)?, cluster, &ring, &*custody.encryption).await;
     sound.map(drop)
 }
 

@@ -8,6 +8,7 @@ use vaultyard_engine::supervisor::supervise;
 use vaultyard_model::Version;
 use vaultyard_model::access::Identity;
 use vaultyard_model::cluster::Replicas;
+use vaultyard_model::observed::ProcessSeen;
 use vaultyard_model::port::host::{Host, Signal};
 use vaultyard_plan::shortfall::ExitText;
 use vaultyard_runtime::document::Document;
@@ -17,7 +18,7 @@ use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::restore_test::TemporaryServer;
 use vaultyard_runtime::stops::Stops;
 use vaultyard_runtime::system::SystemClock;
-use vaultyard_target_local::LocalLauncher;
+use vaultyard_target_local::{LocalLauncher, process};
 use vaultyard_vault::Client;
 
 use super::login;
@@ -49,7 +50,11 @@ pub(crate) async fn with_server<T>(
     let client = client(known, &prepared)?;
     let (server, supervisor) = supervise(place.name.clone(), Arc::new(launcher), clock);
     let running = tokio::spawn(supervisor.run());
+    let mut process = server.watch_process();
     let done = tokio::select! {
+        Ok(_) = process.wait_for(|it| matches!(it, ProcessSeen::Ended { .. })) => {
+            Err(failed(DaemonError::NoThrowAwayServer))
+        }
         done = work(&prepared, &client) => done,
         _ = stops.next() => Err(Failure::new(Kind::Interrupted, DaemonError::Interrupted)),
     };
@@ -58,10 +63,7 @@ pub(crate) async fn with_server<T>(
     let stopped = server.stop(end).await;
     running.await.map_err(failed)?;
     let done = done.map_err(|failure| match ended {
-        Some(end) => {
-            let (kind, end) = (failure.kind(), ExitText(&end.exit).to_string());
-            Failure::new(kind, DaemonError::ThrowAwayServerEnded { failure, end })
-        }
+        Some(end) => failed(DaemonError::ThrowAwayServerEnded(ExitText(&end.exit).to_string())),
         None => failure,
     })?;
     stopped.map_err(failed)?;
@@ -90,7 +92,9 @@ pub(crate) fn temporary<'a>(
     let place = &prepared.layout.servers[0];
     let socket = prepared.state.paths().server(&place.name).admin_socket();
     let way_in = login::way_in(known, socket, record)?;
-    Ok(TemporaryServer { client, way_in, kind: prepared.cluster().key_kind() })
+    let folder = prepared.state.paths().server(&place.name);
+    let last_error = Box::new(move || process::last_error(&folder));
+    Ok(TemporaryServer { client, way_in, kind: prepared.cluster().key_kind(), last_error })
 }
 
 /// A client that believes the temporary server, and shows what the administrator of the cluster shows.

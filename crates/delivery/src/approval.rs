@@ -5,7 +5,7 @@ mod judgement;
 mod signed;
 mod statement;
 
-pub use judge::{enough, judge};
+pub use judge::{enough, judge, unattainable};
 pub use judgement::{Accepted, Judgement, Obstacle, Refusal, Refused};
 pub use signed::{NAMESPACE, SignError, Signed, sign};
 pub use statement::{FORMAT, Statement, StatementError};

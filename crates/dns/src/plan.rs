@@ -6,12 +6,15 @@
 
 mod guard;
 mod name;
+mod title;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use vaultyard_model::cluster::DnsPolicy;
 use vaultyard_model::port::zone::{RecordKind, RecordName, RecordSet, ZoneChange};
 
+pub use self::title::Instance;
+use self::title::Title;
 use crate::client::wire;
 use crate::registry::{Claim, Naming, Unread};
 
@@ -59,6 +62,8 @@ impl Wanted {
 pub struct Rules<'a> {
     /// Who we are in ownership records.
     pub owner: &'a str,
+    /// Which cluster instance we are; `None` plans by the owner id alone, as external-dns does.
+    pub instance: Option<&'a Instance>,
     /// Which changes are made without a person.
     pub policy: DnsPolicy,
     /// Where ownership records lie.
@@ -165,7 +170,7 @@ impl<'a> Present<'a> {
             KINDS.contains(kind)
                 && self
                     .claim(name, *kind, rules.naming)
-                    .is_some_and(|(it, _)| it.owner() == rules.owner)
+                    .is_some_and(|(it, _)| rules.title(&it) == Title::Ours)
         };
         all.filter(ours).collect()
     }

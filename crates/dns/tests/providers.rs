@@ -75,6 +75,30 @@ async fn a_zone_of_powerdns_keeps_the_contract() {
     }
 }
 
+/// `REPLACE` deletes all records of a set, disabled ones too: <https://doc.powerdns.com/authoritative/http-api/zone.html#rrset>.
+#[tokio::test]
+async fn a_disabled_record_of_powerdns_is_not_overwritten() {
+    let server = PowerDnsServer::start(HERE, ZONE).await;
+    let curl = |words: &[&str]| {
+        let mut curl = std::process::Command::new("curl");
+        curl.args(["-sSf", "-H", &format!("X-API-Key: {KEY}")]).args(words);
+        let url = format!("{}/api/v1/servers/localhost/zones/{ZONE}.", server.api);
+        String::from_utf8(curl.arg(url).output().unwrap().stdout).unwrap()
+    };
+    let disabled = r#"{"rrsets": [{"name": "vault.example.test.", "type": "A", "ttl": 60, "changetype": "REPLACE",
+        "records": [{"content": "192.0.2.7", "disabled": true}]}]}"#;
+    curl(&["-X", "PATCH", "-d", disabled]);
+
+    let (address, key) = (Web::new(&server.api).unwrap(), Secret::new(KEY.into()));
+    let zone = PowerDns::new(address, key, DnsName::new(ZONE).unwrap()).unwrap();
+    let (name, values) =
+        (RecordName::new("vault.example.test").unwrap(), ["192.0.2.8".to_owned()].into());
+    let add = vec![RecordSet { name, kind: RecordKind::A, ttl: 60, values }];
+    let refused = zone.change(&ZoneChange { add, remove: Vec::new() }).await.unwrap_err();
+    assert!(refused.to_string().contains("disabled record"), "{refused}");
+    assert!(curl(&[]).contains("192.0.2.7"));
+}
+
 #[tokio::test]
 async fn a_server_that_refuses_is_told_of_with_what_to_allow() {
     let (bind, other) = (Bind::start(HERE, ZONE).await, Bind::start(HERE, ZONE).await);

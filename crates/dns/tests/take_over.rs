@@ -64,7 +64,8 @@ async fn planned(zone: &dyn DnsZone, naming: &Naming) -> Vec<Step> {
         resource: format!("ingress/default/{name}"),
     };
     let wanted: Vec<_> = records().into_iter().map(wanted).collect();
-    let rules = Rules { owner: OWNER, policy: DnsPolicy::Sync, naming, approved: None };
+    let rules =
+        Rules { owner: OWNER, instance: None, policy: DnsPolicy::Sync, naming, approved: None };
     let plan = plan(&zone.records().await.unwrap(), &wanted, &rules);
     assert_eq!(plan.withheld, []);
     plan.steps

@@ -38,6 +38,8 @@ struct Asked {
     leader: ServerName,
     /// When the first of the reads without an answer was given up, and how many there were.
     silence: Option<(Instant, u32)>,
+    /// The same for reads that failed with a server error.
+    failures: Option<(Instant, u32)>,
     peers: Option<Vec<Peer>>,
     /// How often in a row it has not told its peers.
     misses: u32,
@@ -82,7 +84,7 @@ pub async fn probe(
 impl Asked {
     /// Nothing is known of it yet.
     fn first(leader: ServerName) -> Self {
-        Self { leader, silence: None, peers: None, misses: 0 }
+        Self { leader, silence: None, failures: None, peers: None, misses: 0 }
     }
 
     /// Asks it once more.
@@ -98,15 +100,22 @@ impl Asked {
         Probed { peers: self.remember(peers), probe }
     }
 
-    /// What the result of a read says about the leader's life. Only no answer counts as silence.
+    /// Classifies the result of a read, and counts how long silence or server errors have lasted.
     fn judge(&mut self, result: Result<(), CallError>, took: Duration, now: Instant) -> Probe {
-        let before = self.silence.take();
+        let (silence, failures) = (self.silence.take(), self.failures.take());
+        let one_more = |run: Option<(Instant, u32)>| {
+            run.map_or((now, 1), |(since, times)| (since, times.saturating_add(1)))
+        };
+        let leader = self.leader.clone();
         match result {
             Ok(()) => Probe::Read(took),
             Err(CallError::NoAnswer(_)) => {
-                let (since, times) = before.map_or((now, 1), |(since, times)| (since, times + 1));
-                self.silence = Some((since, times));
-                Probe::Silent { leader: self.leader.clone(), lasted: now - since, times }
+                let (since, times) = *self.silence.insert(one_more(silence));
+                Probe::Silent { leader, lasted: now - since, times }
+            }
+            Err(error) if affects_clients(&error) => {
+                let (since, times) = *self.failures.insert(one_more(failures));
+                Probe::Failing { leader, lasted: now - since, times, error: error.to_string() }
             }
             // It may have gone between being seen to lead and being asked; the next round tells.
             Err(CallError::Unreachable(_)) => Probe::NotTried,
@@ -124,6 +133,13 @@ impl Asked {
         }
         self.peers.clone()
     }
+}
+
+/// Returns whether the error is a fault of the server. The `cert` auth method also answers 500 when
+/// it cannot verify Vaultyard's certificate, which does not affect clients.
+fn affects_clients(error: &CallError) -> bool {
+    matches!(error, CallError::Refused { status: 500.., errors }
+        if !errors.iter().any(|error| error.contains("certificate")))
 }
 
 /// Whether a standby is not known to be reached by its leader.
@@ -172,10 +188,11 @@ mod tests {
         };
         assert_eq!(judge(silent(), 5), lasting(0, 1));
         assert_eq!(judge(silent(), 9), lasting(4, 2));
-        let refused = CallError::Refused { status: 500, errors: vec!["internal error".to_owned()] };
-        let answered = judge(Err(refused), 11);
-        assert_eq!(answered, Probe::Answered("answered 500: internal error".to_owned()));
+        let refused = |status| Err(CallError::Refused { status, errors: vec!["no".to_owned()] });
+        assert_eq!(judge(refused(403), 11), Probe::Answered("answered 403: no".to_owned()));
         assert_eq!(judge(silent(), 12), lasting(0, 1));
+        assert!(matches!(judge(refused(500), 13), Probe::Failing { times: 1, .. }));
+        assert!(matches!(judge(refused(500), 14), Probe::Failing { times: 2, .. }));
     }
 
     #[test]

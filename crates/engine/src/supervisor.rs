@@ -13,6 +13,7 @@ use vaultyard_model::observed::{Exit, LastEnd, ProcessSeen};
 use vaultyard_model::port::clock::Clock;
 use vaultyard_model::port::host::{Host, HostError, Signal};
 use vaultyard_model::port::launcher::{Launcher, Running, SignalKind};
+use vaultyard_model::usage::Usage;
 use vaultyard_plan::restart;
 use vaultyard_plan::shortfall::ExitText;
 
@@ -318,6 +319,14 @@ impl Host for Supervised {
 
     fn election_won(&self) -> Option<Timestamp> {
         self.launcher.election_won(&self.server)
+    }
+
+    fn last_error(&self) -> Option<String> {
+        self.launcher.last_error(&self.server)
+    }
+
+    fn usage(&self) -> Option<Usage> {
+        self.launcher.usage(self.process().pid()?)
     }
 
     async fn restart_process(&self, pid: u32, signal: Signal, why: &str) -> Result<(), HostError> {

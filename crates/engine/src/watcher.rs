@@ -11,7 +11,7 @@ use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep};
 use vaultyard_model::layout::Site;
-use vaultyard_model::observed::{Observed, ServerSeen, State};
+use vaultyard_model::observed::{Observed, Probe, ServerSeen, State};
 use vaultyard_model::port::clock::Clock;
 use vaultyard_model::port::host::Host;
 use vaultyard_model::port::server::Server;
@@ -100,7 +100,7 @@ impl Watcher {
             let busy_mending = mending.as_ref().is_some_and(|task| !task.is_finished());
             let remedy = life::remedy(&seen, &history, cluster.servers.patience());
             if let Some(remedy) = remedy.filter(|_| !busy_mending) {
-                history = history.after_ending(remedy.server.clone(), seen.uptime);
+                history = history.after_remedy(&remedy, seen.uptime);
                 mending = self.mend(remedy);
             }
             let status = self.compose(&cluster, &seen, &history);
@@ -134,7 +134,14 @@ impl Watcher {
             .iter()
             .map(|(name, watched)| async { (name.clone(), look(watched).await) });
         let servers: BTreeMap<ServerName, ServerSeen> = join_all(looks).await.into_iter().collect();
-        let Probed { peers, probe } = self.probed.borrow().clone();
+        let Probed { peers, mut probe } = self.probed.borrow().clone();
+        // The response says only "internal error"; the cause is in the log.
+        if let Probe::Failing { leader, error, .. } = &mut probe
+            && let Some(host) = self.servers.get(leader).and_then(|it| it.host.as_ref())
+            && let Some(logged) = host.last_error()
+        {
+            *error = format!("{error}; last error in its log: {logged}");
+        }
         let (at, uptime) = (self.clock.now(), began.elapsed());
         let elections_won = BTreeMap::new();
         let mut seen = Observed { at, uptime, servers, peers, probe, elections_won };

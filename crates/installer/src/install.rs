@@ -17,7 +17,7 @@ use vaultyard_target_kubernetes::apply::{Applied, ApplyError, Options, Owner};
 use vaultyard_target_kubernetes::kind::NAMESPACE;
 use vaultyard_target_kubernetes::{Api, ApiError, Reason, Reference};
 
-use crate::{declare_again, prerequisites};
+use crate::{declare_again, exact_spec, prerequisites};
 
 /// How long the API server may take to serve a kind that was just defined.
 const DEFINITION_LASTS: Duration = Duration::from_secs(30);
@@ -76,11 +76,14 @@ pub async fn apply(
     for object in objects {
         let reference = Reference::try_from(object).map_err(failed)?;
         progress.waiting(format!("applying {reference}"));
-        if object.kind == KIND {
-            defined(api).await?;
-        }
         let options = Options { dry_run: false, ..dry_run(object, cluster, adopt) };
-        match api.apply(&reference, &object.body, options).await.map_err(failed)? {
+        let applied = if object.kind == KIND {
+            defined(api).await?;
+            exact_spec::apply(api, &reference, &object.body, options).await?
+        } else {
+            api.apply(&reference, &object.body, options).await.map_err(failed)?
+        };
+        match applied {
             Applied::Created => {
                 defines |= object.name == DEFINITION;
                 created += 1;

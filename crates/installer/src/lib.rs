@@ -3,6 +3,8 @@
 
 pub mod check;
 mod declare_again;
+mod exact_spec;
+pub mod forward;
 pub mod install;
 pub mod plan;
 pub mod plugins;
@@ -12,3 +14,4 @@ pub mod protection;
 pub mod rehearsal;
 pub mod retire;
 pub mod waiting;
+pub mod waits;

@@ -10,6 +10,7 @@
 
 pub mod decide;
 pub mod policy;
+pub mod repair;
 pub mod roots;
 pub mod step;
 
@@ -174,7 +175,8 @@ impl Access {
     async fn perform(&mut self, step: Step, leader: Leader<'_>, now: Timestamp) -> Round {
         let [before, after] = points("access", step.name());
         self.faults.reached(&before);
-        let done = self.execute(step, leader, now).await;
+        let keys = self.keys.clone();
+        let done = self.execute(step, leader, &keys.root_token, now).await;
         self.faults.reached(&after);
         match done {
             Ok(()) => {

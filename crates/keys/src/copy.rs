@@ -26,15 +26,18 @@ pub async fn copy(
     to: &dyn KeyStore,
     random: &dyn Random,
 ) -> Result<Copied, CustodyError> {
-    probe::store(to, random).await?;
-    let mut copied = Copied::default();
+    // Find every conflict first: a newer object beside another cluster's keys would hide them.
+    let (mut copied, mut absent) = (Copied::default(), Vec::new());
     for name in names(from).await? {
         let Some(object) = from.read(&name).await? else { continue };
         copied.objects += 1;
-        if holds(to, &name, &object.bytes).await? {
-            copied.before += 1;
-            continue;
+        match holds(to, &name, &object.bytes).await? {
+            true => copied.before += 1,
+            false => absent.push((name, object)),
         }
+    }
+    probe::store(to, random).await?;
+    for (name, object) in absent {
         to.create(&name, &object.bytes).await?;
         if !holds(to, &name, &object.bytes).await? {
             let place = to.describe();

@@ -41,6 +41,7 @@ pub mod step;
 mod execute;
 mod observe;
 mod pace;
+mod replace;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -53,6 +54,7 @@ use vaultyard_model::port::custody::{KeyEncryption, KeyStore};
 use vaultyard_model::port::host::Host;
 use vaultyard_model::port::server::{Operator, Server};
 use vaultyard_model::port::volume::Volume;
+use vaultyard_model::usage::Meter;
 use vaultyard_model::{ClusterName, ServerName, Software};
 
 pub(crate) use self::execute::of_other_keys;
@@ -161,6 +163,8 @@ pub struct Unsealer {
     ports: Ports,
     memory: Memory,
     secrets: Secrets,
+    /// The progress of the process with this id, while it does not answer.
+    meter: Option<(u32, Meter)>,
     failures: u32,
     last: Option<Reason>,
 }
@@ -169,7 +173,7 @@ impl Unsealer {
     /// An unsealer that knows nothing yet.
     pub fn new(subject: Subject, ports: Ports) -> Self {
         let (memory, secrets) = (Memory::default(), Secrets::default());
-        Self { subject, ports, memory, secrets, failures: 0, last: None }
+        Self { subject, ports, memory, secrets, meter: None, failures: 0, last: None }
     }
 
     /// Looks, decides and does at most one step.

@@ -22,6 +22,7 @@ pub mod generate_root;
 pub mod initialise;
 pub mod last_unsealed;
 pub mod loss;
+pub mod owner;
 pub mod probe;
 pub mod record;
 pub mod rekey;

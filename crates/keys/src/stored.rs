@@ -200,6 +200,12 @@ fn unreadable(store: &dyn KeyStore, error: CustodyError) -> LoadError {
 }
 
 impl Stored {
+    /// Returns the generation of the stored keys, without decrypting them.
+    pub fn generation(&self) -> Option<&Generation> {
+        let (attempt, _) = self.keys.as_ref()?;
+        self.intents.iter().find(|intent| intent.attempt == *attempt)
+    }
+
     /// The number of the next rekey.
     pub fn next_rekey(&self) -> u32 {
         self.rekeys.last().map_or(0, |last| last.number) + 1

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 
+use crate::usage::Usage;
 use crate::{ServerName, Version};
 
 /// All that was seen in one round.
@@ -87,6 +88,8 @@ pub struct ServerSeen {
     pub last_end: Option<LastEnd>,
     /// Room left on the disk that holds its data, in bytes; `None` when that cannot be told.
     pub free_bytes: Option<u64>,
+    /// What its process has used so far; `None` when the process is on another machine.
+    pub usage: Option<Usage>,
 }
 
 impl ServerSeen {
@@ -103,6 +106,12 @@ impl ServerSeen {
     /// The id of its process, while that runs.
     pub fn pid(&self) -> Option<u32> {
         self.process.pid()
+    }
+
+    /// Returns whether it answers `sys/health`, which takes no lock, but not `sys/leader`. The
+    /// server holds its state lock during a restore, a seal migration and the setup of a new leader.
+    pub fn holds_state_lock(&self) -> bool {
+        self.state().is_some_and(State::is_unsealed) && self.raft.is_none()
     }
 }
 
@@ -252,6 +261,17 @@ pub enum Probe {
     Read(Duration),
     /// Answered, but not with the value: the server lives. Holds what it said.
     Answered(String),
+    /// Answered with a server error, as the leader then answers its clients too.
+    Failing {
+        /// The leader that was asked.
+        leader: ServerName,
+        /// The time from the first of these errors to the last.
+        lasted: Duration,
+        /// How many in a row.
+        times: u32,
+        /// The last error.
+        error: String,
+    },
     /// No answer within the deadline.
     Silent {
         /// The leader that was asked.

@@ -4,7 +4,9 @@ use std::time::Duration;
 
 use jiff::{SignedDuration, Timestamp};
 use ssh_key::PrivateKey;
-use vaultyard_delivery::approval::{self, Accepted, FORMAT, Signed, Statement, enough, judge};
+use vaultyard_delivery::approval::{
+    self, Accepted, FORMAT, Signed, Statement, enough, judge, unattainable,
+};
 use vaultyard_delivery::canonical::Digest;
 use vaultyard_delivery::log::{Event, Log};
 use vaultyard_delivery::protection::{Permit, maintenance};
@@ -135,6 +137,13 @@ impl Folder {
         now: Timestamp,
     ) -> Result<Result<Vec<Accepted>, String>, Failure> {
         let Subject { digest, release } = subject;
+        // The release's own policy judges the next release, so it must be possible to meet it.
+        let is_new = log.standing().accepted.as_ref() != Some(digest);
+        let next =
+            release.and_then(|it| it.environments.get(environment.as_str())?.policy.as_ref());
+        if let Some(obstacle) = next.filter(|_| is_new).and_then(|it| unattainable(it, now)) {
+            return Err(bad_input(PipelineError::Unattainable(environment.clone(), obstacle)));
+        }
         let Some(policy) = self.policy(environment, log, *release)? else {
             return Ok(Ok(Vec::new()));
         };

@@ -1,19 +1,16 @@
-//! What a person decides: that a release comes, that it goes, and that an environment is changed without one.
+//! What a person decides: that a release is promoted, and that an environment is changed without one.
 
 use std::path::Path;
 
 use jiff::Timestamp;
 use vaultyard_delivery::canonical::Digest;
-use vaultyard_delivery::course::{Next, Stage};
-use vaultyard_delivery::log::{Approved, Event};
+use vaultyard_delivery::log::{Approved, Event, Log};
 use vaultyard_durable as durable;
 use vaultyard_model::ClusterName;
-use vaultyard_runtime::failure::{Failure, bad_input, cannot, failed, refused};
+use vaultyard_runtime::failure::{Failure, bad_input, cannot, refused};
 use vaultyard_target_local::state::paths::PROTECTED;
 
-use crate::steps::take;
-use crate::way::name;
-use crate::{PipelineError, Subject, Way, notify, way_back};
+use crate::{PipelineError, Subject, Way, notify};
 
 /// Whether this is the state directory of an environment that nobody may change by hand now.
 #[must_use]
@@ -37,16 +34,21 @@ pub(crate) async fn protect(
     if !state.join("state.json").exists() {
         return Ok(());
     }
-    let until = log.entries().iter().rev().find_map(|entry| match entry.event {
-        Event::Maintenance { until, .. } => Some(until.to_string()),
-        _ => None,
-    });
+    let until = maintenance_end(&log).map(|until| until.to_string());
     let file = state.join(PROTECTED);
     let noted = match folder.policy(environment, &log, None)? {
         Some(_) => durable::replace(&file, until.unwrap_or_default().as_bytes(), 0o600),
         None => durable::remove(&file),
     };
     noted.map_err(cannot("change", &file))
+}
+
+/// Returns when the last maintenance ends.
+pub(crate) fn maintenance_end(log: &Log) -> Option<Timestamp> {
+    log.entries().iter().rev().find_map(|entry| match entry.event {
+        Event::Maintenance { until, .. } => Some(until),
+        _ => None,
+    })
 }
 
 /// Lets people change an environment, which runs the way's release, for as long as the approvals of that hold.
@@ -90,47 +92,4 @@ pub async fn promote(
         note(Event::Resumed { reason: reason.to_owned() }).await?;
     }
     note(Event::Promoted { reason: reason.to_owned() }).await
-}
-
-/// Takes an environment from the way's release back to an earlier one; without a name to the last one that was verified there. Returns
-/// how people call that one.
-///
-/// # Errors
-/// There is no such release, no safe way to it, or that fails too.
-pub async fn roll_back(
-    way: &Way<'_>,
-    environment: &ClusterName,
-    to: Option<Digest>,
-    reason: &str,
-) -> Result<String, Failure> {
-    let _lock = way.folder.lock()?;
-    let (log, from) = (way.folder.history(environment)?, &way.release.0);
-    let standing = log.standing();
-    // The command that was interrupted is repeated, and goes no further back.
-    let begun = way_back::is_under_way(&log)
-        .then(|| from.clone())
-        .filter(|_| standing.interrupted.is_some());
-    let to = to.or(begun).or(standing.last_good);
-    let to = to.ok_or_else(|| bad_input(PipelineError::NothingBefore(environment.clone())))?;
-    let mut of_it = log.entries().iter().filter(|it| it.release.as_ref() == Some(&to));
-    if !of_it.any(|it| matches!(it.event, Event::Verified { .. })) {
-        let (environment, release) = (environment.clone(), name(way, &to));
-        return Err(refused(PipelineError::NeverVerified { environment, release }));
-    }
-    if let Some(class) = way_back::barred(way, environment, &log, &to)? {
-        return Err(refused(PipelineError::NoWayBack(environment.clone(), class.to_string())));
-    }
-    way.note(environment, from, Event::RolledBack { to: to.clone(), reason: reason.to_owned() })
-        .await?;
-    if standing.frozen.is_some() {
-        way.note(environment, from, Event::Resumed { reason: reason.to_owned() }).await?;
-    }
-    for next in [Next::Apply, Next::Verify] {
-        let stage =
-            Stage { environment: environment.clone(), release: to.clone(), next, goes_on: true };
-        let taken = take(way, &stage).await;
-        notify::tell(way).await;
-        taken?.map_err(|why| failed(PipelineError::Command(why)))?;
-    }
-    Ok(name(way, &to))
 }

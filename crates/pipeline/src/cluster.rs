@@ -73,6 +73,11 @@ impl Cluster<'_> {
         self.with_document(&["plan"], self.of_images()).await
     }
 
+    /// Runs `rollback --restore` to this release, with `--dry-run` or `--yes`.
+    pub(crate) async fn restore(&self, mode: &str) -> Result<String, Failure> {
+        self.with_document(&["rollback", "--restore", mode, PATIENCE], self.of_images()).await
+    }
+
     /// What cannot be read here, the command reports.
     fn takes_a_restart(&self) -> bool {
         let new = vaultyard_manifest::parse(

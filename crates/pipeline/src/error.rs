@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use vaultyard_delivery::approval::Refused;
+use vaultyard_delivery::approval::{Obstacle, Refused};
 use vaultyard_delivery::log::{LogError, Untrusted};
 use vaultyard_model::ClusterName;
 
@@ -31,6 +31,25 @@ pub enum PipelineError {
         /// Which.
         namespace: String,
     },
+    /// Two environments would use the same store or host name.
+    #[error(
+        "{one} and {other} would share {what}; set {field} to another value in the overlay of one of them"
+    )]
+    Shared {
+        /// One of them.
+        one: ClusterName,
+        /// The other.
+        other: ClusterName,
+        /// What they would share.
+        what: String,
+        /// The field that names it.
+        field: &'static str,
+    },
+    /// After this release, no other could be approved.
+    #[error(
+        "cannot accept the approval policy of {0}: {1}; add approvers, or lower approvals.required"
+    )]
+    Unattainable(ClusterName, Obstacle),
     /// Pods need images.
     #[error("a release for Kubernetes names both images by digest")]
     NoImages,
@@ -103,8 +122,18 @@ pub enum PipelineError {
     #[error("{0} has no release yet")]
     NothingRuns(ClusterName),
     /// Something would be lost, or refused.
-    #[error("{0} cannot go back there: {1}")]
-    NoWayBack(ClusterName, String),
+    #[error("cannot roll back {environment}: {why}")]
+    NoWayBack {
+        /// The environment.
+        environment: ClusterName,
+        /// The reason.
+        why: String,
+        /// Whether a rollback with a restore is possible.
+        restores: bool,
+    },
+    /// A restore in a protected environment needs an approved maintenance.
+    #[error("cannot restore a snapshot in {0}: it is protected, and no maintenance is approved")]
+    NeedsMaintenance(ClusterName),
     /// Too few approvals.
     #[error("maintenance of {0} waits for approvals: {1}")]
     NoMaintenance(ClusterName, String),
@@ -118,7 +147,7 @@ pub enum PipelineError {
     #[error("somebody else has written to the log of {0} meanwhile; run the command again")]
     Overtaken(ClusterName),
     /// One of two logs was written anew.
-    #[error("the log of {environment} in {bucket} is another one than {}; remove the wrong one", file.display())]
+    #[error("the log of {environment} in {bucket} is another one than {}; compare them, and move the wrong one away", file.display())]
     Diverged {
         /// Whose.
         environment: ClusterName,

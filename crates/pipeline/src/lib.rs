@@ -3,6 +3,7 @@
 //! Each environment is a cluster of its own, changed by the same commands that a person would give it (`cluster`). What was done is
 //! in its log (`logs`), from which every call goes on.
 
+mod apart;
 mod approvals;
 mod bucket;
 mod by_hand;
@@ -19,6 +20,7 @@ mod place;
 mod plan;
 mod rehearsal;
 mod releases;
+mod rollback;
 mod steps;
 mod verdicts;
 mod verify;
@@ -28,13 +30,14 @@ mod way_back;
 mod written;
 
 pub use approvals::{Approval, Subject};
-pub use by_hand::{begin_maintenance, is_protected, promote, roll_back};
+pub use by_hand::{begin_maintenance, is_protected, promote};
 pub use cluster::BY_DELIVERY;
 pub use deliver::{Ending, deliver, deliver_written, environment_of};
 pub use error::PipelineError;
 pub use folder::Folder;
 pub use place::Place;
 pub use plan::Plan;
+pub use rollback::{Data, plan_restore, roll_back};
 pub use vulnerabilities::Vulnerabilities;
 pub use way::Way;
 pub use written::{Written, pipeline, pipeline_of};

@@ -12,8 +12,8 @@ use vaultyard_model::pipeline::{Approvals, Environment, Pipeline, Rehearsal};
 use vaultyard_runtime::error::RuntimeError;
 use vaultyard_runtime::failure::{Failure, bad_input};
 
-use crate::PipelineError;
-use crate::documents::{declared, document, target};
+use crate::documents::{declared, target};
+use crate::{PipelineError, apart};
 
 /// A pipeline and the release of what its files say.
 pub struct Written {
@@ -105,9 +105,7 @@ impl Written {
             definition: Some(definition),
         };
         can_be_copied(&pipeline, &release)?;
-        if release.images.is_some() {
-            apart(&pipeline, &release)?;
-        }
+        apart::check(&pipeline, &release)?;
         Ok(Self { pipeline, release })
     }
 }
@@ -117,26 +115,6 @@ fn can_be_copied(pipeline: &Pipeline, release: &Release) -> Result<(), Failure> 
     {
         if declared(release, of)?.servers.bucket.is_some() {
             return Err(bad_input(PipelineError::NoCopy(of.clone())));
-        }
-    }
-    Ok(())
-}
-
-/// On Kubernetes each environment needs a namespace of its own.
-fn apart(pipeline: &Pipeline, release: &Release) -> Result<(), Failure> {
-    let mut seen = BTreeMap::new();
-    for name in pipeline.environments.iter().map(|it| &it.name) {
-        let document = document(pipeline, release, name)?;
-        // That of a rehearsal may be too long.
-        let parsed =
-            vaultyard_manifest::parse(name.as_str(), format!("{document:#}"), Target::Kubernetes);
-        let namespace = parsed.map_err(wrong)?.namespace.to_string();
-        if let Some(one) = seen.insert(namespace.clone(), name.to_string()) {
-            return Err(bad_input(PipelineError::SameNamespace {
-                one,
-                other: name.to_string(),
-                namespace,
-            }));
         }
     }
     Ok(())

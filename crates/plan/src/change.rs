@@ -284,7 +284,7 @@ mod tests {
         let minor = refuse(&old, &of("2.6.2"));
         assert!(minor.iter().all(Fault::is_refused_passage));
         let minor = minor.iter().map(Fault::to_string).collect::<Vec<_>>().join("\n");
-        let expected = "spec.servers.version was 2.7.2 and is 2.6.2 now: 2.6 cannot lead on";
+        let expected = "spec.servers.version was 2.7.2 and is 2.6.2 now: 2.6 cannot read data";
         assert!(minor.starts_with(expected), "{minor}");
     }
 

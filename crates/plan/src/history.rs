@@ -1,70 +1,123 @@
-//! What of the past the decisions need. Folded over the rounds of observation, so that nothing
-//! else has to remember.
+//! The part of the past that decisions depend on, folded over the rounds of observation.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use vaultyard_model::ServerName;
-use vaultyard_model::observed::Observed;
+use vaultyard_model::observed::{Observed, Probe, ServerSeen};
 use vaultyard_model::status::Phase;
+use vaultyard_model::usage::{Meter, Usage};
 
-/// The past, as far as it counts. Moments are those of [`Observed::uptime`].
+use crate::life::{Ailment, Remedy};
+
+/// What earlier rounds have shown. Times are on the clock of [`Observed::uptime`].
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct History {
-    /// Whether the cluster counts as serving: it has been `Ready` since this history began, or is
-    /// waited for no longer. From then on what it lacks is a degradation.
+    /// Whether the cluster has been `Ready`, or the wait for that is over. From then on, anything
+    /// that it lacks makes it `Degraded`.
     pub in_service: bool,
-    /// Since when a majority is unsealed and nobody is active.
+    /// Since when a quorum is unsealed and no server is active.
     pub leaderless_since: Option<Duration>,
-    /// The running servers that do not answer `sys/health` in time.
-    pub silent: BTreeMap<ServerName, Silence>,
-    /// What was done about life, newest last, within the present trouble.
+    /// The server processes that run on this machine.
+    pub processes: BTreeMap<ServerName, Process>,
+    /// How often in a row each server was killed before it had ever answered.
+    pub failed_starts: BTreeMap<ServerName, u32>,
+    /// The restarts during the current incident, newest last.
     pub ended: Vec<(ServerName, Duration)>,
+    /// The leaders that were restarted for failing requests since the last successful read.
+    pub handed_over: BTreeSet<ServerName>,
 }
 
-/// The silence of one process; the next process under the same name begins anew.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Silence {
-    /// Whose.
+/// The history of one process. Its successor starts with none.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Process {
+    /// Its process id.
     pub pid: u32,
-    /// Since when.
-    pub since: Duration,
+    /// Whether it has ever answered `sys/health`.
+    pub has_answered: bool,
+    /// Since when it does not answer `sys/health`.
+    pub silent_since: Option<Duration>,
+    /// Its progress since it showed a symptom; `None` while it shows none.
+    pub meter: Option<Meter>,
 }
 
 impl History {
-    /// The history after one more round. `quorum` is how many servers are a majority.
+    /// Returns the history after one more round.
     #[must_use]
     pub fn after(mut self, seen: &Observed, quorum: usize) -> Self {
         let leaderless = seen.leader().is_none() && seen.unsealed() >= quorum;
         self.leaderless_since = leaderless.then(|| self.leaderless_since.unwrap_or(seen.uptime));
-        let before = std::mem::take(&mut self.silent);
+        let before = std::mem::take(&mut self.processes);
         for (server, of_it) in &seen.servers {
-            if let (Some(pid), Err(_)) = (of_it.pid(), &of_it.health) {
-                let noted = before.get(server).filter(|silence| silence.pid == pid).copied();
-                let silence = noted.unwrap_or(Silence { pid, since: seen.uptime });
-                self.silent.insert(server.clone(), silence);
+            let Some(pid) = of_it.pid() else { continue };
+            let known = before.get(server).filter(|process| process.pid == pid).copied();
+            let blocks = matches!(&seen.probe, Probe::Silent { leader, .. } if leader == server);
+            let process = known.unwrap_or(Process { pid, ..Process::default() });
+            // What a leader writes to its log is its own work, as in a seal migration.
+            let follows = seen.leader().is_some_and(|leader| leader != server);
+            let usage = of_it
+                .usage
+                .map(|it| Usage { log_written: it.log_written.filter(|_| follows), ..it });
+            let process = process.after(of_it, usage, leaderless || blocks, seen.uptime);
+            if process.has_answered {
+                self.failed_starts.remove(server);
             }
+            self.processes.insert(server.clone(), process);
         }
-        if seen.leader().is_some() && self.silent.is_empty() {
+        let all_answer = self.processes.values().all(|process| process.silent_since.is_none());
+        if seen.leader().is_some() && all_answer {
             self.ended.clear();
+        }
+        if seen.serves() {
+            self.handed_over.clear();
         }
         self
     }
 
-    /// The history after this phase was found. `overdue` is whether nobody waits for `Ready` any
-    /// more.
+    /// Returns the history after this phase was found. `overdue` is whether the wait for `Ready` is
+    /// over.
     #[must_use]
     pub fn after_phase(mut self, phase: Phase, overdue: bool) -> Self {
         self.in_service |= overdue || phase == Phase::Ready;
         self
     }
 
-    /// The history after a server was ended because of how it lived.
+    /// Returns the history after the watchdog has applied this remedy.
     #[must_use]
-    pub fn after_ending(mut self, server: ServerName, uptime: Duration) -> Self {
-        self.silent.remove(&server);
+    pub fn after_remedy(mut self, remedy: &Remedy, uptime: Duration) -> Self {
+        let server = &remedy.server;
+        if let Some(process) = self.processes.get_mut(server) {
+            (process.silent_since, process.meter) = (None, None);
+            if !process.has_answered {
+                *self.failed_starts.entry(server.clone()).or_default() += 1;
+            }
+        }
+        if matches!(remedy.why, Ailment::Failing(_)) {
+            self.handed_over.insert(server.clone());
+        }
         self.leaderless_since = None;
-        self.ended.push((server, uptime));
+        self.ended.push((server.clone(), uptime));
+        self
+    }
+}
+
+impl Process {
+    fn after(
+        mut self,
+        seen: &ServerSeen,
+        usage: Option<Usage>,
+        suspect: bool,
+        now: Duration,
+    ) -> Self {
+        let silent = seen.health.is_err();
+        self.has_answered |= !silent;
+        self.silent_since = silent.then(|| self.silent_since.unwrap_or(now));
+        self.meter = match (self.meter, usage) {
+            _ if !silent && !suspect => None,
+            (Some(meter), Some(usage)) => Some(meter.after(now, usage)),
+            (None, Some(usage)) => Some(Meter::start(now, usage)),
+            (meter, None) => meter,
+        };
         self
     }
 }

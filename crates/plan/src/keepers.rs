@@ -59,12 +59,13 @@ impl Shown {
 }
 
 /// All of them, in the order in which `status` names them.
-pub static ALL: [&Row; 17] = [
+pub static ALL: [&Row; 18] = [
     &UNSEALER,
     &CONFIGURATION,
     &ACCESS,
     &LOGINS,
     &KEY_CHECK,
+    &OWNERSHIP,
     &CERTIFICATES,
     &PUBLIC_CERTIFICATE,
     &NAMES,
@@ -103,6 +104,17 @@ pub static KEY_CHECK: Row = Row {
         waits: ["Lost"; 2],
     }),
     ..row("custody", Told::OfLeader)
+};
+/// Claims the stores outside the cluster, and reports those that another cluster owns.
+pub static OWNERSHIP: Row = Row {
+    trusted: true,
+    quiet: true,
+    condition: Some(Shown {
+        kind: "StoresOwned",
+        holds: ("Owned", "no other cluster owns a store of this one"),
+        waits: ["Unknown", "Foreign"],
+    }),
+    ..row("ownership", Told::OfLeader)
 };
 /// Renews certificates and has them served.
 pub static CERTIFICATES: Row = row("certificates", Told::OfEveryServer);

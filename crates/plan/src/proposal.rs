@@ -219,8 +219,8 @@ pub fn way_back(before: &Version, after: &Version, passage: Passage, kept: Befor
              server of {after} has led: what was written after them would be lost"
         ),
         (Passage::OneWay, Before::Snapshot) => format!(
-            "none but that snapshot, once a server of {after} has led: what was written after it would \
-             be lost"
+            "none but that snapshot (`rollback --restore`), once a server of {after} has led: what was \
+             written after it would be lost"
         ),
         (Passage::OneWay, Before::Nothing) => {
             format!(
@@ -302,7 +302,7 @@ Plan: the running servers take over the new log level; none is restarted.";
 Plan: 3 servers are replaced one after another, the leader last; requests wait for a moment while \
 another one takes its place.
   snapshot    one is taken first
-  way back    none but that snapshot, once a server of 2.7.2 has led: what was written after it would \
+  way back    none but that snapshot (`rollback --restore`), once a server of 2.7.2 has led: what was written after it would \
 be lost";
         assert_eq!(proposal(3, "2.7.2", 1), expected);
         let old = Version::new("2.6.2").unwrap();

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use jiff::{SignedDuration, Timestamp};
 use vaultyard_model::duration::Short;
-use vaultyard_model::observed::{Exit, Observed, Probe, ProcessSeen, ServerSeen, State};
+use vaultyard_model::observed::{Exit, LastEnd, Observed, Probe, ProcessSeen, ServerSeen, State};
 use vaultyard_model::{ServerName, Version};
 
 /// One reason why a server is not as it should be.
@@ -28,6 +28,8 @@ pub enum Shortfall {
     },
     /// It does not answer though it runs, as far as can be seen; and how.
     Silent(String),
+    /// It does not answer, and its previous process failed a moment ago.
+    Restarting(Exit),
     /// It holds no cluster's data yet.
     Uninitialised,
     /// It is sealed.
@@ -81,6 +83,7 @@ impl Shortfall {
             | Self::Held(_)
             | Self::Ended { .. }
             | Self::Silent(_)
+            | Self::Restarting(_)
             | Self::Uninitialised
             | Self::Sealed
             | Self::Removed
@@ -110,6 +113,9 @@ impl fmt::Display for Shortfall {
                 write!(f, "; it is started again in {}", Short(*again))
             }
             Self::Silent(how) => write!(f, "it {how}"),
+            Self::Restarting(exit) => {
+                write!(f, "its process ended ({}); the new one does not answer yet", ExitText(exit))
+            }
             Self::Uninitialised => f.write_str("it is not initialised: it has not joined yet"),
             Self::Sealed => f.write_str("it is sealed"),
             Self::Removed => f.write_str(
@@ -173,6 +179,10 @@ pub fn of(server: &ServerName, seen: &Observed, wanted: &Version) -> Vec<Shortfa
         return all;
     }
     let health = match &of_it.health {
+        Err(_) if let Some(exit) = recent_failure(of_it, seen.at) => {
+            all.push(Shortfall::Restarting(exit.clone()));
+            return all;
+        }
         Err(error) => {
             all.push(Shortfall::Silent(match of_it.process {
                 ProcessSeen::Running { .. } => format!("runs but {error}"),
@@ -221,6 +231,17 @@ fn of_process(of_it: &ServerSeen, now: Timestamp) -> Option<Shortfall> {
     }
 }
 
+/// Kubelet waits up to five minutes before it restarts a container.
+const RECENT: SignedDuration = SignedDuration::from_mins(6);
+
+/// Returns the last exit if the server failed with an error message: that says more than a refused connection.
+fn recent_failure(of_it: &ServerSeen, now: Timestamp) -> Option<&Exit> {
+    let LastEnd { exit, at } = of_it.last_end.as_ref()?;
+    let failed =
+        exit.code.is_some_and(|code| code != 0) && exit.signal.is_none() && exit.reason.is_some();
+    (failed && now.duration_since(*at) < RECENT).then_some(exit)
+}
+
 /// The time until a moment; zero when it has passed.
 fn until(moment: Timestamp, now: Timestamp) -> Duration {
     let left: SignedDuration = moment.duration_since(now);
@@ -229,7 +250,7 @@ fn until(moment: Timestamp, now: Timestamp) -> Duration {
 
 /// The raft index gate: 429 does not mean "caught up". A server that was just unsealed follows
 /// only when it knows the leader and has applied what the leader has committed.
-fn behind(of_it: &ServerSeen, seen: &Observed) -> Option<Shortfall> {
+pub(crate) fn behind(of_it: &ServerSeen, seen: &Observed) -> Option<Shortfall> {
     let raft = match &of_it.raft {
         Some(raft) if !raft.leader_address.is_empty() => raft,
         _ => return Some(Shortfall::KnowsNoLeader),
@@ -325,6 +346,24 @@ pub(crate) mod tests {
             &["its process ended (exit code 2: no space left on its disk; make room, nothing is \
                lost), 3 times in a row; it is started again in 4.0s"],
         );
+    }
+
+    #[test]
+    fn a_server_that_fails_at_start_is_described_by_its_error() {
+        let failed = |seen: &mut Observed, ago| {
+            let reason = Some("cannot parse the configuration".to_owned());
+            let exit = Exit { code: Some(1), signal: None, reason, no_space: false };
+            last(seen).last_end = Some(LastEnd { exit, at: healthy().at - ago });
+            last(seen).process = ProcessSeen::Elsewhere;
+            last(seen).health = Err("refuses connections".to_owned());
+        };
+        check(
+            |seen| failed(seen, SignedDuration::from_secs(1)),
+            &[
+                "its process ended (exit code 1: cannot parse the configuration); the new one does not answer yet",
+            ],
+        );
+        check(|seen| failed(seen, RECENT), &["it refuses connections"]);
     }
 
     #[test]

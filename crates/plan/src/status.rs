@@ -15,6 +15,7 @@ use vaultyard_model::{Cluster, ServerName};
 
 use crate::history::History;
 use crate::keepers::{self, Reports};
+use crate::life;
 use crate::production;
 use crate::shortfall::{self, ExitText, Shortfall};
 use crate::versions;
@@ -76,6 +77,11 @@ fn server(site: &Site, input: &Input<'_>, unsealer: Option<&Waiting>) -> ServerS
     let lacks = shortfall::of(&site.name, input.seen, &input.cluster.servers.version);
     let mut why: Vec<String> = lacks.iter().map(Shortfall::to_string).collect();
     why.extend(seen.and_then(|seen| starved(seen, input.seen.at)));
+    if let Probe::Failing { leader, error, .. } = &input.seen.probe
+        && *leader == site.name
+    {
+        why.push(format!("it leads, but fails every request: {error}"));
+    }
     why.extend(unsealer.map(|waiting| waiting.reason.clone()));
     ServerStatus {
         name: site.name.clone(),
@@ -135,7 +141,7 @@ fn phase(input: &Input<'_>, servers: &[ServerStatus]) -> (Phase, String) {
         .or_else(|| waits(&keepers::KEY_CHECK))
         .or_else(|| waits(&keepers::ACCESS))
         .or_else(|| waits(&keepers::LOGINS))
-        .or_else(|| unread(&input.seen.probe))
+        .or_else(|| unread(input.seen, input.history))
         .or_else(|| leaderless(input.seen))
         .or_else(|| input.unreachable.map(str::to_owned))
         .or_else(|| waits(&keepers::CERTIFICATES));
@@ -210,11 +216,16 @@ fn ready_sentence(input: &Input<'_>) -> String {
     }
 }
 
-fn unread(probe: &Probe) -> Option<String> {
-    match probe {
+fn unread(seen: &Observed, history: &History) -> Option<String> {
+    match &seen.probe {
         Probe::Read(_) => None,
         Probe::NotTried => Some("no test read through the leader has succeeded yet".to_owned()),
-        Probe::Answered(error) => Some(format!("the test read through the leader failed: {error}")),
+        Probe::Answered(error) | Probe::Failing { error, .. } => {
+            Some(format!("the test read through the leader failed: {error}"))
+        }
+        Probe::Silent { leader, lasted, .. } if life::is_busy(leader, seen, history, *lasted) => {
+            Some("the leader is busy, for example with a restore, and answers no reads".to_owned())
+        }
         Probe::Silent { times, .. } => {
             Some(format!("the leader has not answered the last {times} test reads"))
         }

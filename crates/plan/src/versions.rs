@@ -18,6 +18,9 @@ pub use self::removed::{Lost, lost, plugins_come_first, removes_any};
 use self::table::{LATER_MINORS, PAIRS, Release, WAYS, Way};
 pub use self::vulnerable::{Vulnerable, outdated, vulnerable};
 
+const RESTORE: &str =
+    "the only rollback is a snapshot from before the upgrade: `vaultyard rollback --restore`";
+
 /// What a change of version is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Passage {
@@ -156,13 +159,15 @@ impl Display for NoWayBack {
                  goes forward again"
             ),
             Self::Passed { towards, refused, snapshot, taken } => {
-                write!(f, "{towards} has led since: {refused}. ")?;
+                let to = &refused.to;
+                let why = if refused.why == Why::Unproven { "is not known to" } else { "cannot" };
+                write!(f, "cannot roll back: {towards} has led, and {to} {why} read its data. ")?;
                 match snapshot {
                     Some(snapshot) => write!(
                         f,
-                        "The data of before is in the snapshot {snapshot} of {taken:.0}; restoring it loses everything that was written after it"
+                        "The old data is in the snapshot {snapshot} of {taken:.0}; restoring it loses everything that was written after it"
                     ),
-                    None => write!(f, "No snapshot was wanted before the change of {taken:.0}"),
+                    None => write!(f, "No snapshot was taken before the upgrade of {taken:.0}"),
                 }
             }
         }
@@ -212,17 +217,12 @@ impl Display for Refused {
         let (old, new) = (from.minor(), to.minor());
         match why {
             Why::Older => {
-                return write!(
-                    f,
-                    "{new} cannot lead on what {old} has written; the way back to an older minor is \
-                     a snapshot that was taken under it"
-                );
+                return write!(f, "{new} cannot read data that {old} has written; {RESTORE}");
             }
             Why::Unproven => {
                 return write!(
                     f,
-                    "{to} was never seen to lead on what {from} has written; the way back is a snapshot \
-                     that was taken under it"
+                    "{to} is not known to read data that {from} has written; {RESTORE}"
                 );
             }
             Why::Broken(Way { goes, source, .. }) => {
@@ -256,7 +256,7 @@ mod tests {
         assert_eq!(barred("2.6.2", "2.7.2"), None);
         assert_eq!(barred("2.7.2", "2.7.1"), None);
         let why = barred("2.7.2", "2.6.2").unwrap();
-        assert!(why.starts_with("a server of 2.7.2 leads: 2.6 cannot lead on"), "{why}");
+        assert!(why.starts_with("a server of 2.7.2 leads: 2.6 cannot read data"), "{why}");
         assert!(why.ends_with("; declare 2.7.2 again"), "{why}");
     }
 
@@ -280,14 +280,14 @@ mod tests {
         let half = change(&["2.6.1", "2.6.2"], "2.7.2", false);
         assert_eq!(back(&half, "2.7.2"), Ok(version("2.6.2")));
         let passed = back(&change(&["2.6.2"], "2.7.2", true), "2.7.2").unwrap_err().to_string();
-        assert!(passed.contains("20261129T225620Z") && passed.contains("2.6 cannot"), "{passed}");
+        assert!(passed.contains("20261129T225620Z") && passed.contains("2.6.2 cannot"), "{passed}");
         let unproven = change(&["2.7.2"], "2.7.3", true);
         let why = back(&unproven, "2.7.3").unwrap_err().to_string();
-        assert!(why.contains("2.7.2 was never seen to lead on what 2.7.3"), "{why}");
+        assert!(why.contains("2.7.2 is not known to read its data"), "{why}");
         assert_eq!(back(&change(&["2.7.2"], "2.7.3", false), "2.7.3"), Ok(version("2.7.2")));
         let without = VersionChange { snapshot: None, ..change(&["2.6.2"], "2.7.2", true) };
         let passed = back(&without, "2.7.2").unwrap_err().to_string();
-        assert!(passed.contains("No snapshot was wanted"), "{passed}");
+        assert!(passed.contains("No snapshot was taken"), "{passed}");
     }
 
     #[test]
@@ -323,8 +323,7 @@ mod tests {
         assert_eq!(bao("2.7.2", "2.7.1"), Ok(Passage::BothWays));
         assert_eq!(bao("2.7.2", "2.7.3"), Ok(Passage::OneWay));
         assert_eq!(bao("2.7.3", "2.7.3"), Ok(Passage::BothWays));
-        let unproven = "2.7.2 was never seen to lead on what 2.7.3 has written; the way back is a \
-                        snapshot that was taken under it";
+        let unproven = format!("2.7.2 is not known to read data that 2.7.3 has written; {RESTORE}");
         assert_eq!(bao("2.7.3", "2.7.2").unwrap_err(), unproven);
         assert_eq!(bao("2.6.2", "2.7.2"), Ok(Passage::OneWay));
         assert_eq!(bao("2.5.3", "2.7.0"), Ok(Passage::OneWay));
@@ -341,8 +340,7 @@ mod tests {
         assert_eq!(bao("2.5.3", "2.8.0").unwrap_err(), unknown);
         let nowhere = "no way from 2.7 to this version is known; from 2.7 it is open to later releases of 2.7";
         assert_eq!(bao("2.7.2", "2.8.0").unwrap_err(), nowhere);
-        let older = "2.6 cannot lead on what 2.7 has written; the way back to an older minor is a \
-                     snapshot that was taken under it";
+        let older = format!("2.6 cannot read data that 2.7 has written; {RESTORE}");
         assert_eq!(bao("2.7.2", "2.6.2").unwrap_err(), older);
     }
 

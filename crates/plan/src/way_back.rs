@@ -72,7 +72,7 @@ impl Display for WayBack {
             }
             Self::Restore { versions: [before, after], kept: Before::Snapshot } => write!(
                 f,
-                "{before} cannot follow {after}; restoring the snapshot from before the change loses all that was written since"
+                "{before} cannot follow {after}; `rollback --restore` restores the snapshot from before the change, and loses all that was written since"
             ),
             Self::Restore { versions: [before, after], kept } => {
                 f.write_str(&proposal::way_back(before, after, Passage::OneWay, *kept))

@@ -63,6 +63,7 @@ fn server(life: Life, pid: u32, at: Timestamp) -> ServerSeen {
         reached: true,
         last_end: None,
         free_bytes: None,
+        usage: None,
     }
 }
 
@@ -188,7 +189,7 @@ proptest! {
                 history = history.after(&seen, QUORUM);
                 if let Some(remedy) = remedy(&seen, &history, 1) {
                     witness.judges(&seen, &remedy);
-                    history = history.after_ending(remedy.server, uptime);
+                    history = history.after_remedy(&remedy, uptime);
                 }
             }
         }

@@ -6,6 +6,7 @@ pub mod prerequisites;
 #[cfg(test)]
 mod sample;
 pub mod server_configuration;
+pub mod server_log;
 pub mod systemd;
 
 pub use server_configuration::{Owner, Paths, server_configuration};

@@ -109,6 +109,19 @@ pub enum RuntimeError {
     /// The last change of version cannot be undone.
     #[error("{0}")]
     NoWayBack(NoWayBack),
+    /// A file declares neither the current version nor that of the snapshot to restore.
+    #[error(
+        "cannot roll back to {}: it declares version {version}, and the snapshot is from {snapshot}",
+        file.display()
+    )]
+    NotOfSnapshot {
+        /// The file.
+        file: PathBuf,
+        /// The version in it.
+        version: vaultyard_model::Version,
+        /// The version that took the snapshot.
+        snapshot: vaultyard_model::Version,
+    },
     /// The keys are kept by the target itself.
     #[error("the document keeps the keys where the cluster is, or what opens them")]
     KeysBesideCluster,

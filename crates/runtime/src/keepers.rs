@@ -1,25 +1,21 @@
-//! The keepers of the engine that both targets run: the unsealer, and below it what keeps access.
+//! The keepers that both targets run.
 
 pub mod access;
 pub mod existing_certificate;
 pub mod image_policy;
 pub mod key_check;
 pub mod names;
+pub mod ownership;
 pub mod plugins;
 pub mod public_certificate;
 pub mod reload;
 pub mod restore_schedule;
 pub mod served_certificate;
 pub mod snapshot_schedule;
+pub mod unseal;
 
-use std::time::Duration;
-
-use async_trait::async_trait;
-use jiff::Timestamp;
 use tokio::sync::watch;
-use vaultyard_keys::initialise::reason::Reason;
-use vaultyard_keys::initialise::{self, Unsealer};
-use vaultyard_model::port::keeper::{Keeper, Report, Round, Waiting};
+use vaultyard_model::port::keeper::{Report, Waiting};
 
 /// What wakes a keeper that only its own clock wakes.
 pub fn never() -> watch::Receiver<()> {
@@ -45,23 +41,5 @@ impl After {
         }
         self.report = None;
         None
-    }
-}
-
-/// One server's unsealer.
-pub struct UnsealKeeper(pub Unsealer);
-
-#[async_trait]
-impl Keeper for UnsealKeeper {
-    async fn round(&mut self, now: Timestamp) -> Round {
-        let initialise::Round { did, held, next } = self.0.round(now).await;
-        Round {
-            did: did.map(|step| step.name()),
-            waiting: held.map(|reason| Waiting {
-                stuck: matches!(reason, Reason::Stuck(_)),
-                reason: reason.to_string(),
-            }),
-            next: next.max(Duration::ZERO),
-        }
     }
 }

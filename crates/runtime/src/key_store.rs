@@ -16,7 +16,7 @@ use vaultyard_keys::encryption::pkcs11::{ModuleKey, Pkcs11Encryption};
 use vaultyard_keys::encryption::transit::TransitEncryption;
 use vaultyard_model::ClusterName;
 use vaultyard_model::cluster::{
-    AwsRegion, Bucket, Encryption, GoogleKey, Keys, Prefix, Store, Web,
+    AwsRegion, Bucket, Encryption, GoogleKey, Keys, Prefix, Servers, Store, Web,
 };
 use vaultyard_model::port::custody::{KeyEncryption, KeyStore};
 use vaultyard_model::port::snapshots::SnapshotStore;
@@ -83,8 +83,11 @@ pub fn open_elsewhere(keys: &Keys) -> Result<Opened, Failure> {
     }
 }
 
-/// A store that is a service of its own; `None` when the target keeps the keys.
-fn elsewhere(store: &Store) -> Result<Option<Arc<dyn KeyStore>>, Failure> {
+/// Opens a store that is a service of its own; `None` when the target keeps the keys.
+///
+/// # Errors
+/// As [`open`].
+pub fn elsewhere(store: &Store) -> Result<Option<Arc<dyn KeyStore>>, Failure> {
     Ok(match store {
         Store::Directory { .. } | Store::KubernetesSecret => None,
         Store::GoogleStorage { bucket, prefix } => Some(Arc::new(of_google(bucket, prefix)?)),
@@ -106,6 +109,19 @@ pub fn for_snapshots(store: &Store) -> Option<Arc<dyn SnapshotStore>> {
         }
     };
     Some(opened.unwrap_or_else(|failure| Arc::new(Shut::of(store, &failure))))
+}
+
+/// Opens the bucket of the servers' data, for the records of its owner. The servers ignore them.
+pub(crate) fn of_data(servers: &Servers) -> Option<Arc<dyn KeyStore>> {
+    let (bucket, prefix) = (servers.bucket.clone()?, Prefix::new("vaultyard")?);
+    let store = match servers.environment.get("STORAGE_EMULATOR_HOST") {
+        Some(emulator) => {
+            let at = Web::of_emulator(emulator)?;
+            GoogleStorage::new(GoogleAccount::anonymous(), Some(&at), bucket, prefix).ok()?
+        }
+        None => of_google(&bucket, &prefix).ok()?,
+    };
+    Some(Arc::new(store))
 }
 
 fn of_google(bucket: &Bucket, prefix: &Prefix) -> Result<GoogleStorage, Failure> {

@@ -19,6 +19,7 @@ pub mod logging;
 pub mod metrics;
 pub mod milestones;
 pub mod names;
+pub mod ownership;
 pub mod plugins;
 pub mod progress;
 pub mod proxy;

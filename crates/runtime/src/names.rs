@@ -1,5 +1,6 @@
 //! The zone at a DNS provider that the document names, and who answers for it.
 
+use std::net::Ipv4Addr;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -9,7 +10,7 @@ use vaultyard_dns::client::key_file;
 use vaultyard_dns::client::name_servers::NameServers;
 use vaultyard_dns::client::powerdns::PowerDns;
 use vaultyard_dns::client::rfc2136::Rfc2136;
-use vaultyard_dns::plan::{Rules, plan};
+use vaultyard_dns::plan::{Instance, Rules, plan};
 use vaultyard_dns::registry::{Naming, TextKey};
 use vaultyard_google::{GoogleDns, ZoneChoice};
 use vaultyard_keys::encryption::read_private;
@@ -86,22 +87,42 @@ fn of_google(google: &GoogleCloudDns, host: &DnsName) -> Result<GoogleDns, Failu
     GoogleDns::new(account, emulator.as_ref(), choice).map_err(failed)
 }
 
-/// Takes the cluster's own name out of the zone, when its cluster goes. Where nothing is deleted without a person, it stays;
-/// whether it is gone.
-pub async fn withdraw(dns: &Dns, clock: Arc<dyn Clock>) -> Result<bool, Failure> {
-    let Some(Provider { zone, .. }) = Provider::of(dns, clock)? else { return Ok(true) };
+/// Returns how the cluster instance with this id appears in ownership records.
+pub fn instance(ownership: &Ownership, id: String) -> Instance {
+    Instance { id, trusts_owner_id: ownership.id_is_explicit, leaving: false }
+}
+
+/// Deletes the host name of a cluster that is destroyed, or releases it if the policy deletes
+/// nothing. `address` is where the cluster listened. Returns why the name stays, if it does.
+pub async fn withdraw(
+    dns: &Dns,
+    instance_id: String,
+    address: Option<Ipv4Addr>,
+    clock: Arc<dyn Clock>,
+) -> Result<Option<&'static str>, Failure> {
+    let Some(Provider { zone, .. }) = Provider::of(dns, clock)? else { return Ok(None) };
     let host = RecordName::of(&dns.host);
     let records = zone.records().await.map_err(failed)?;
     // Texts say whose a record is.
     let concerned = |set: &&RecordSet| set.name == host || set.kind == RecordKind::Txt;
     let records: Vec<_> = records.iter().filter(concerned).cloned().collect();
-    let naming = naming(&dns.ownership)?;
+    let mut at_host = records.iter().filter(|set| set.name == host && set.kind != RecordKind::Txt);
+    let leads_here =
+        |set: &RecordSet| address.is_some_and(|it| set.values.contains(&it.to_string()));
+    let trusts_owner_id = dns.ownership.id_is_explicit || at_host.clone().any(leads_here);
+    let instance = Instance { id: instance_id, trusts_owner_id, leaving: true };
+    let (owner, naming) = (&dns.ownership.id, &naming(&dns.ownership)?);
     let rules =
-        Rules { owner: &dns.ownership.id, policy: dns.policy, naming: &naming, approved: None };
-    for step in plan(&records, &[], &rules).steps {
+        Rules { owner, instance: Some(&instance), policy: dns.policy, naming, approved: None };
+    let steps = plan(&records, &[], &rules).steps;
+    for step in &steps {
         zone.change(&step.change).await.map_err(failed)?;
     }
-    Ok(dns.policy == DnsPolicy::Sync)
+    Ok(match dns.policy {
+        DnsPolicy::Sync if !steps.is_empty() || at_host.next().is_none() => None,
+        DnsPolicy::Sync => Some("because it is not this cluster's"),
+        _ => Some("as spec.dns.policy says"),
+    })
 }
 
 fn key(path: &Path) -> Result<key_file::Key, Failure> {

@@ -1,5 +1,7 @@
 //! What `vaultyard rollback` goes back to; the same on every target.
 
+pub mod restore;
+
 use vaultyard_model::port::rollout::VersionChange;
 use vaultyard_model::{Cluster, Version};
 use vaultyard_plan::change::is_otherwise;

@@ -30,6 +30,8 @@ use crate::system::SystemRandom;
 const PIECES: usize = 16;
 /// The longest that a server may take until what it was given is in place.
 pub const IN_PLACE: Duration = Duration::from_secs(300);
+/// The same while the server is too busy to answer.
+const LONGEST_RESTORE: Duration = Duration::from_hours(1);
 
 const PAUSE: Duration = Duration::from_millis(200);
 const SECOND: Duration = Duration::from_secs(1);
@@ -219,17 +221,22 @@ pub async fn put_in_place(
     until_forgotten(authorised).await
 }
 
-/// Waits until a snapshot is in place: the token was made after any snapshot, so whoever still knows it has other data.
+/// Waits until a snapshot is in place. The token is newer than any snapshot, so a server that still
+/// accepts it has the old data.
 pub(crate) async fn until_forgotten(authorised: Authorised<'_>) -> Result<(), Failure> {
     let began = Instant::now();
+    let mut last_busy = began;
     loop {
         match authorised.look_up_self().await {
             Err(CallError::Refused { status: 403, .. }) => return Ok(()),
-            _ if began.elapsed() < IN_PLACE => tokio::time::sleep(PAUSE).await,
-            _ => {
-                let late = RuntimeError::NotInPlace(IN_PLACE);
-                return Err(Failure::new(Kind::NotInTime, late));
-            }
+            // It answers nothing while it restores. The watchdog ends it if it makes no progress.
+            Err(CallError::NoAnswer(_)) => last_busy = Instant::now(),
+            _ => {}
         }
+        if last_busy.elapsed() >= IN_PLACE || began.elapsed() >= LONGEST_RESTORE {
+            let late = RuntimeError::NotInPlace(Duration::from_secs(began.elapsed().as_secs()));
+            return Err(Failure::new(Kind::NotInTime, late));
+        }
+        tokio::time::sleep(PAUSE).await;
     }
 }

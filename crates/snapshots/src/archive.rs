@@ -12,7 +12,7 @@ use flate2::read::GzDecoder;
 use serde::Deserialize;
 use vaultyard_keys::text::hex;
 
-pub use isolate::isolate;
+pub use isolate::{isolate, without_audit_devices};
 
 /// Members whose checksums must stand in [`SUMS`].
 const META: &str = "meta.json";

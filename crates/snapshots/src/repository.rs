@@ -2,6 +2,8 @@
 //! folder in both cases, so that none comes to the other place before it is whole; what lies in the folder since
 //! before there was another place, or was cut off on its way there, is kept and shown too.
 
+pub mod tenancy;
+
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, BufReader, Write};
@@ -14,6 +16,7 @@ use vaultyard_model::chain;
 use vaultyard_model::port::custody::CustodyError;
 use vaultyard_model::port::snapshots::{PIECE, SnapshotStore};
 
+use self::tenancy::{Guest, Tenancy};
 use crate::file::{self, FileError, Header};
 use crate::folder::{EXTENSION, Folder, Kept, Name};
 use crate::pieces::{OfFile, OfText, blocking};
@@ -50,6 +53,7 @@ pub enum RepositoryError {
 pub struct SnapshotRepository {
     folder: Folder,
     elsewhere: Option<Arc<dyn SnapshotStore>>,
+    tenancy: Option<Arc<dyn Tenancy>>,
     /// What was read of objects elsewhere. None of them ever changes.
     headers: Mutex<BTreeMap<Name, Header>>,
     changes: AtomicU64,
@@ -58,7 +62,27 @@ pub struct SnapshotRepository {
 impl SnapshotRepository {
     /// The folder, or, where there is one, the other place.
     pub fn new(folder: Folder, elsewhere: Option<Arc<dyn SnapshotStore>>) -> Self {
-        Self { folder, elsewhere, headers: Mutex::default(), changes: AtomicU64::new(0) }
+        let (headers, changes) = Default::default();
+        Self { folder, elsewhere, tenancy: None, headers, changes }
+    }
+
+    /// Asks `tenancy` before anything in the other place is created or deleted.
+    #[must_use]
+    pub fn guarded_by(self, tenancy: Arc<dyn Tenancy>) -> Self {
+        Self { tenancy: Some(tenancy), ..self }
+    }
+
+    /// Lets `check` refuse a change if another cluster owns the other place.
+    async fn permit(
+        &self,
+        elsewhere: &dyn SnapshotStore,
+        check: impl FnOnce(Guest, &[Kept]) -> Result<(), CustodyError>,
+    ) -> Result<(), CustodyError> {
+        let Some(tenancy) = &self.tenancy else { return Ok(()) };
+        match tenancy.as_guest().await? {
+            Some(guest) => check(guest, &self.list_of(elsewhere).await?),
+            None => Ok(()),
+        }
     }
 
     /// Where new ones are kept.
@@ -109,8 +133,9 @@ impl SnapshotRepository {
     /// Whether one could be kept now: nobody need give one otherwise.
     pub(crate) async fn answers(&self) -> Result<(), RepositoryError> {
         let Some(elsewhere) = &self.elsewhere else { return Ok(()) };
-        let listed = elsewhere.list().await;
-        listed.map(drop).map_err(|why| self.of_elsewhere(&**elsewhere, why))
+        let refused = |why| self.of_elsewhere(&**elsewhere, why);
+        elsewhere.list().await.map_err(refused)?;
+        self.permit(&**elsewhere, Guest::may_write).await.map_err(refused)
     }
 
     /// Those in the folder alone, the oldest first.
@@ -252,6 +277,7 @@ impl SnapshotRepository {
         elsewhere: &dyn SnapshotStore,
         name: &Name,
     ) -> Result<(), CustodyError> {
+        self.permit(elsewhere, |guest, all| guest.may_remove(all, name)).await?;
         // The snapshot goes last: by its name the call is repeated.
         for stored in elsewhere.list().await? {
             if proof(&stored.name).is_some_and(|(of, _)| of == *name) {

@@ -95,8 +95,8 @@ pub enum ApplyError {
     },
     /// An object with this name belongs to somebody else.
     #[error(
-        "{object} is there already and belongs to {whose}; choose another name or namespace, or \
-         delete it. It is never taken over without --adopt"
+        "{object} is there already and belongs to {whose}; choose another name or namespace. \
+         It is never taken over without --adopt"
     )]
     Foreign {
         /// The object.

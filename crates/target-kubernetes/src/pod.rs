@@ -3,6 +3,7 @@
 
 pub mod files;
 pub mod host;
+pub mod log;
 pub mod paths;
 mod process;
 

@@ -36,7 +36,9 @@ pub struct Contents {
 #[derive(Debug, thiserror::Error)]
 pub enum SecretMapError {
     /// It belongs to somebody else, and nothing of it is touched.
-    #[error("{object} is there already and belongs to {whose}; delete it, or give it another name")]
+    #[error(
+        "{object} is there already and belongs to {whose}; choose another name or namespace for the cluster"
+    )]
     Foreign {
         /// The Secret.
         object: String,
@@ -122,6 +124,11 @@ impl SecretMap {
             Err(error) => Err(error.into()),
         }
     }
+}
+
+/// Returns one value of a Secret, as text.
+pub fn entry_of(secret: Value, name: &str) -> Option<String> {
+    contents(secret).data.get(name).map(|value| String::from_utf8_lossy(value).into_owned())
 }
 
 /// Whose the Secret is, when it is not the cluster's. One that Vaultyard has written is, whatever

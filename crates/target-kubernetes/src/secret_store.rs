@@ -58,6 +58,8 @@ impl SecretStore {
             ObjectName::Keys(attempt) => self.names.keys(numbered(*attempt)?),
             ObjectName::Rekey(number) => self.names.rekey(numbered(*number)?),
             ObjectName::Rekeyed(number) => self.names.rekeyed(numbered(*number)?),
+            // The Secrets are in the cluster's own namespace, and carry its labels.
+            ObjectName::Owner(_) => return None,
         };
         Some(Reference::within(SECRET, self.names.namespace(), &secret))
     }
@@ -104,9 +106,8 @@ impl KeyStore for SecretStore {
                      stay as they are"
                 ),
                 _ => format!(
-                    "{name} cannot be kept: this cluster was begun anew {ATTEMPTS} times, for which there \
-                     are names; find out why, then begin anew after \
-                     `vaultyard destroy --volumes --keys`"
+                    "cannot store {name}: initialising has failed {ATTEMPTS} times, which is the limit; \
+                     `vaultyard logs --target kubernetes` shows why"
                 ),
             })
         })?;

@@ -13,6 +13,7 @@ use vaultyard_model::port::clock::Clock;
 use vaultyard_model::port::host::HostError;
 use vaultyard_model::port::launcher::{Launcher, Running, SignalKind};
 use vaultyard_model::port::rollout::Stale;
+use vaultyard_model::usage::Usage;
 use vaultyard_model::{Cluster, Layout, ServerName, Version};
 use vaultyard_render::server_configuration::told_anew;
 use vaultyard_render::{Owner, server_configuration};
@@ -327,6 +328,19 @@ impl Launcher for LocalLauncher {
 
     fn election_won(&self, server: &ServerName) -> Option<Timestamp> {
         process::election_won(&self.paths.server(server))
+    }
+
+    fn last_error(&self, server: &ServerName) -> Option<String> {
+        process::last_error(&self.paths.server(server))
+    }
+
+    fn usage(&self, pid: u32) -> Option<Usage> {
+        let log = std::fs::metadata(format!("/proc/{pid}/cwd/data/raft/raft.db"));
+        let written = log.and_then(|log| log.modified()).ok();
+        Usage::from_proc(
+            |file| std::fs::read_to_string(format!("/proc/{pid}/{file}")).ok(),
+            written,
+        )
     }
 
     async fn rotate_audit(

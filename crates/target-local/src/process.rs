@@ -5,7 +5,6 @@ pub mod identity;
 pub mod inherited;
 pub mod isolation;
 pub mod leftover;
-pub mod log;
 pub mod spawner;
 
 use std::fs::{File, OpenOptions};
@@ -28,6 +27,7 @@ use vaultyard_model::ServerName;
 use vaultyard_model::observed::Exit;
 use vaultyard_model::port::host::HostError;
 use vaultyard_model::port::launcher::{Running, SignalKind};
+use vaultyard_render::server_log::{self, LastWords, last_words};
 
 use crate::files;
 use crate::release::Release;
@@ -35,7 +35,6 @@ use crate::state::paths::ServerFolder;
 use identity::Identity;
 use inherited::Inherited;
 use leftover::Leftover;
-use log::{LastWords, last_words};
 use spawner::Spawner;
 
 /// A log that is longer than this when a server starts is set aside.
@@ -49,7 +48,12 @@ const ELECTION_TAIL: u64 = 4 << 20;
 /// When the server's log last says that it won an election; `None` when its end does not say so.
 pub fn election_won(folder: &ServerFolder) -> Option<Timestamp> {
     let log = files::tail(&folder.log(), 0, ELECTION_TAIL).ok()?;
-    log::election_won(&log)
+    server_log::election_won(&log)
+}
+
+/// Returns the last error at the end of the server's log.
+pub fn last_error(folder: &ServerFolder) -> Option<String> {
+    server_log::last_error(&files::tail(&folder.log(), 0, LOG_TAIL).ok()?)
 }
 
 /// A server that was started. It is killed when this is dropped, and by the kernel when this

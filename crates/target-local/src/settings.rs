@@ -11,8 +11,7 @@ use tokio::process::Command;
 use vaultyard_durable as durable;
 use vaultyard_model::{Software, Value};
 use vaultyard_render::server_configuration::configuration_to_try;
-
-use crate::process::log::reason_of_end;
+use vaultyard_render::server_log::reason_of_end;
 
 /// How long a program may take; it needs some tenths of a second.
 const PATIENCE: Duration = Duration::from_secs(20);

@@ -9,6 +9,7 @@ use std::net::Ipv4Addr;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
+use aws_lc_rs::digest::{SHA256, digest};
 use jiff::Timestamp;
 use vaultyard_durable as durable;
 use vaultyard_model::port::rollout::VersionChange;
@@ -215,6 +216,13 @@ impl StateDirectory {
         self.created
     }
 
+    /// Returns the id of this cluster instance. It follows from `state.json`, so it is the same for
+    /// a state directory that was moved or restored from a backup.
+    pub fn instance_id(&self) -> String {
+        let sum = digest(&SHA256, format!("{} {}", self.cluster, self.created).as_bytes());
+        sum.as_ref().iter().take(8).map(|byte| format!("{byte:02x}")).collect()
+    }
+
     /// The first loopback address of the cluster, once one was chosen.
     ///
     /// # Errors
@@ -323,6 +331,7 @@ impl StateDirectory {
         files::remove_folder(&paths.servers()).map_err(unusable(paths.servers()))?;
         if let Some(folder) = keys_elsewhere {
             remove_where(folder, is_key_object)?;
+            remove_where(folder, |name| name.starts_with("owner-"))?;
         }
         let folders = [
             paths.snapshots(),
@@ -391,7 +400,7 @@ fn is_half_written(name: &str) -> bool {
 /// Whether a file in a key store is ours.
 fn is_key_object(name: &str) -> bool {
     let ours = |prefix: &&str| name.starts_with(prefix) || durable::is_temporary_of(prefix, name);
-    ["intent-", "keys-", "probe-"].iter().any(ours)
+    ["intent-", "keys-", "rekey-", "rekeyed-", "probe-"].iter().any(ours)
 }
 
 /// Removes the files of `folder` whose names are `ours`; a folder that is gone has none.

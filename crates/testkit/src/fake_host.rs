@@ -7,6 +7,7 @@ use jiff::Timestamp;
 use vaultyard_model::ServerName;
 use vaultyard_model::observed::{LastEnd, ProcessSeen};
 use vaultyard_model::port::host::{Host, HostError, Signal};
+use vaultyard_model::usage::Usage;
 
 use crate::fake_cluster::{Model, One, Wipe};
 use crate::lock::lock;
@@ -43,6 +44,14 @@ impl Host for FakeHost {
     }
 
     fn election_won(&self) -> Option<Timestamp> {
+        None
+    }
+
+    fn last_error(&self) -> Option<String> {
+        None
+    }
+
+    fn usage(&self) -> Option<Usage> {
         None
     }
 

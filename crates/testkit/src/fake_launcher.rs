@@ -11,6 +11,7 @@ use vaultyard_model::ServerName;
 use vaultyard_model::observed::Exit;
 use vaultyard_model::port::host::HostError;
 use vaultyard_model::port::launcher::{Launcher, Running, SignalKind};
+use vaultyard_model::usage::Usage;
 
 /// What a [`FakeLauncher`] was asked to do, in order.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -111,6 +112,14 @@ impl Launcher for FakeLauncher {
     }
 
     fn election_won(&self, _: &ServerName) -> Option<Timestamp> {
+        None
+    }
+
+    fn last_error(&self, _: &ServerName) -> Option<String> {
+        None
+    }
+
+    fn usage(&self, _: u32) -> Option<Usage> {
         None
     }
 

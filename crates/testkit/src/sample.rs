@@ -38,6 +38,7 @@ pub fn observed(replicas: u8) -> Observed {
             reached: true,
             last_end: None,
             free_bytes: Some(1 << 30),
+            usage: None,
         };
         (of.name.server(ordinal), seen)
     };

@@ -24,8 +24,13 @@ const AS_CONTROLLER: &str = "--field-manager=vaultyard-cluster-controller";
 const AT_A_TIME: usize = 3;
 /// What only data under other keys, a lost answer or a cluster without a document leads to. On one
 /// machine these are tried too.
-const ELSEWHERE: [&str; 4] =
-    ["keys/remove-peer/", "keys/wipe/", "keys/discard-intent/", "access/mount-secret/"];
+const ELSEWHERE: [&str; 5] = [
+    "keys/restart/",
+    "keys/remove-peer/",
+    "keys/wipe/",
+    "keys/discard-intent/",
+    "access/mount-secret/",
+];
 /// What the cluster controller writes, by kind, and how each is called after the cluster's name.
 const KEPT: [(&str, &str); 6] = [
     ("ConfigMap", "-document"),

@@ -106,15 +106,15 @@ pub(crate) fn a_server_that_panics_for_want_of_room_says_so_and_nothing_is_wiped
 
 /// Its answers are errors then, and an answer is life.
 #[test]
-fn a_leader_whose_audit_disk_is_full_is_reported_and_not_killed() {
+fn a_leader_whose_audit_disk_is_full_is_reported_and_hands_over() {
     let (mut cluster, disks) = on_disks(".");
-    let before = cluster.home().processes().servers();
     let writing = cluster.start_writing();
     writing.wait_for(20);
     let (full, disk) = fill_the_leaders(&mut cluster, &disks);
     let about_room = format!("{full}: its disk is nearly full");
     cluster.wait_for("aware of the full disk", |_, status| status.reason.contains(&about_room));
-    assert_eq!(cluster.home().processes().servers(), before, "a server was killed");
+    cluster.wait_for("led by another", |_, status| status.leader().is_some_and(|it| it != full));
+    writing.wait_for(20);
 
     disk.empty();
     cluster.wait_until_ready();

@@ -14,7 +14,7 @@ use vaultyard_e2e::{Cluster, Faults, Home, journal};
 const AT_A_TIME: usize = 4;
 
 /// The steps that only a server whose data is under other keys leads to.
-const REPLACING: [&str; 1] = ["keys/remove-peer/"];
+const REPLACING: [&str; 2] = ["keys/restart/", "keys/remove-peer/"];
 /// The steps that only a lost answer leads to, which dying here makes.
 const BEGINNING_ANEW: [&str; 2] = ["keys/wipe/", "keys/discard-intent/"];
 const LOSES_THE_ANSWER: &str = "keys/request/after";

@@ -1,12 +1,10 @@
-//! Another authority in place of the one that is there, in three steps, each of which can be repeated:
+//! Replaces the CA in three steps, each of which can be repeated:
 //!
-//! 1. A new one stands beside it, and both are believed; the old one signs.
-//! 2. The new one signs; both are still believed.
-//! 3. The old one is not believed any more.
+//! 1. A new CA is created and tried. Both are trusted, and the old one signs.
+//! 2. The new one signs. Both are still trusted.
+//! 3. The old one is deleted, with its keys.
 //!
-//! The next one lies in the same store under names that begin with `next-`. Taking its place is several writes, so a mark
-//! is written before them: whoever finds it goes on. Of the former one the certificates of root and client CA are kept until
-//! step 3.
+//! Until step 3, two more steps undo the first two.
 
 use jiff::Timestamp;
 use vaultyard_model::ClusterName;
@@ -15,18 +13,11 @@ use zeroize::Zeroizing;
 
 use super::ca::first_of;
 use super::given::Given;
-use super::{AuthorityError, CLIENTS, FIRST_KEY, ROOT, SERVERS, open_all};
+use super::slots::{self, BACK, FORMER, FORWARD, NEXT};
+use super::{AuthorityError, CLIENTS, ROOT, open_all, secret, verify};
 use crate::inspect::Certificate;
-use crate::store::{Access, PemStore, certificate_name, key_name};
-
-/// What the names of the next authority begin with.
-const NEXT: &str = "next-";
-/// The same of the former one.
-const FORMER: &str = "former-";
-/// Stands there while the next one takes its place.
-const MARK: &str = "taking-over";
-/// Of whom others are believed too.
-const BELIEVED: [&str; 2] = [ROOT, CLIENTS];
+use crate::store::{PemStore, certificate_name, key_name};
+use crate::wanted::Wanted;
 
 /// How far it is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -39,7 +30,7 @@ pub enum Rotation {
     Signing,
 }
 
-/// One of the three steps.
+/// A step of a rotation, or of its abort.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Step {
     /// To [`Rotation::Begun`].
@@ -48,11 +39,16 @@ pub enum Step {
     Sign,
     /// To [`Rotation::None`].
     Withdraw,
+    /// From [`Rotation::Signing`] back to [`Rotation::Begun`].
+    Revert,
+    /// From [`Rotation::Begun`] back to [`Rotation::None`].
+    Discard,
 }
 
 impl Step {
-    /// All of them, in order.
-    pub const ALL: [Self; 3] = [Self::Begin, Self::Sign, Self::Withdraw];
+    /// All steps.
+    pub const ALL: [Self; 5] =
+        [Self::Begin, Self::Sign, Self::Withdraw, Self::Revert, Self::Discard];
 
     /// Its name.
     pub fn as_str(self) -> &'static str {
@@ -60,6 +56,8 @@ impl Step {
             Self::Begin => "begin",
             Self::Sign => "sign",
             Self::Withdraw => "withdraw",
+            Self::Revert => "revert",
+            Self::Discard => "discard",
         }
     }
 }
@@ -114,8 +112,8 @@ pub fn state(store: &dyn PemStore) -> Result<(Rotation, Option<String>), Authori
     Ok((if begun { Rotation::Begun } else { Rotation::None }, print(ROOT)?))
 }
 
-/// Does what is asked for, if it is still to be done; the next authority stands below the one that is `given`, if any. The store
-/// is to be opened anew afterwards.
+/// Does the step, if it is still to be done. The next CA is created below the one that is `given`,
+/// if any, and must be able to issue all that is `needed`. Open the store again afterwards.
 ///
 /// # Errors
 /// [`AuthorityError`]; the call can be repeated.
@@ -123,74 +121,48 @@ pub fn advance(
     store: &mut dyn PemStore,
     asked: &Asked,
     given: Option<&Given>,
-    cluster: &ClusterName,
+    (cluster, needed): (&ClusterName, &[Wanted]),
     random: &dyn Random,
     now: Timestamp,
 ) -> Result<(), AuthorityError> {
-    go_on(store)?;
+    slots::complete_move(store)?;
     let (rotation, old) = state(store)?;
     if old.as_ref() != Some(&asked.old) {
         return Ok(());
     }
+    // Roots of one name would be hard to tell apart, for programs too.
+    let which = format!(" {}", now.strftime("%Y-%m-%d"));
     match (asked.step, rotation) {
         (Step::Begin, Rotation::None) => {
-            // Roots of one name would be hard to tell apart, for programs too.
-            let which = format!(" {}", now.strftime("%Y-%m-%d"));
+            // An interrupted call may have left parts of another CA.
+            slots::remove(store, NEXT, CLIENTS)?;
             if let Some(given) = given {
                 if given.fingerprint == asked.old {
                     return Err(AuthorityError::InUse);
                 }
+                given.try_out(cluster, needed, random, now)?;
                 given.place(store, &format!("{NEXT}{ROOT}"))?;
             }
             open_all(store, cluster, (NEXT, &which), random, now).map(drop)
         }
         (Step::Sign, Rotation::Begun) => {
-            if store.read(FIRST_KEY)?.is_none()
-                && let Some(key) = store.read(&key_name(ROOT))?
-            {
-                store.write(FIRST_KEY, &key, Access::Private)?;
+            // The cluster's names, or the date, may have changed since the first step.
+            let next = open_all(store, cluster, (NEXT, &which), random, now)?;
+            verify::try_out(&next, &[], needed, random, now)?;
+            if secret::read(store)?.is_none() {
+                secret::keep_apart(store, &key_name(ROOT))?;
             }
-            store.write(MARK, b"the next authority takes its place\n", Access::Public)?;
-            go_on(store)
+            FORWARD.run(store)
         }
-        (Step::Withdraw, Rotation::Signing) => {
-            for name in BELIEVED.iter().rev() {
-                store.remove(&certificate_name(&format!("{FORMER}{name}")))?;
-            }
-            Ok(())
-        }
+        (Step::Withdraw, Rotation::Signing) => slots::remove(store, FORMER, ROOT),
+        (Step::Revert, Rotation::Signing) if BACK.is_possible(store)? => BACK.run(store),
+        (Step::Revert, Rotation::Signing) => Err(AuthorityError::Irreversible),
+        (Step::Discard, Rotation::Begun) => slots::remove(store, NEXT, CLIENTS),
         _ => Ok(()),
     }
 }
 
-/// Has the next authority take its place, if somebody has begun that.
-pub(super) fn go_on(store: &mut dyn PemStore) -> Result<(), AuthorityError> {
-    if store.read(MARK)?.is_none() {
-        return Ok(());
-    }
-    for name in BELIEVED {
-        let former = certificate_name(&format!("{FORMER}{name}"));
-        // Who comes later finds the next one here.
-        if store.read(&former)?.is_none()
-            && let Some(pem) = store.read(&certificate_name(name))?
-        {
-            let text = String::from_utf8_lossy(&pem);
-            store.write(&former, first_of(&text).as_bytes(), Access::Public)?;
-        }
-    }
-    for name in [ROOT, SERVERS, CLIENTS] {
-        let next = format!("{NEXT}{name}");
-        let (key, certificate) = (key_name(&next), certificate_name(&next));
-        if let (Some(key), Some(certificate)) = (store.read(&key)?, store.read(&certificate)?) {
-            store.write_pair((&key_name(name), &key), (&certificate_name(name), &certificate))?;
-        }
-        store.remove(&certificate)?;
-        store.remove(&key)?;
-    }
-    Ok(store.remove(MARK)?)
-}
-
-/// Everybody who is believed as `name` is, PEM: `own` first, then the next one or the former one.
+/// Returns all CAs that are trusted as `name`, as PEM: `own`, then the next or the former one.
 pub(super) fn believed(
     store: &dyn PemStore,
     name: &str,

@@ -38,7 +38,7 @@ impl Roots {
 }
 
 fn verifier(pem: &[u8]) -> Result<Arc<WebPkiServerVerifier>, TlsError> {
-    let trusted = Arc::new(root_store(&certificates(pem)?)?);
+    let trusted = Arc::new(root_store(&certificates(pem)?).map_err(TlsError::Setup)?);
     let builder = WebPkiServerVerifier::builder_with_provider(trusted, Arc::new(provider()));
     builder.build().map_err(|error| TlsError::Setup(Error::General(error.to_string())))
 }

@@ -65,7 +65,8 @@ fn folder(scene: &Scene) -> Folder {
 
 fn go(scene: &Scene, store: &mut dyn PemStore, asked: &Asked) -> bool {
     let cluster = ClusterName::new("vault").unwrap();
-    advance(store, asked, None, &cluster, &scene.random, scene.now).is_ok()
+    advance(store, asked, None, (&cluster, &[wanted(Usage::Server)]), &scene.random, scene.now)
+        .is_ok()
         && Authority::open(store, &cluster, &scene.random, scene.now).is_ok()
 }
 
@@ -108,18 +109,22 @@ fn both_are_believed_until_the_old_one_is_withdrawn() {
 }
 
 #[test]
-fn who_is_ended_at_any_write_goes_on() {
+fn a_rotation_and_its_abort_survive_a_crash_at_any_write() {
+    use Step::{Begin, Discard, Revert, Sign, Withdraw};
     for writes in 0.. {
         let scene = Scene::new();
         let old = scene.authority().root_pem().to_owned();
         let left = Cell::new(writes);
         let mut whole = true;
-        for step in Step::ALL {
+        for step in [Begin, Sign, Revert, Discard, Begin, Sign, Revert, Sign, Withdraw] {
             let question = asked(&scene, step);
             whole &= go(&scene, &mut Dying(folder(&scene), &left), &question);
             // The next program opens what is there, whatever that is, and is asked the same again.
             scene.authority();
             assert!(go(&scene, &mut folder(&scene), &question), "{writes}");
+            if step == Discard {
+                assert_eq!(scene.authority().root_pem(), old, "{writes}");
+            }
         }
         assert_eq!(state(&folder(&scene)).unwrap().0, Rotation::None);
         assert_eq!(believed(&scene.authority()), [1, 1], "{writes}");
@@ -128,5 +133,25 @@ fn who_is_ended_at_any_write_goes_on() {
             assert!(writes > 20, "{writes} writes");
             break;
         }
+    }
+}
+
+#[test]
+fn no_key_of_a_replaced_ca_is_left() {
+    let scene = Scene::new();
+    let word = scene.authority().word("w");
+    let read = |path| std::fs::read(path).unwrap();
+    let old =
+        ["root", "servers", "clients"].map(|name| read(scene.path(&format!("ca/{name}.key"))));
+    let question = asked(&scene, Step::Begin);
+    for step in [Step::Begin, Step::Sign, Step::Withdraw] {
+        assert!(go(&scene, &mut folder(&scene), &Asked { step, ..question.clone() }));
+    }
+    // An earlier version left this file in place of the digest.
+    std::fs::remove_file(scene.path("ca/derivation.secret")).unwrap();
+    std::fs::write(scene.path("ca/first-root.key"), &old[0]).unwrap();
+    assert_eq!(scene.authority().word("w"), word);
+    for file in std::fs::read_dir(scene.path("ca")).unwrap().map(|entry| entry.unwrap().path()) {
+        assert!(!old.contains(&read(file.clone())), "{}", file.display());
     }
 }

@@ -19,12 +19,15 @@ pub(crate) struct Certificates {
 pub(crate) enum CertificatesCommand {
     /// Replace the private certificate authority, without a failed request
     #[command(after_help = "\
-The first call makes a new certificate authority that is trusted beside the old one. Give the new root certificate to clients \
-that keep a copy of the old one. Then --finish issues all certificates anew and removes the old certificate authority. A call \
-that was interrupted can be repeated.")]
+The first call creates a new CA, verifies it with a TLS handshake for every name, and trusts it beside the old one. Give \
+the new root certificate to clients that keep a copy of the old one. Then --finish reissues all certificates and deletes the \
+old CA. Until then, --abort returns to the old CA. An interrupted call can be repeated.")]
     RotateCa {
-        /// Issue all certificates anew and remove the old certificate authority
+        /// Reissue all certificates and delete the old CA
         #[arg(long)]
         finish: bool,
+        /// Return to the old CA and delete the new one
+        #[arg(long, conflicts_with = "finish")]
+        abort: bool,
     },
 }

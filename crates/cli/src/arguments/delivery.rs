@@ -141,14 +141,16 @@ pub(crate) enum EnvironmentCommand {
 /// Arguments of `rollback`.
 #[derive(Args)]
 #[command(after_help = "\
-What a rollout is undone by that was frozen by a version or a configuration that does not run. Given twice, it is back where \
-it was. Once servers of a newer minor
-version have led, the old one cannot read what they have written; then it says which snapshot is from before.
+Declares the previous document again, also while a rollout is frozen. Run twice, it undoes the rollback.
 
-With an environment of a pipeline: go back to the last release that was verified there, or to the one that is named.
+After a newer minor version has led, the old version cannot read the data. --restore then stops the servers, restores the \
+snapshot taken before the upgrade, and starts the old version. Everything written since is lost.
+
+With an environment of a pipeline, it returns to the last release that was verified there, or to the named one.
 
 Examples:
   vaultyard rollback -f vaultyard.yaml
+  vaultyard rollback --restore
   vaultyard rollback production")]
 pub(crate) struct Rollback {
     /// An environment of a pipeline
@@ -158,6 +160,12 @@ pub(crate) struct Rollback {
     /// Why; it is written into the environment's log
     #[arg(long, value_name = "TEXT", default_value = "rolled back by hand")]
     pub(crate) reason: String,
+    /// Also restore the snapshot from before the upgrade, if the old version cannot read the data
+    #[arg(long)]
+    pub(crate) restore: bool,
+    /// Show what --restore would lose, and change nothing
+    #[arg(long, requires = "restore")]
+    pub(crate) dry_run: bool,
     #[command(flatten)]
     pub(crate) pipeline: PipelineFile,
     #[command(flatten)]

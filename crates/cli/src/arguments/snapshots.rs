@@ -73,7 +73,7 @@ pub(crate) struct Import {
     /// The snapshot file of the other cluster
     #[arg(value_name = "FILE")]
     pub(crate) snapshot: PathBuf,
-    /// The other cluster's unseal keys: the output of `operator init`, as text or JSON, or one
+    /// The other cluster's unseal keys: the output of `operator init`, as text, JSON or YAML, or one
     /// key a line. Without it you are asked
     #[arg(long, value_name = "FILE")]
     pub(crate) keys: Option<PathBuf>,

@@ -12,7 +12,7 @@ use std::time::Duration;
 use vaultyard_delivery::canonical::Digest;
 use vaultyard_delivery::release::Release;
 use vaultyard_model::pipeline::Pipeline;
-use vaultyard_pipeline::{Folder, Place, Way, Written, environment_of, pipeline_of};
+use vaultyard_pipeline::{Data, Folder, Place, Way, Written, environment_of, pipeline_of};
 use vaultyard_runtime::failure::{Failure, bad_input, cannot};
 use vaultyard_runtime::stops::Stops;
 use vaultyard_runtime::system::{SystemClock, read_text};
@@ -107,9 +107,24 @@ pub(super) async fn roll_back(
     let Images { registries, advisories, .. } = &arguments.change.images;
     let of = (&pipeline, &folder, folder.running(environment)?);
     let back = on_its_way(common, Some((registries, advisories)), of, async |way| {
-        vaultyard_pipeline::roll_back(way, environment, to, &arguments.reason).await
+        let data = if arguments.restore { Data::Restore } else { Data::Keep };
+        if arguments.restore {
+            let plan = vaultyard_pipeline::plan_restore(way, environment, to.clone()).await?;
+            way.progress.end();
+            output::data(plan.as_deref().unwrap_or("No snapshot needs to be restored."))?;
+            if arguments.dry_run {
+                return Ok(None);
+            }
+            if plan.is_some() && !arguments.change.yes {
+                output::ask::approve("Roll back and lose this data?")?;
+            }
+            way.progress.resume();
+        }
+        vaultyard_pipeline::roll_back(way, environment, to, data, &arguments.reason).await.map(Some)
     });
-    output::data(format!("{environment} is back at {}", back.await?))?;
+    if let Some(release) = back.await? {
+        output::data(format!("{environment} is back at {release}"))?;
+    }
     Ok(ExitCode::SUCCESS)
 }
 

@@ -1,5 +1,6 @@
 //! `vaultyard keys`
 
+mod adopt;
 mod copy;
 mod export;
 mod generate_root;

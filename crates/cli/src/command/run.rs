@@ -52,11 +52,13 @@ pub(super) async fn run(common: &Common, arguments: &Run) -> Result<ExitCode, Fa
     let mut assembly = assemble(prepared, control).await.inspect_err(|_| progress.end())?;
     let ended = around(&mut assembly, arguments, &program, rest, &progress, &mut stops).await;
     progress.resume();
+    let known = assembly.prepared().known();
     let at_once = tokio::select! {
         () = stop(assembly, &progress) => None,
         _ = stops.next() => Some(summary::at_once()),
     };
     progress.end();
+    local::ownership::stores(&known.document.cluster, &known.state)?.release().await;
     // The folder and all in it go with this.
     folder.remove()?;
     at_once.map_or(ended, Err)
@@ -79,10 +81,7 @@ async fn around(
         Outcome::Stop => {
             return Err(Failure::text(Kind::Interrupted, "stopped before the cluster was ready"));
         }
-        Outcome::Late { reason, .. } => {
-            let late = format!("not ready within {:?}: {reason}", arguments.timeout);
-            return Err(Failure::text(Kind::NotInTime, late));
-        }
+        Outcome::Degraded(failure) => return Err(failure),
     }
     progress.end();
     let known = assembly.prepared().known();

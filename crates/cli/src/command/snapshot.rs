@@ -50,7 +50,7 @@ pub(crate) async fn newest(
 async fn delete(common: &Common, name: &str, yes: Option<&str>) -> Result<ExitCode, Failure> {
     let name = named(name)?;
     let known = local::state::known(common.state.as_deref())?;
-    let repository = repository(&known);
+    let repository = repository(&known)?;
     if !repository.list().await.map_err(failed)?.iter().any(|kept| kept.name == name) {
         return Err(unknown(&name));
     }
@@ -61,6 +61,6 @@ async fn delete(common: &Common, name: &str, yes: Option<&str>) -> Result<ExitCo
 
 async fn list(common: &Common, arguments: &Output) -> Result<ExitCode, Failure> {
     let known = local::state::known(common.state.as_deref())?;
-    let all = repository(&known).list().await.map_err(failed)?;
+    let all = repository(&known)?.list().await.map_err(failed)?;
     show_all(&all.into_iter().map(listed).collect(), arguments)
 }

@@ -39,7 +39,7 @@ pub(super) async fn whole(common: &Common, source: &Source) -> Result<api::Statu
     if let Source::Local(_) = source {
         let known = local::state::known(common.state.as_deref())?;
         // What cannot be listed is told by `snapshot list`; the servers are told of all the same.
-        let repository = local::snapshots::repository(&known);
+        let Ok(repository) = local::snapshots::repository(&known) else { return Ok(status) };
         let kept = timeout(PATIENCE, repository.list()).await;
         status.snapshots =
             kept.ok().and_then(Result::ok).map(|kept| kept.into_iter().map(listed).collect());

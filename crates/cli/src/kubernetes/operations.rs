@@ -117,14 +117,14 @@ pub(crate) async fn rewrap(common: &Common) -> Result<ExitCode, Failure> {
 }
 
 /// Where a person asks.
-struct OperationTarget<'a> {
+pub(crate) struct OperationTarget<'a> {
     common: &'a Common,
     found: Found,
     object: ClusterObject,
 }
 
 impl<'a> OperationTarget<'a> {
-    async fn of(common: &'a Common) -> Result<Self, Failure> {
+    pub(crate) async fn of(common: &'a Common) -> Result<Self, Failure> {
         let found = find_cluster::cluster(common).await?;
         let object = ClusterObject::new(found.api.clone(), &found.names);
         Ok(Self { common, found, object })
@@ -171,7 +171,7 @@ impl<'a> OperationTarget<'a> {
     }
 
     /// The snapshot of this name, or the newest.
-    async fn existing(&self, name: Option<&str>) -> Result<Listed, Failure> {
+    pub(crate) async fn existing(&self, name: Option<&str>) -> Result<Listed, Failure> {
         let mut all = self.all().await?;
         let Some(name) = name else {
             return all.pop().ok_or_else(|| {
@@ -185,7 +185,7 @@ impl<'a> OperationTarget<'a> {
     }
 
     /// Asks, and waits until it is done; what came of it, and which server's unsealer did it.
-    async fn ask(&self, work: Work, doing: &str) -> Result<(Value, String), Failure> {
+    pub(crate) async fn ask(&self, work: Work, doing: &str) -> Result<(Value, String), Failure> {
         if work.needs_approval() {
             protection::by_hand(&self.found.api, &self.found.names).await?;
         }
@@ -237,7 +237,7 @@ impl<'a> OperationTarget<'a> {
     }
 
     /// What is found in the `VaultCluster`, as soon as it is; `None` when that takes too long.
-    async fn until<T>(
+    pub(crate) async fn until<T>(
         &self,
         mut find: impl FnMut(&Value) -> Option<T>,
     ) -> Result<Option<T>, Failure> {

@@ -27,8 +27,8 @@ pub(crate) fn stays_elsewhere(cluster: &Cluster) -> String {
         .then(|| format!(" Snapshots stay in {store}; without the keys nobody opens them."));
     let data = cluster.servers.bucket.as_ref().map(|bucket| {
         format!(
-            " The servers' data stays in the bucket {bucket}: empty it before a new cluster uses it; without the \
-             keys nobody opens it."
+            " The servers' data stays in the bucket {bucket}; a new cluster needs an empty \
+             bucket."
         )
     });
     [snapshots, data].into_iter().flatten().collect()

@@ -36,3 +36,11 @@ pub(crate) fn show(common: &Common, accessor: &str, token: &str) -> Result<ExitC
     data(token)?;
     Ok(ExitCode::SUCCESS)
 }
+
+/// Reports that the logins were restored.
+pub(crate) fn repaired(common: &Common) -> Result<ExitCode, Failure> {
+    if !common.quiet {
+        data("Vaultyard's logins work again. The root token that restored them is revoked.")?;
+    }
+    Ok(ExitCode::SUCCESS)
+}

@@ -6,6 +6,7 @@ use std::pin::Pin;
 use std::time::Duration;
 
 use futures_util::stream::{SelectAll, Stream, StreamExt};
+use jiff::SignedDuration;
 use serde_json::Value;
 use tokio::time::Instant;
 use vaultyard_api::report::Report;
@@ -30,6 +31,9 @@ use super::revisions::{self, Pod};
 use crate::leader_election::Context;
 use crate::rollout::{NOT_CREATED, server_image};
 use crate::sites;
+
+/// Kubelet and the unsealer record the same exit at most this far apart.
+const SAME_EXIT: SignedDuration = SignedDuration::from_secs(3);
 
 /// What is watched.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -183,7 +187,13 @@ impl<'a> Scene<'a> {
     /// One server: by its pod, and by what its unsealer tells.
     fn seen(&self, server: &ServerName, told: &Result<Report, String>) -> ServerSeen {
         let pod = self.pods.get(server);
-        let last_end = pod.and_then(|pod| pods::last_end(pod, SERVER));
+        let mut last_end = pod.and_then(|pod| pods::last_end(pod, SERVER));
+        let restart = told.as_ref().ok().and_then(|report| report.restart.as_ref());
+        if let (Some(end), Some(restart)) = (&mut last_end, restart)
+            && end.at.duration_since(restart.at).abs() <= SAME_EXIT
+        {
+            end.exit.reason = Some(restart.why.clone());
+        }
         let seen = match told {
             Ok(report) => report.seen(),
             Err(why) => ServerSeen {
@@ -193,6 +203,7 @@ impl<'a> Scene<'a> {
                 reached: true,
                 last_end: None,
                 free_bytes: None,
+                usage: None,
             },
         };
         ServerSeen { process: process(pod, seen.health.is_ok()), last_end, ..seen }

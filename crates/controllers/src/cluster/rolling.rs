@@ -32,7 +32,7 @@ use crate::declared::wants_snapshot;
 use crate::leader_election::Context;
 use crate::leaving::LEFT;
 use crate::snapshots::ASKED;
-use crate::{standing, version_change};
+use crate::{rollback, standing, version_change};
 
 /// What one look tells of the pods.
 #[derive(Debug, Clone, PartialEq)]
@@ -86,6 +86,7 @@ pub(super) fn begin(
         generation: declared["metadata"]["generation"].as_u64().unwrap_or_default(),
         wants_snapshot: cluster.servers.bucket.is_none()
             && wants_snapshot(declared, &cluster.servers.version),
+        rollback: rollback::requested(declared, cluster),
         pods: of_pods.clone(),
         object: object.clone(),
         change: Mutex::new(version_change::read(declared)),

@@ -1,9 +1,7 @@
-//! Brings back a cluster of which only keys and snapshots are left. A temporary server beside the first one, which tells of
-//! itself what that does, is given a snapshot; then the first one takes its data for its own, is unsealed, and the others
-//! join it.
+//! Restores a cluster of which only keys and snapshots are left. A temporary server with the identity of this pod's
+//! server restores a snapshot. This server then takes over that data and is unsealed, and the others join it.
 //!
-//! The data takes its place in one step, after all else: whoever dies before leaves a cluster without data, and the command
-//! can be repeated.
+//! The data is moved in one last step, so an interrupted restore leaves the cluster empty and can be repeated.
 
 use std::time::{Duration, Instant};
 
@@ -17,7 +15,7 @@ use vaultyard_keys::rekey::reinstate;
 use vaultyard_keys::stored;
 use vaultyard_model::ServerName;
 use vaultyard_runtime::error::RuntimeError;
-use vaultyard_runtime::failure::{Failure, bad_input, cannot, failed};
+use vaultyard_runtime::failure::{Failure, cannot, failed};
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::restore_test::{self, WayIn, logins};
 use vaultyard_runtime::snapshots::pieces;
@@ -64,9 +62,9 @@ impl OperationKeeper {
         true
     }
 
-    /// Gives this server, which is to be the first one, the data of a snapshot.
+    /// Gives this server the data of a snapshot; the others then join it.
     pub(super) async fn bring_back(&self, name: &str, now: Timestamp) -> Result<Value, Failure> {
-        let sound = self.for_the_first(name).await?;
+        let sound = self.leader_access.sound(name).await?;
         self.restore_tests.program_for(&sound.verified.header.version)?;
         let (bytes, unlocked) = (sound.bytes().await?, sound.unlock().await?);
         let Sound { ring, verified: Verified { header, .. }, .. } = sound;
@@ -91,7 +89,7 @@ impl OperationKeeper {
     /// The same with the data of another cluster, whose keys were put into the store: nobody of ours can log in there yet.
     pub(super) async fn import(&self, name: &str) -> Result<Value, Failure> {
         self.all_are_empty().await?;
-        let sound = self.for_the_first(name).await?;
+        let sound = self.leader_access.sound(name).await?;
         let (bytes, unlocked) = (sound.bytes().await?, sound.unlock().await?);
         let LeaderAccess { cluster, store, encryption, .. } = &*self.leader_access;
         let keys = stored::load(cluster, &**store, &**encryption).await.map_err(failed)?;
@@ -123,16 +121,6 @@ impl OperationKeeper {
             sleep(LOOK).await;
         }
         Ok(())
-    }
-
-    /// The snapshot, if this server may be given its data.
-    async fn for_the_first(&self, name: &str) -> Result<Sound<'_>, Failure> {
-        let LeaderAccess { cluster, server, .. } = &*self.leader_access;
-        if !server.initialises() {
-            let (name, server, first) = (name.to_owned(), server.clone(), cluster.server(0));
-            return Err(bad_input(ControllerError::NotOfTheFirst { name, server, first }));
-        }
-        self.leader_access.sound(name).await
     }
 
     /// Gives this server what `work` makes of a throw-away one that is to have a snapshot of so many bytes.

@@ -96,7 +96,8 @@ pub(super) async fn follow(
     loop {
         let mut desired = seen.desired(&cluster);
         let known = own.borrow_and_update().clone();
-        match if *leaves.borrow_and_update() { Ok(Vec::new()) } else { known } {
+        desired.leaving = *leaves.borrow_and_update();
+        match if desired.leaving { Ok(Vec::new()) } else { known } {
             Ok(records) => desired.records.splice(0..0, records).for_each(drop),
             Err(why) => desired.lacks = Some(why),
         }
@@ -180,7 +181,7 @@ impl Seen {
         // The cluster's own name is its own.
         let records: Vec<Wanted> =
             self.objects.values().flat_map(of).filter(|one| one.name != host).collect();
-        Desired { records, lacks: self.lacks.values().next().cloned() }
+        Desired { records, lacks: self.lacks.values().next().cloned(), leaving: false }
     }
 
     fn end_of_hold_down(&self) -> Option<Instant> {

@@ -11,7 +11,6 @@ use vaultyard_certificates::tls::ByHost;
 use vaultyard_dns::plan::Wanted;
 use vaultyard_engine::keeping::Running;
 use vaultyard_engine::rollout::Roller;
-use vaultyard_keys::access::Settings;
 use vaultyard_keys::generate_root::record::RootRecord;
 use vaultyard_model::cluster::{Acme, Challenge, Dns, Existing};
 use vaultyard_model::port::challenge::Challenges;
@@ -28,6 +27,7 @@ use vaultyard_runtime::keepers::existing_certificate::ExistingCertificate;
 use vaultyard_runtime::keepers::image_policy::ImagePolicyKeeper;
 use vaultyard_runtime::keepers::key_check::{self, KeyCheck};
 use vaultyard_runtime::keepers::names::{Before, Desired, Names};
+use vaultyard_runtime::keepers::ownership::OwnershipKeeper;
 use vaultyard_runtime::keepers::plugins::PluginKeeper;
 use vaultyard_runtime::keepers::public_certificate::{Found, PublicCertificate};
 use vaultyard_runtime::keepers::restore_schedule::RestoreTestKeeper;
@@ -45,7 +45,7 @@ use crate::members::Members;
 use crate::plugins::LocalSite;
 use crate::public_certificate::{self, ExistingFiles, LocalStore};
 use crate::rollout::LocalRollout;
-use crate::snapshots::{self, Scheduled};
+use crate::snapshots::Scheduled;
 
 /// How each server is asked while access is set up.
 type AllWays = Arc<BTreeMap<ServerName, Ways>>;
@@ -106,14 +106,11 @@ impl ClusterKeepers {
         let keeper = AccessKeeper::new(access::Parts {
             cluster: target_ports.cluster().name.clone(),
             software: target_ports.cluster().servers.software,
-            settings: Settings {
-                audit_file: access::audit_file(target_ports.cluster().servers.software),
-                client_authorities: target_ports.prepared.authority.clients_pem().to_owned(),
-                raft: target_ports.cluster().servers.bucket.is_none(),
-                secret_mount: target_ports.prepared.document.built_in,
-                stabilization_time: access::STABILIZATION_TIME.to_owned(),
-                service_accounts: None,
-            },
+            settings: access::settings(
+                target_ports.cluster(),
+                target_ports.prepared.document.built_in,
+                target_ports.prepared.authority.clients_pem(),
+            ),
             store: target_ports.custody.store.clone(),
             encryption: target_ports.custody.encryption.clone(),
             record: RootRecord::new(target_ports.paths().root_tokens()),
@@ -125,12 +122,15 @@ impl ClusterKeepers {
         self.running.start(&keepers::ACCESS, None, keeper, never());
     }
 
-    /// Looks whether the keys are still kept.
+    /// Checks that the stores are this cluster's, and that the keys are still there.
     fn start_key_check(
         &mut self,
         target_ports: &TargetPorts,
         channels: &Channels,
     ) -> watch::Receiver<Report> {
+        let stores = watch::channel(target_ports.custody.stores.clone()).1;
+        let keeper = OwnershipKeeper::new(stores, None, channels.observed.subscribe());
+        self.running.start(&keepers::OWNERSHIP, None, keeper, never());
         let keeper = KeyCheck::new(key_check::Parts {
             cluster: target_ports.cluster().name.clone(),
             store: target_ports.custody.store.clone(),
@@ -183,8 +183,10 @@ impl ClusterKeepers {
     /// Takes snapshots by schedule, and restores them to see that it can be done, if the document asks for that.
     fn start_snapshots(&mut self, target_ports: &TargetPorts, channels: &Channels) {
         let cluster = target_ports.cluster();
+        let directory = target_ports.paths().snapshots();
+        let repository = target_ports.custody.stores.snapshots(directory, &cluster.snapshots.store);
         let scheduled = Arc::new(Scheduled {
-            repository: Arc::new(snapshots::repository(&target_ports.prepared.known())),
+            repository: Arc::new(repository),
             custody: target_ports.custody.clone(),
             members: self.members.subscribe(),
             observed: channels.observed.subscribe(),
@@ -265,13 +267,17 @@ impl ClusterKeepers {
                 servers,
                 desired: watch::channel(Desired {
                     records: vec![wanted(dns, target_ports.layout())],
-                    lacks: None,
+                    ..Desired::default()
                 })
                 .1,
                 host: RecordName::of(&dns.host),
                 // Of one name there are never so many deletions that they wait.
                 approved: watch::channel(None).1,
                 owner: dns.ownership.id.clone(),
+                instance: names::instance(
+                    &dns.ownership,
+                    target_ports.prepared.state.instance_id(),
+                ),
                 policy: dns.policy,
                 naming: names::naming(&dns.ownership)?,
                 after: certificate,

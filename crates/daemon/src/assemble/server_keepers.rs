@@ -19,9 +19,10 @@ use vaultyard_model::status::CertificateStatus;
 use vaultyard_plan::keepers;
 use vaultyard_runtime::failure::{Failure, cannot, failed};
 use vaultyard_runtime::faults;
+use vaultyard_runtime::keepers::never;
 use vaultyard_runtime::keepers::reload::{Configuration, ConfigurationKeeper};
 use vaultyard_runtime::keepers::served_certificate::Loading;
-use vaultyard_runtime::keepers::{UnsealKeeper, never};
+use vaultyard_runtime::keepers::unseal::UnsealKeeper;
 use vaultyard_target_local::LocalLauncher;
 
 use super::target_ports::TargetPorts;
@@ -49,7 +50,10 @@ impl<'a> ServerKeepers<'a> {
     ) -> Result<(), Failure> {
         let target_ports = self.target_ports;
         for (name, server) in servers {
-            let keeper = UnsealKeeper(unsealer(target_ports, name, server)?);
+            let (unsealer, custody) =
+                (unsealer(target_ports, name, server)?, &target_ports.custody);
+            let stores = custody.stores.clone();
+            let keeper = UnsealKeeper::new(unsealer, target_ports.cluster(), stores, &custody.log);
             self.running.start(&keepers::UNSEALER, Some(name), keeper, server.watch_process());
         }
         Ok(())

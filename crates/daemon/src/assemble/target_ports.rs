@@ -56,7 +56,7 @@ impl TargetPorts {
     pub(super) async fn lay(prepared: Prepared) -> Result<Self, Failure> {
         let clock: Arc<dyn Clock> = Arc::new(SystemClock);
         let paths = prepared.state.paths();
-        let custody = keys::open(prepared.cluster(), paths, Missing::Create).await?;
+        let custody = keys::open(prepared.cluster(), &prepared.state, Missing::Create).await?;
         let root = prepared.authority.root_pem();
         let own = Arc::new(identities::shown(&prepared.own)?);
         let (cluster, sites) = (prepared.cluster(), prepared.layout.sites());

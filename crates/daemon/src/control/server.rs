@@ -15,20 +15,17 @@ use tokio::net::UnixListener;
 use tokio::sync::{mpsc, oneshot, watch};
 use vaultyard_api as api;
 use vaultyard_api::{AUTHORITY, CHANGE, PROGRAM, WAITS, WITHOUT_SNAPSHOT};
-use vaultyard_certificates::Folder;
-use vaultyard_certificates::authority::rotation::{self, Asked};
-use vaultyard_model::Cluster;
+use vaultyard_certificates::authority::rotation::Asked;
 use vaultyard_model::port::clock::Clock;
 use vaultyard_model::status;
 use vaultyard_proxy::Handle;
-use vaultyard_runtime::failure::{Failure, Kind};
+use vaultyard_runtime::failure::{Failure, failed};
 use vaultyard_runtime::http1::{NO_ROOM, converse};
-use vaultyard_runtime::identities;
-use vaultyard_runtime::system::{self, SystemClock, SystemRandom};
+use vaultyard_runtime::system::{self, SystemClock};
 
 use crate::assemble::channels::End;
-use crate::certificates::blocking;
-use crate::{change, prepare};
+use crate::state::Known;
+use crate::{change, prepare, rotation};
 
 /// What the socket can answer from.
 pub(crate) struct Desk {
@@ -42,8 +39,8 @@ pub(crate) struct Desk {
     pub(crate) end: watch::Sender<Option<End>>,
     /// Given documents that are to be followed; `None` while nothing runs yet.
     pub(crate) change: Option<mpsc::Sender<change::Request>>,
-    /// Where the certificate authority is, and of which cluster; `None` while nothing runs yet.
-    pub(crate) authority: Option<(Folder, Cluster)>,
+    /// The cluster whose CA can be rotated; `None` while nothing runs yet.
+    pub(crate) authority: Option<Known>,
     /// Who answers.
     pub(crate) program: api::Program,
 }
@@ -128,10 +125,7 @@ async fn answer(request: Request<Incoming>, desk: &Desk) -> Response<Full<Bytes>
             Some(proxy) => waits(proxy, request.uri().query()),
             None => plain(StatusCode::SERVICE_UNAVAILABLE),
         },
-        (&Method::POST, "/v1/down") => {
-            desk.end.send_replace(Some(End::Stop));
-            plain(StatusCode::ACCEPTED)
-        }
+        (&Method::POST, "/v1/down") => end_by(&desk.end, End::Stop),
         (&Method::GET, PROGRAM) => json(&desk.program),
         (&Method::POST, PROGRAM) => match &desk.change {
             Some(_) => give_way(&desk.end).await,
@@ -162,14 +156,20 @@ async fn give_way(end: &watch::Sender<Option<End>>) -> Response<Full<Bytes>> {
     if let Err(failure) = system::own_program_runs().await {
         return refused(&failure);
     }
-    end.send_replace(Some(End::GiveWay));
-    plain(StatusCode::ACCEPTED)
+    end_by(end, End::GiveWay)
+}
+
+/// Only the first way to end takes effect, so a caller that asks for the other one has to try again.
+fn end_by(end: &watch::Sender<Option<End>>, how: End) -> Response<Full<Bytes>> {
+    let mut accepted = false;
+    end.send_modify(|end| accepted = *end.get_or_insert(how) == how);
+    plain(if accepted { StatusCode::ACCEPTED } else { StatusCode::SERVICE_UNAVAILABLE })
 }
 
 /// Does the step of a rotation that the request brings, and ends for a program that believes whom it should then.
 async fn replace_authority(
     request: Request<Incoming>,
-    (folder, cluster): &(Folder, Cluster),
+    known: &Known,
     end: &watch::Sender<Option<End>>,
 ) -> Response<Full<Bytes>> {
     let body = Limited::new(request.into_body(), LONGEST_STEP).collect().await;
@@ -177,18 +177,11 @@ async fn replace_authority(
     let Some(asked) = text.and_then(|text| text.parse::<Asked>().ok()) else {
         return plain(StatusCode::BAD_REQUEST);
     };
-    let now = SystemClock.now();
-    let given = match identities::given_authority(cluster, now) {
-        Ok(given) => given,
-        Err(failure) => return refused(&failure),
-    };
-    let (mut folder, name) = (folder.clone(), cluster.name.clone());
-    let done = blocking(move || {
-        rotation::advance(&mut folder, &asked, given.as_ref(), &name, &SystemRandom, now)
-    });
-    match done.await {
+    let known = known.clone();
+    let done = tokio::task::spawn_blocking(move || rotation::advance(&known, &asked)).await;
+    match done.map_err(failed).and_then(|done| done) {
         Ok(()) => give_way(end).await,
-        Err(why) => refused(&Failure::text(Kind::Failed, why)),
+        Err(failure) => refused(&failure),
     }
 }
 

@@ -62,7 +62,8 @@ pub fn judge(
     }
     accepted.sort_by(|one, other| one.principal.cmp(&other.principal));
     let count = u8::try_from(accepted.len()).unwrap_or(u8::MAX);
-    let obstacle = case.too_few_persons(required);
+    let others = approvers.lines().filter(|line| !case.authors.contains(&line.person));
+    let obstacle = too_few(others, required, now);
     Judgement { accepted, refused, missing: required.saturating_sub(count), obstacle }
 }
 
@@ -94,6 +95,29 @@ pub fn enough(
         missing += &format!("; that of {who} does not count: {why}");
     }
     Err(missing)
+}
+
+/// Returns why no release could be approved under this policy at `now`, by any author.
+#[must_use]
+pub fn unattainable(policy: &Policy, now: Timestamp) -> Option<Obstacle> {
+    let approvers = match Approvers::read(&policy.approvers) {
+        Ok(approvers) => approvers,
+        Err(error) => return Some(error.into()),
+    };
+    too_few(approvers.lines().filter(|line| line.has_begun(now)), policy.required.max(1), now)
+}
+
+/// Returns an obstacle if these lines name fewer than `required` persons who can approve.
+fn too_few<'a>(
+    lines: impl Iterator<Item = &'a Approver>,
+    required: u8,
+    now: Timestamp,
+) -> Option<Obstacle> {
+    let can_approve = |line: &&Approver| {
+        !line.names.is_empty() && line.is_for(NAMESPACE) && line.has_not_ended(now)
+    };
+    let persons = lines.filter(can_approve).map(|line| line.person).collect::<BTreeSet<_>>().len();
+    (persons < usize::from(required)).then_some(Obstacle::TooFewPersons { required, persons })
 }
 
 /// What every approval is held against.
@@ -194,16 +218,6 @@ impl Case<'_> {
         let by_policy = statement.made.checked_add(SignedDuration::from_secs(seconds));
         // A time that cannot be written is later than any other.
         statement.until.min(by_policy.unwrap_or(Timestamp::MAX))
-    }
-
-    fn too_few_persons(&self, required: u8) -> Option<Obstacle> {
-        let can_approve = |line: &&Approver| {
-            !line.names.is_empty() && line.is_for(NAMESPACE) && line.has_not_ended(self.now)
-        };
-        let able: BTreeSet<usize> =
-            self.approvers.lines().filter(can_approve).map(|line| line.person).collect();
-        let persons = able.difference(&self.authors).count();
-        (persons < usize::from(required)).then_some(Obstacle::TooFewPersons { required, persons })
     }
 }
 

@@ -80,7 +80,7 @@ mod tests {
         wanted.retain(|_| !address.is_empty());
         let naming = Naming::default().encrypted(key.cloned());
         let policy = DnsPolicy::Sync;
-        let rules = Rules { owner: "us", policy, naming: &naming, approved: None };
+        let rules = Rules { owner: "us", instance: None, policy, naming: &naming, approved: None };
         let planned = plan(&zone.records().await.unwrap(), &wanted, &rules);
         let random = Arc::new(SeededRandom::new(1));
         let encrypted = key.map(|key| Encrypted { zone: zone.clone(), key: key.clone(), random });

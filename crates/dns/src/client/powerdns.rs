@@ -3,6 +3,7 @@
 //! A change is one request, of which the server carries out all or nothing. It takes no conditions, so what is there is read
 //! just before.
 
+use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -39,6 +40,8 @@ pub struct PowerDns {
     id: Mutex<Option<String>>,
     /// The zone at its last serial number.
     known: Mutex<Option<(u64, Arc<[RecordSet]>)>>,
+    /// The sets in it that have a disabled record. Only a read of the whole zone returns those.
+    disabled: Mutex<Option<BTreeSet<(RecordName, RecordKind)>>>,
 }
 
 #[derive(Deserialize)]
@@ -84,7 +87,8 @@ impl PowerDns {
             .timeout(DEADLINE)
             .build()
             .map_err(|error| NoClient(chain(&error)))?;
-        Ok(Self { address, key, below, http, id: Mutex::default(), known: Mutex::default() })
+        let (id, known, disabled) = Default::default();
+        Ok(Self { address, key, below, http, id, known, disabled })
     }
 
     async fn ask(
@@ -161,6 +165,25 @@ impl PowerDns {
         }
     }
 
+    /// The API replaces and deletes whole sets, which would take their disabled records along.
+    async fn refuse_disabled(&self, change: &ZoneChange) -> Result<(), ZoneError> {
+        let disabled = || self.disabled.lock().unwrap_or_else(PoisonError::into_inner);
+        if disabled().is_none() {
+            self.records().await?;
+        }
+        let has_disabled = |set: &&RecordSet| {
+            disabled().as_ref().is_some_and(|all| all.contains(&(set.name.clone(), set.kind)))
+        };
+        let Some(set) = change.add.iter().chain(&change.remove).find(has_disabled) else {
+            return Ok(());
+        };
+        Err(self.refused(&format!(
+            "cannot change {} {}: it has a disabled record, which Vaultyard never overwrites; ask \
+             who disabled it, or choose another name",
+            set.name, set.kind
+        )))
+    }
+
     async fn zone(&self, question: &str) -> Result<Zone, ZoneError> {
         let path = format!("{}{question}", self.path().await?);
         self.read(&self.ask(Method::GET, &path, None).await?)
@@ -208,7 +231,13 @@ impl DnsZone for PowerDns {
         if let Some((_, records)) = known.filter(|(at, _)| counts && *at == now.serial) {
             return Ok(records);
         }
-        let records: Arc<[RecordSet]> = sets(self.zone("").await?).into();
+        let zone = self.zone("").await?;
+        let disabled = zone.rrsets.iter().filter(|set| set.records.iter().any(|it| it.disabled));
+        let key =
+            |set: &Set| Some((RecordName::new(&set.name).ok()?, RecordKind::named(&set.kind)?));
+        let disabled = disabled.filter_map(key).collect();
+        *self.disabled.lock().unwrap_or_else(PoisonError::into_inner) = Some(disabled);
+        let records: Arc<[RecordSet]> = sets(zone).into();
         let known = Some((now.serial, records.clone()));
         *self.known.lock().unwrap_or_else(PoisonError::into_inner) = known;
         Ok(records)
@@ -225,6 +254,7 @@ impl DnsZone for PowerDns {
             return Ok(());
         }
         let key = |set: &RecordSet| (set.name.clone(), set.kind);
+        self.refuse_disabled(change).await?;
         for set in &change.remove {
             if !self.named(&set.name).await?.contains(set) {
                 return Err(moved(set, "is not as it was"));
@@ -241,6 +271,6 @@ impl DnsZone for PowerDns {
 }
 
 fn moved(set: &RecordSet, how: &str) -> ZoneError {
-    let what = format!("{} {} {how}: somebody else has changed it", set.name, set.kind);
+    let what = format!("{} {} {how}: someone else has changed it", set.name, set.kind);
     ZoneError::Moved(what)
 }

@@ -7,7 +7,7 @@ use std::net::IpAddr;
 use vaultyard_model::cluster::DnsPolicy;
 use vaultyard_model::port::zone::{RecordKind, RecordName, RecordSet};
 
-use super::{DEFAULT_TTL, KINDS, Present, Rules, Step, Wanted, Withheld, read};
+use super::{DEFAULT_TTL, KINDS, Present, Rules, Step, Title, Wanted, Withheld, read};
 use crate::registry::Claim;
 
 /// The change of one name, and what of it is not done.
@@ -60,22 +60,29 @@ impl Row<'_, '_> {
     /// Who keeps a record that is there: `None` when it is us.
     fn keeper(&self, kind: RecordKind) -> Option<String> {
         match self.present.claim(self.name, kind, self.rules.naming) {
-            Some((claim, _)) if claim.owner() == self.rules.owner => None,
-            Some((claim, _)) => Some(format!("{:?} keeps it", claim.owner())),
+            Some((claim, _)) => match self.rules.title(&claim) {
+                Title::Ours | Title::Released => None,
+                Title::Unproven => Some(format!(
+                    "another cluster with the owner id {0:?} may keep it (if it is this cluster's, \
+                     set spec.dns.ownership.id to {0:?})",
+                    claim.owner()
+                )),
+                Title::Foreign(owner) => Some(format!("{owner} keeps it")),
+            },
             None => Some(match self.present.unread(self.name, kind, self.rules.naming) {
                 Some((place, why)) => format!("its ownership record {place} {why}"),
-                None => {
-                    "somebody else made it: no ownership record says that it is ours".to_owned()
-                }
+                None => "someone else made it: no ownership record says that it is ours".to_owned(),
             }),
         }
     }
 
     fn delete(&mut self, now: &RecordSet) {
-        if self.keeper(now.kind).is_some() {
+        let claim = self.present.claim(self.name, now.kind, self.rules.naming);
+        if claim.is_none_or(|(claim, _)| self.rules.title(&claim) != Title::Ours) {
             return;
         }
         if self.rules.policy != DnsPolicy::Sync {
+            self.restate(now);
             return self
                 .withhold(now.kind, "it is not wanted any more; only the policy sync deletes");
         }
@@ -83,6 +90,19 @@ impl Row<'_, '_> {
         change.remove.push(now.clone());
         change.remove.extend(claims(self.name, now.kind, self.present, self.rules));
         self.step.delete.push(now.clone());
+    }
+
+    /// Writes the ownership record of a record that does not change, if it must name our instance.
+    fn restate(&mut self, now: &RecordSet) {
+        let naming = self.rules.naming;
+        let Some((claim, found)) = self.present.claim(self.name, now.kind, naming) else { return };
+        let Ok(place) = naming.of(self.name, now.kind) else { return };
+        let there = self.present.get(&place, RecordKind::Txt);
+        let holds_only_claim = there.is_none_or(|there| there == found && there.values.len() == 1);
+        if holds_only_claim && self.rules.must_restate(&claim) {
+            self.step.change.remove.extend(there.cloned());
+            self.step.change.add.push(text(&place, &self.rules.claim(claim.resource()), found.ttl));
+        }
     }
 
     fn create(&mut self, wanted: &Wanted) {
@@ -102,11 +122,11 @@ impl Row<'_, '_> {
             Ok(owner) => owner,
             Err(error) => return self.withhold(wanted.kind, error),
         };
-        let claim = Claim::new(self.rules.owner, &wanted.resource);
+        let claim = self.rules.claim(&wanted.resource);
         if let Some(present) = self.present.get(&owner, RecordKind::Txt) {
-            let not_ours = match read(present, self.rules.naming) {
-                Ok(theirs) if theirs.owner() == self.rules.owner => None,
-                Ok(theirs) => Some(format!("is of {:?}", theirs.owner())),
+            let not_ours = match read(present, self.rules.naming).map(|it| self.rules.title(&it)) {
+                Ok(Title::Foreign(owner)) => Some(format!("is of {owner}")),
+                Ok(Title::Ours | Title::Released | Title::Unproven) => None,
                 Err(why) => Some(why.to_string()),
             };
             if let Some(why) = not_ours {
@@ -125,7 +145,7 @@ impl Row<'_, '_> {
         let wanted = winner(candidates, resource);
         let new = set(wanted, wanted.ttl.unwrap_or(now.ttl));
         if new.ttl == now.ttl && same(&new, now) {
-            return;
+            return self.restate(now);
         }
         if let Some(keeper) = self.keeper(now.kind) {
             return self.withhold(now.kind, format!("it says something else, and {keeper}"));
@@ -144,7 +164,7 @@ impl Row<'_, '_> {
         self.step.change.add.push(new.clone());
         // One that is called as before external-dns 0.12 stays, as external-dns leaves it.
         let present = self.present.get(&owner, RecordKind::Txt);
-        let claim = Claim::new(self.rules.owner, &wanted.resource);
+        let claim = self.rules.claim(&wanted.resource);
         let is_current = |present: &RecordSet| {
             let mut texts = present.values.iter();
             texts.len() == 1 && texts.all(|it| self.rules.naming.is_current(it, &claim))
@@ -167,7 +187,7 @@ fn claims(
     let places = [rules.naming.of(name, kind).ok(), rules.naming.former(name, kind)];
     let texts = places.into_iter().flatten().filter_map(|it| present.get(&it, RecordKind::Txt));
     let ours = |set: &&RecordSet| {
-        let is_ours = |it: Claim| it.owner() == rules.owner;
+        let is_ours = |it: Claim| !matches!(rules.title(&it), Title::Foreign(_));
         set.values.iter().all(|it| rules.naming.claim(it).is_ok_and(is_ours))
     };
     // The former form speaks for all kinds of a name: it goes with the last of them.

@@ -26,7 +26,11 @@ fn wanted(name: &str, kind: RecordKind, value: &str) -> Wanted {
 
 fn planned(records: &[RecordSet], wanted: &[Wanted], policy: DnsPolicy) -> Plan {
     let naming = Naming::default();
-    plan(records, wanted, &Rules { owner: "us", policy, naming: &naming, approved: None })
+    plan(
+        records,
+        wanted,
+        &Rules { owner: "us", instance: None, policy, naming: &naming, approved: None },
+    )
 }
 
 /// `+name kind`, `~name kind`, `-name kind`, `?name kind: why`.
@@ -117,7 +121,7 @@ fn what_others_keep_is_never_touched() {
     let all = planned(&zone, &want, DnsPolicy::Sync);
     assert!(all.steps.is_empty());
     let said = shown(&all).join("\n");
-    assert!(said.contains("?mail.ex.com AAAA") && said.contains("somebody else made it"), "{said}");
+    assert!(said.contains("?mail.ex.com AAAA") && said.contains("someone else made it"), "{said}");
     assert!(said.contains("\"them\" keeps it"), "{said}");
 }
 
@@ -154,7 +158,8 @@ fn many_deletions_wait_for_a_person_and_nothing_else_does() {
     assert_eq!((held.steps.len(), held.withheld.len()), (1, 12));
     let naming = Naming::default();
     let approved = held.waits_for.as_deref();
-    let rules = Rules { owner: "us", policy: DnsPolicy::Sync, naming: &naming, approved };
+    let rules =
+        Rules { owner: "us", instance: None, policy: DnsPolicy::Sync, naming: &naming, approved };
     assert_eq!(plan(&zone, &want, &rules).steps.len(), 13);
 }
 
@@ -168,4 +173,43 @@ fn a_name_that_cannot_be_owned_keeps_no_other_waiting() {
     let all = planned(&[], &want, DnsPolicy::Sync);
     assert_eq!((all.steps.len(), all.withheld.len()), (1, 1));
     assert!(all.withheld[0].why.contains("at most 63"), "{}", all.withheld[0].why);
+}
+
+/// Plans for the cluster instance with this id and the default owner id.
+fn of_instance(records: &[RecordSet], id: &str, wanted: &[Wanted], leaving: bool) -> Plan {
+    let instance = Instance { id: id.to_owned(), trusts_owner_id: false, leaving };
+    let policy = if leaving { DnsPolicy::UpsertOnly } else { DnsPolicy::Sync };
+    let (naming, instance) = (&Naming::default(), Some(&instance));
+    plan(records, wanted, &Rules { owner: "us", instance, policy, naming, approved: None })
+}
+
+#[test]
+fn clusters_with_one_owner_id_leave_each_others_records_alone() {
+    let [one, other] = ["10.0.0.1", "10.0.0.2"].map(|to| [wanted("a.x", RecordKind::A, to)]);
+    let legacy = vec![set("a.x", RecordKind::A, "10.0.0.1"), owned("a-a.x", "us")];
+    let labelled = after(&legacy, &of_instance(&legacy, "one", &one, false));
+    assert_eq!(labelled, after(&[], &of_instance(&[], "one", &one, false)));
+    for zone in [&legacy, &labelled] {
+        assert_eq!(of_instance(zone, "other", &[], false), Plan::default());
+        assert_eq!(of_instance(zone, "other", &[], true), Plan::default());
+        let refused = of_instance(zone, "other", &other, false);
+        assert_eq!(refused.steps, []);
+        assert!(refused.withheld[0].why.contains("another cluster"), "{refused:?}");
+    }
+    assert_eq!(shown(&of_instance(&labelled, "one", &[], false)), ["-a.x A"]);
+    let released = after(&labelled, &of_instance(&labelled, "one", &[], true));
+    assert_eq!(of_instance(&released, "other", &[], false), Plan::default());
+    assert_eq!(shown(&of_instance(&released, "other", &other, false)), ["~a.x A"]);
+}
+
+#[test]
+fn the_records_of_a_lost_instance_are_taken_over_by_naming_it() {
+    let [one, other] = ["10.0.0.1", "10.0.0.2"].map(|to| [wanted("a.x", RecordKind::A, to)]);
+    let zone = after(&[], &of_instance(&[], "one", &one, false));
+    let us = Instance { id: "other".to_owned(), trusts_owner_id: true, leaving: false };
+    let (naming, policy) = (&Naming::default(), DnsPolicy::UpsertOnly);
+    let rules = Rules { owner: "one", instance: Some(&us), policy, naming, approved: None };
+    let zone = after(&zone, &plan(&zone, &other, &rules));
+    assert_eq!(plan(&zone, &other, &rules), Plan::default());
+    assert_eq!(of_instance(&zone, "one", &one, false).steps, []);
 }

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 const HERITAGE: &str = "external-dns";
 const OWNER: &str = "owner";
+const INSTANCE: &str = "instance";
 const RESOURCE: &str = "resource";
 
 /// Who keeps a record, and for what.
@@ -19,6 +20,18 @@ impl Claim {
         let labels = [(OWNER, owner), (RESOURCE, resource)];
         let said = labels.into_iter().filter(|(_, value)| !value.is_empty());
         Self { labels: said.map(|(name, value)| (name.to_owned(), value.to_owned())).collect() }
+    }
+
+    /// Adds which cluster instance makes the claim. external-dns ignores this label.
+    #[must_use]
+    pub fn of_instance(mut self, instance: &str) -> Self {
+        self.labels.insert(INSTANCE.to_owned(), instance.to_owned());
+        self
+    }
+
+    /// Returns the cluster instance that made the claim, if it names one.
+    pub fn instance(&self) -> Option<&str> {
+        self.labels.get(INSTANCE).map(String::as_str)
     }
 
     /// The claim in a text; `None` when it is none.

@@ -82,7 +82,7 @@ pub(super) async fn look(watched: &Watched) -> ServerSeen {
         true => timeout(DEADLINE, watched.api.leader()).await.ok().and_then(Result::ok),
         false => None,
     };
-    ServerSeen { raft, ..seen }
+    ServerSeen { raft, usage: watched.host.as_ref().and_then(|host| host.usage()), ..seen }
 }
 
 /// Whether a server is still as it was `seen`, by what costs it least. One whose process is on another
@@ -109,7 +109,7 @@ async fn at_most_health(watched: &Watched) -> ServerSeen {
             Err(_) => Err(format!("did not answer within {DEADLINE:?}")),
         },
     };
-    ServerSeen { process, health, raft: None, reached: true, last_end, free_bytes }
+    ServerSeen { process, health, raft: None, reached: true, last_end, free_bytes, usage: None }
 }
 
 /// Whether a server gives any answer, also an error, when it is given the time.

@@ -16,7 +16,7 @@ use super::step::Step;
 use super::{Access, Leader, MARKER_PATH, ServiceAccounts};
 use crate::generate_root::{GenerateRootError, Ways, generate_root};
 
-const LOGIN: Duration = Duration::from_secs(5);
+pub(super) const LOGIN: Duration = Duration::from_secs(5);
 /// As it is called where the configuration declares it.
 const AUDIT_DEVICE: &str = "file";
 const SECRET_MOUNT: &str = "secret";
@@ -30,13 +30,16 @@ pub(super) enum Failure {
     Call(#[from] CallError),
     #[error("{}: the server {error}", identity.as_str())]
     As { identity: Identity, error: CallError },
-    #[error(
-        "the first root token is gone and the administrator cannot log in: the server {0}. \
-         `vaultyard keys generate-root` is the way back in"
-    )]
+    #[error("the first root token is revoked and the administrator cannot log in: the server {0}")]
     NoWayIn(CallError),
     #[error("making a root token from the stored shares: {0}")]
     WayBack(#[from] GenerateRootError),
+    #[error(
+        "cannot write to {path}: {why}. If that mount was replaced or reconfigured, move it away with \
+         `bao {command} move {path} {}-old/`, and run the command again; `vaultyard keys generate-root` gives you a token",
+        path.trim_end_matches('/')
+    )]
+    UnusableMount { command: &'static str, path: String, why: String },
     #[error("the record of root tokens: {0}")]
     Record(#[from] std::io::Error),
     #[error("the root token is still accepted after it was revoked")]
@@ -56,9 +59,10 @@ impl Access {
         &mut self,
         step: Step,
         leader: Leader<'_>,
+        root: &Secret,
         now: Timestamp,
     ) -> Result<(), Failure> {
-        let root = leader.vaultyard.with_token(&self.keys.root_token);
+        let root = leader.vaultyard.with_token(root);
         match step {
             Step::SetAutopilot => {
                 Ok(root.set_stabilization_time(&self.settings.stabilization_time).await?)

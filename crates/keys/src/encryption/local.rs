@@ -48,7 +48,7 @@ pub enum KeyFileError {
     #[error(
         "the key-encryption key {} is gone, and the store ({store}) holds what only it can \
          decrypt; restore the file from a backup. Vaultyard never makes a new one in its place. \
-         If it is lost for good, so are the keys: save what is in the servers while they run, then start over after `vaultyard destroy`", path.display()
+         If these keys belong to another cluster, set spec.keys.store to another location", path.display()
     )]
     Lost {
         /// Where it was.

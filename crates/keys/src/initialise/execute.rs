@@ -2,12 +2,11 @@
 
 use jiff::Timestamp;
 use vaultyard_model::port::custody::{Create, ObjectName};
-use vaultyard_model::port::host::Signal;
 use vaultyard_model::port::server::CallError;
 use vaultyard_model::port::volume::Record;
 
 use super::seen::{Given, InitAnswer, LostAnswers, Refused, Trouble};
-use super::step::{Step, Wipe};
+use super::step::Step;
 use super::{HeldAnswer, Unsealer};
 use crate::envelope::{Header, Keys, seal};
 use crate::last_unsealed::Unsealing;
@@ -27,11 +26,11 @@ enum Taken {
     TooFew(usize),
 }
 
-fn passing(text: impl Into<String>) -> Trouble {
+pub(super) fn passing(text: impl Into<String>) -> Trouble {
     Trouble { passes: true, text: text.into() }
 }
 
-fn lasting(text: impl Into<String>) -> Trouble {
+pub(super) fn lasting(text: impl Into<String>) -> Trouble {
     Trouble { passes: false, text: text.into() }
 }
 
@@ -49,6 +48,7 @@ impl Unsealer {
             Step::Release(generation) => self.release(generation, now).await,
             Step::Unseal => self.unseal(now).await,
             Step::ForgetAnswer => Ok(self.ports.volume.remove(Record::Answer).await?),
+            Step::Restart(fault) => self.restart(fault).await,
             Step::Wipe(why) => self.wipe(why).await,
             Step::DiscardIntent(_) => self.discard_intent().await,
             Step::RemovePeer(_) => self.remove_peer().await,
@@ -293,35 +293,6 @@ impl Unsealer {
         }
     }
 
-    async fn wipe(&mut self, why: &Wipe) -> Done {
-        let text = match why {
-            Wipe::LostAnswer(intent) => format!(
-                "the answer of its initialisation, {intent}, is lost, and nothing is in it yet"
-            ),
-            Wipe::ForeignData => {
-                "its data belongs to other keys, and the cluster is active without it".to_owned()
-            }
-            Wipe::TakenOut => {
-                "it was taken out of raft, and the cluster is active without it".to_owned()
-            }
-            Wipe::HalfJoined => {
-                "it was stopped while joining and cannot join any more, and the cluster is active without it"
-                    .to_owned()
-            }
-        };
-        self.ports.host.wipe(&text).await.map_err(|error| passing(error.to_string()))?;
-        self.memory.refused = None;
-        self.memory.given = None;
-        self.memory.unanswered = 0;
-        self.memory.uninitialised_since = None;
-        self.memory.told_to_join = None;
-        self.memory.outside_since = None;
-        if let Wipe::LostAnswer(intent) = why {
-            self.memory.wiped = Some(intent.clone());
-        }
-        Ok(())
-    }
-
     async fn join(&mut self, leader: &str, now: Timestamp) -> Done {
         let joined = self.ports.own.join(leader, &self.subject.authority).await;
         joined.map_err(|error| passing(format!("the server {error}")))?;
@@ -335,17 +306,6 @@ impl Unsealer {
         self.memory.may_request = None;
         self.memory.wiped = None;
         Ok(())
-    }
-
-    async fn remove_peer(&mut self) -> Done {
-        let Some(operator) = &self.ports.operator else {
-            return Err(lasting("there is no login to remove a peer with"));
-        };
-        let why = "it is taken out of the raft configuration, before its data is removed";
-        let killed = self.ports.host.restart(Signal::Kill, why).await;
-        killed.map_err(|error| passing(error.to_string()))?;
-        let removed = operator.remove_peer(&self.subject.server).await;
-        removed.map_err(|error| passing(error.to_string()))
     }
 }
 

@@ -13,9 +13,11 @@ use vaultyard_model::observed::State;
 use vaultyard_model::port::custody::CustodyError;
 use vaultyard_model::port::server::{CallError, KeyKind, Server};
 use vaultyard_model::port::volume::Record;
+use vaultyard_model::usage::Meter;
 
 use super::caught_up::{caught_up, logs_of};
 use super::seen::{Absence, InitAnswer, Membership, Own, PeerSeen, StoreSeen, Trouble, VolumeSeen};
+use super::step::Wipe;
 use super::{HeldAnswer, Unsealer};
 use crate::access::MARKER_PATH;
 use crate::access::decide::Marker;
@@ -65,17 +67,18 @@ impl Unsealer {
                 self.memory.unanswered = 0;
                 self.memory.uninitialised_since = None;
                 self.memory.member_looked.get_or_insert(now);
+                // A server that was taken out of raft is unsealed too; see `note_membership`.
+                self.memory.restarted_for.take_if(|fault| *fault != Wipe::TakenOut);
             }
             Own::Uninitialised => {
                 self.memory.uninitialised_since.get_or_insert(now);
             }
             // Keys that were refused are read anew each time: the store that fits may be back.
             Own::Sealed { .. } if self.memory.refused.is_some() => self.forget_keys(),
-            // A server that hung when it was given the shares, and still does, did not answer twice.
-            Own::Hangs(_) if self.memory.unanswered > 0 => {
+            Own::Hangs(_) => {
                 self.memory.unanswered = self.memory.unanswered.saturating_add(1);
             }
-            Own::Absent(_) | Own::Hangs(_) | Own::Sealed { .. } | Own::Removed => {}
+            Own::Absent(_) | Own::Sealed { .. } | Own::Removed => {}
         }
         match own {
             Own::Unsealed => {}
@@ -85,7 +88,27 @@ impl Unsealer {
         if own != Own::Unsealed {
             self.memory.member_looked = None;
         }
+        self.observe_progress(now);
         own
+    }
+
+    /// Tracks whether a server that does not answer is busy, as it is when it opens large data.
+    fn observe_progress(&mut self, now: Timestamp) {
+        if self.memory.unanswered == 0 {
+            (self.meter, self.memory.idle_since) = (None, None);
+            return;
+        }
+        self.memory.idle_since.get_or_insert(now);
+        let Some((pid, usage)) = self.pid().zip(self.ports.host.usage()) else { return };
+        let time = now.as_duration().unsigned_abs();
+        let meter = match self.meter {
+            Some((measured, meter)) if measured == pid => meter.after(time, usage),
+            _ => Meter::start(time, usage),
+        };
+        if meter.last_work() == Some(time) {
+            self.memory.idle_since = Some(now);
+        }
+        self.meter = Some((pid, meter));
     }
 
     pub(super) fn pid(&self) -> Option<u32> {
@@ -255,7 +278,11 @@ impl Unsealer {
     /// Since when the unsealed server is no member; what cannot be seen changes nothing.
     pub(super) fn note_membership(&mut self, seen: &Result<Membership, String>, now: Timestamp) {
         match seen {
-            Ok(Membership { member: true, .. }) => self.memory.outside_since = None,
+            Ok(Membership { member: true, .. }) => {
+                self.memory.outside_since = None;
+                // `member_looked` is set only while the server is unsealed.
+                self.memory.restarted_for.take_if(|_| self.memory.member_looked.is_some());
+            }
             Ok(_) => drop(self.memory.outside_since.get_or_insert(now)),
             Err(_) => {}
         }

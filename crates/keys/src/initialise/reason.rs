@@ -114,18 +114,16 @@ pub enum Stuck {
     StoreLost(Generation),
     /// The store has lost the intent of an initialisation.
     #[error(
-        "the intent of {0} stands on the server's volume, and the store does not hold it: the store \
-         was lost or rolled back, or another one is configured. Nothing is wiped. Bring the store back; or, if \
-         nothing in this cluster is needed, start over after `vaultyard destroy` (on Kubernetes with \
-         `--volumes --keys`)"
+        "the intent of {0} is on the server's volume, and the store does not hold it: the store was lost \
+         or rolled back, or another one is configured. Nothing is wiped. Restore the store, or correct \
+         spec.keys.store"
     )]
     IntentLost(Generation),
     /// The server wants keys that the store does not have.
     #[error(
         "the server is initialised, and the store holds no keys: the store was lost or rolled back, \
-         or the server belongs to another cluster. Nothing is wiped. Bring the store \
-         back; or, if nothing in this cluster is needed, start over after `vaultyard destroy` (on \
-         Kubernetes with `--volumes --keys`)"
+         or the server belongs to another cluster. Nothing is wiped. Restore the store, or correct \
+         spec.keys.store"
     )]
     KeysMissing,
     /// The keys in the store cannot be opened.
@@ -158,7 +156,7 @@ pub enum Stuck {
     /// Another server is initialised, and there are no keys.
     #[error(
         "not initialised, because {} {} already and the store holds no keys. A second cluster is \
-         never made. Bring the store back; or, if nothing in this cluster is needed, start over after `vaultyard destroy` (on Kubernetes with `--volumes --keys`)",
+         never made. Restore the store, or correct spec.keys.store",
         list(.0), if .0.len() == 1 { "is" } else { "are" }
     )]
     PeerInitialised(Vec<ServerName>),
@@ -170,21 +168,22 @@ pub enum Stuck {
     NotOurs,
     /// The server was unsealed before its keys were safe, and not by us.
     #[error(
-        "somebody has unsealed the server although its keys are not in the store. Nothing is wiped. \
-         Save what is in it, then start over after `vaultyard destroy` (on Kubernetes with \
-         `--volumes --keys`)"
+        "someone has unsealed the server although its keys are not in the store. Nothing is wiped. To \
+         keep its data, take a snapshot and import it into a new cluster with `vaultyard snapshot import`"
     )]
     UnsealedByOther,
     /// There are keys, and no server has data.
     #[error(
-        "the store holds the keys of {0}, and no server has any data: all of it was lost. Bring back \
-         the servers' data, or that of a snapshot (`vaultyard snapshot restore`); or start over after `vaultyard destroy` (on Kubernetes with `--volumes --keys`)"
+        "the store holds the keys of {0}, and no server has any data. Restore the servers' data, or a \
+         snapshot with `vaultyard snapshot restore NAME`. If this is a new cluster, the keys belong to another \
+         one: set spec.keys.store to a location that no other cluster uses"
     )]
     DataLost(Generation),
     /// The first server takes itself for removed; it is never wiped by itself.
     #[error(
-        "{0} considers itself removed from the cluster and accepts no shares. It has to start again without its data, which only a person may decide: while the others work, `vaultyard replace {0}` on Kubernetes; \
-         on one machine `vaultyard down`, then remove servers/{0}/data in the state directory, then `vaultyard up`"
+        "{0} considers itself removed from the cluster and accepts no shares. It has to start again without \
+         its data. On Kubernetes run `vaultyard replace {0}`, which first checks that the others have all data. \
+         On one machine run `vaultyard down`, move servers/{0}/data out of the state directory, and run `vaultyard up`"
     )]
     Removed(ServerName),
     /// The server refuses the keys.

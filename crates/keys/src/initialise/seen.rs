@@ -6,6 +6,7 @@ use jiff::{SignedDuration, Timestamp};
 use vaultyard_model::ServerName;
 use vaultyard_model::port::server::KeyKind;
 
+use super::step::Wipe;
 use crate::record::Generation;
 
 /// All that a decision is made from. What was not looked at is `None`.
@@ -174,6 +175,10 @@ pub struct Memory {
     pub told_to_join: Option<Timestamp>,
     /// How often in a row it has not answered when it was given shares.
     pub unanswered: u32,
+    /// Since when the server that does not answer has made no progress.
+    pub idle_since: Option<Timestamp>,
+    /// The fault for which the server was restarted, until it has recovered from it.
+    pub restarted_for: Option<Wipe>,
     /// When it was last seen whether the unsealed server is a member, or when it was first seen unsealed.
     pub member_looked: Option<Timestamp>,
     /// Since when the leader, or the server itself, says that it is none.

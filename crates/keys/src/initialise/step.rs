@@ -32,6 +32,8 @@ pub enum Step {
     Unseal,
     /// Remove the answer from the volume; the store is proven to have it.
     ForgetAnswer,
+    /// Restart the server, which may fix the fault for which its data would be removed.
+    Restart(Wipe),
     /// Remove the data of this server.
     Wipe(Wipe),
     /// Remove the intent from the volume of a wiped server.
@@ -46,7 +48,7 @@ pub enum Step {
     },
 }
 
-/// Why a wipe is allowed (invariant 1).
+/// Why a wipe is allowed (invariant 1). Except for a lost answer, a restart must have failed to help.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Wipe {
     /// The initialising server: its answer is lost, its volume has the intent and no release, the
@@ -66,7 +68,7 @@ pub enum Wipe {
 
 impl Step {
     /// The names of all steps, for a test that walks all fault points.
-    pub const ALL_NAMES: [&str; 15] = [
+    pub const ALL_NAMES: [&str; 16] = [
         "probe-encryption",
         "probe-store",
         "record-intent-in-store",
@@ -82,6 +84,7 @@ impl Step {
         "discard-intent",
         "remove-peer",
         "join",
+        "restart",
     ];
 
     /// Its name.
@@ -98,6 +101,7 @@ impl Step {
             Self::Release(_) => "release",
             Self::Unseal => "unseal",
             Self::ForgetAnswer => "forget-answer",
+            Self::Restart(_) => "restart",
             Self::Wipe(_) => "wipe",
             Self::DiscardIntent(_) => "discard-intent",
             Self::RemovePeer(_) => "remove-peer",

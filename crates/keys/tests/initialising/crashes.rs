@@ -60,11 +60,13 @@ async fn walk(
 
 #[tokio::test]
 async fn a_death_before_or_after_any_step_ends_in_one_working_cluster() {
-    // Only a server with foreign data is taken out of the raft configuration: see `situations`. One
-    // with a seal of its own is never given keys.
+    // Only a server with foreign data is restarted and removed from raft: see `situations`. One
+    // with auto-unseal is never given keys.
+    let of =
+        |steps: &[&str]| steps.iter().flat_map(|step| points("keys", step)).collect::<Vec<_>>();
     let never = [
-        (KeyKind::Unseal, points("keys", "remove-peer").to_vec()),
-        (KeyKind::Recovery, [points("keys", "unseal"), points("keys", "remove-peer")].concat()),
+        (KeyKind::Unseal, of(&["remove-peer", "restart"])),
+        (KeyKind::Recovery, of(&["unseal", "remove-peer", "restart"])),
     ];
     for (kind, never) in never {
         let mut reached = BTreeSet::new();

@@ -278,20 +278,23 @@ async fn a_server_with_foreign_data_is_replaced_once_the_cluster_lives_without_i
     let (end, process) = world.up().await;
     assert_eq!(end, End::Works, "{:?}", process.held);
     let names: Vec<_> = process.did.iter().map(Step::name).collect();
-    assert_eq!(names, ["remove-peer", "wipe", "join", "unseal"]);
+    assert_eq!(names, ["restart", "remove-peer", "wipe", "join", "unseal"]);
     world.check();
 }
 
 #[tokio::test]
 async fn a_server_that_somebody_has_taken_out_of_raft_joins_anew() {
     let mut world = working().await;
-    world.cluster.take_out(2);
     let mut process = world.process(Arc::new(NoFaults));
-    for _ in 0..200 {
+    for _ in 0..400 {
+        // A restart does not help here, although the fake readmits every server that is unsealed.
+        if world.cluster.wipes().is_empty() {
+            world.cluster.take_out(2);
+        }
         assert!(world.round(&mut process).await);
     }
     let names: Vec<_> = process.did.iter().map(Step::name).collect();
-    assert_eq!(names, ["wipe", "join", "unseal"]);
+    assert_eq!(names, ["restart", "unseal", "wipe", "join", "unseal"]);
     assert!(world.works() && world.cluster.is_member(2));
 }
 

@@ -157,7 +157,7 @@ async fn a_server_with_foreign_data_is_replaced_once_the_cluster_lives_without_i
     host.start();
     let mut unsealers = servers.unsealers(Arc::new(NoFaults)).await;
     let did = until_all_unsealed(&mut unsealers).await;
-    assert_eq!(but_joining(&did[2])[..3], ["remove-peer", "wipe", "unseal"]);
+    assert_eq!(but_joining(&did[2])[..4], ["restart", "remove-peer", "wipe", "unseal"]);
     assert_eq!(did[..2].concat(), Vec::<&str>::new());
     assert_eq!(session.peers().await.unwrap().len(), 3);
 }

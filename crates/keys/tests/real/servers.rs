@@ -31,6 +31,7 @@ use vaultyard_model::observed::{LastEnd, ProcessSeen};
 use vaultyard_model::port::clock::Random;
 use vaultyard_model::port::host::{Host, HostError, Signal};
 use vaultyard_model::port::server::{KeyKind, Operator, Server};
+use vaultyard_model::usage::Usage;
 use vaultyard_model::{ClusterName, ServerName, Software};
 use vaultyard_testkit::openbao::program;
 use vaultyard_vault::{Client, Endpoint, Session};
@@ -334,6 +335,14 @@ impl Host for RealHost {
     }
 
     fn election_won(&self) -> Option<Timestamp> {
+        None
+    }
+
+    fn last_error(&self) -> Option<String> {
+        None
+    }
+
+    fn usage(&self) -> Option<Usage> {
         None
     }
 

@@ -36,6 +36,7 @@ fn ownership(ownership: &Ownership, name: &ClusterName) -> Result<cluster::Owner
     let Ownership { id, prefix, suffix, wildcard_replacement, encryption_key_file } = ownership;
     Ok(cluster::Ownership {
         id: id.clone().unwrap_or_else(|| format!("vaultyard-{name}")),
+        id_is_explicit: id.is_some(),
         prefix: prefix.clone(),
         suffix: suffix.clone(),
         wildcard: wildcard_replacement.clone(),

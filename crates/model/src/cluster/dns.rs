@@ -49,6 +49,8 @@ pub enum SourceKind {
 pub struct Ownership {
     /// Who the cluster is.
     pub id: String,
+    /// Whether the document sets `id`. The default is the same for all clusters of one name.
+    pub id_is_explicit: bool,
     /// Before the first part of a name.
     pub prefix: String,
     /// After it; one of the two is empty.

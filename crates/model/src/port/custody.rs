@@ -132,6 +132,8 @@ pub enum ObjectName {
     Rekey(u32),
     /// Says that the keys of the n-th rekey were proven to be the cluster's.
     Rekeyed(u32),
+    /// The n-th record of which cluster instance owns the store. The last one counts.
+    Owner(u32),
 }
 
 impl std::fmt::Display for ObjectName {
@@ -142,6 +144,7 @@ impl std::fmt::Display for ObjectName {
             Self::Keys(attempt) => write!(f, "keys-{attempt:04}.json"),
             Self::Rekey(number) => write!(f, "rekey-{number:04}.json"),
             Self::Rekeyed(number) => write!(f, "rekeyed-{number:04}.json"),
+            Self::Owner(number) => write!(f, "owner-{number:04}.json"),
         }
     }
 }

@@ -4,6 +4,7 @@ use async_trait::async_trait;
 use jiff::Timestamp;
 
 use crate::observed::{LastEnd, ProcessSeen};
+use crate::usage::Usage;
 
 /// The process and the data of one server. On one machine the supervisor's handle, on Kubernetes
 /// the sidecar that shares the pod's processes and volume.
@@ -19,6 +20,12 @@ pub trait Host: Send + Sync {
     /// When the server's log last said that it won an election; `None` when it does not say so, or
     /// cannot be read.
     fn election_won(&self) -> Option<Timestamp>;
+
+    /// Returns the last error in the server's log.
+    fn last_error(&self) -> Option<String>;
+
+    /// Returns what the running process has used so far.
+    fn usage(&self) -> Option<Usage>;
 
     /// Ends the process with this signal; it is started again at once. Returns when it has ended.
     ///

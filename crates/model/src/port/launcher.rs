@@ -9,6 +9,7 @@ use jiff::Timestamp;
 use super::host::HostError;
 use crate::ServerName;
 use crate::observed::Exit;
+use crate::usage::Usage;
 
 /// Starts the servers of one cluster and looks after their folders.
 #[async_trait]
@@ -36,6 +37,12 @@ pub trait Launcher: Send + Sync {
 
     /// When the server's log last said that it won an election; `None` when it does not say so.
     fn election_won(&self, server: &ServerName) -> Option<Timestamp>;
+
+    /// Returns the last error in the server's log.
+    fn last_error(&self, server: &ServerName) -> Option<String>;
+
+    /// Returns what the process with this id has used so far.
+    fn usage(&self, pid: u32) -> Option<Usage>;
 
     /// Sets the server's audit file aside when it has grown past the limit, and has the server
     /// open a new one. Says whether it did.

@@ -34,10 +34,13 @@ pub fn trust(names: &Names, root: &str) -> Object {
 /// The entry beside the document that says who must approve a change of it.
 pub const PROTECTION_FILE: &str = "protection.json";
 
-/// Puts it there, in a cluster's workload.
-pub fn protect(workload: &mut [Object], names: &Names, protection: &str) {
+/// The entry beside the document that names the snapshot of a rollback in progress.
+pub const ROLLBACK_FILE: &str = "rollback";
+
+/// Adds an entry beside the document in a cluster's workload.
+pub fn add(workload: &mut [Object], names: &Names, entry: &str, text: &str) {
     let is_it = |it: &&mut Object| it.kind == "ConfigMap" && it.name == names.document();
     for map in workload.iter_mut().filter(is_it) {
-        map.body["data"][PROTECTION_FILE] = protection.into();
+        map.body["data"][entry] = text.into();
     }
 }

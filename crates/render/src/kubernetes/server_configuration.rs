@@ -7,7 +7,7 @@ use std::path::Path;
 use aws_lc_rs::digest::{SHA256, digest};
 use vaultyard_model::cluster::{Network, Seal};
 use vaultyard_model::layout::{API_PORT, CLUSTER_PORT};
-use vaultyard_model::{Cluster, ServerName};
+use vaultyard_model::{Cluster, ServerName, Value};
 
 use super::names::Names;
 use super::{pod, server_pod};
@@ -15,6 +15,12 @@ use crate::server_configuration::{Endpoints, Owner, Paths, configuration, restar
 
 /// The file that `prepare` writes and the server reads.
 pub const FILE: &str = "/vaultyard/run/server.json";
+
+/// The name of the file beside the unix socket to which the server copies its log. Only kubelet
+/// sees its output, and the unsealer needs the reason when every request fails.
+pub const LOG_FILE: &str = "server.log";
+/// The log is in memory, so it is rotated at this size.
+const LOG_BYTES: i64 = 512 << 10;
 
 /// Where `prepare` puts plugins: on the volume, so that a server starts without their registry.
 pub const PLUGINS_FOLDER: &str = "/vaultyard/data/declared-plugins";
@@ -58,7 +64,21 @@ pub fn server_configuration(
         believed: believed.iter().map(|net| format!("{}/{}", net.address, net.prefix)).collect(),
         certificates: None,
     };
-    written(cluster, &endpoints, paths)
+    written(&with_log_file(cluster, paths), &endpoints, paths)
+}
+
+/// Adds the settings for [`LOG_FILE`]. A document cannot set `log_file`.
+fn with_log_file(cluster: &Cluster, paths: &Paths) -> Cluster {
+    let mut cluster = cluster.clone();
+    if let Value::Map(settings) = &mut cluster.servers.configuration {
+        let file = Path::new(&paths.admin_socket).with_file_name(LOG_FILE);
+        settings.extend([
+            ("log_file".to_owned(), Value::Text(file.display().to_string())),
+            ("log_rotate_bytes".to_owned(), Value::Integer(LOG_BYTES)),
+            ("log_rotate_max_files".to_owned(), Value::Integer(1)),
+        ]);
+    }
+    cluster
 }
 
 /// The files of the servers' own seal are where they are mounted.

@@ -164,6 +164,8 @@ fn server(cluster: &Cluster, release: &Release) -> Container {
             ..Default::default()
         }),
         volume_mounts: Some(mounts),
+        // The pod's status then has the error with which the server exited.
+        termination_message_policy: Some("FallbackToLogsOnError".to_owned()),
         ..pod::container(SERVER, &release.server)
     }
 }

@@ -1,5 +1,7 @@
-//! The keeper of access: sets up logins with the first root token, sees it gone, and afterwards
-//! knows whether a root token that somebody made from the shares still lives.
+//! Sets up logins with the first root token and revokes it. Afterwards it reports whether the logins
+//! still work, and whether a root token that was generated from the stored keys is still valid.
+
+mod damage;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -14,13 +16,14 @@ use vaultyard_keys::access::step::Step;
 use vaultyard_keys::access::{Access, Leader, Settings};
 use vaultyard_keys::generate_root::record::RootRecord;
 use vaultyard_keys::stored::{self, LoadError};
-use vaultyard_model::observed::Observed;
+use vaultyard_model::observed::{Observed, Probe};
 use vaultyard_model::port::custody::{KeyEncryption, KeyStore};
 use vaultyard_model::port::keeper::{Keeper, Round, Waiting};
-use vaultyard_model::{ClusterName, Secret, ServerName, Software};
+use vaultyard_model::{Cluster, ClusterName, Secret, ServerName, Software};
 use vaultyard_render::server_configuration::AUDIT_FILE;
 use vaultyard_vault::{Client, Session};
 
+use self::damage::Damage;
 use crate::faults;
 
 /// Between two looks, which cost next to nothing, while somebody else has to do something first.
@@ -30,11 +33,18 @@ const ELSEWHERE: Duration = Duration::from_millis(200);
 /// Between two looks whether a root token lives.
 const CALM: Duration = Duration::from_secs(2);
 /// A server that joined becomes a voter this soon, instead of after ten seconds.
-pub const STABILIZATION_TIME: &str = "1s";
+const STABILIZATION_TIME: &str = "1s";
 
-/// The audit file that servers of this software are told to write once they are unsealed.
-pub fn audit_file(software: Software) -> Option<String> {
-    (!software.declares_audit()).then(|| AUDIT_FILE.to_owned())
+/// Returns what is set up in a cluster on one machine. `built_in` is whether no file declares it.
+pub fn settings(cluster: &Cluster, built_in: bool, client_authorities: &str) -> Settings {
+    Settings {
+        audit_file: (!cluster.servers.software.declares_audit()).then(|| AUDIT_FILE.to_owned()),
+        client_authorities: client_authorities.to_owned(),
+        raft: cluster.servers.bucket.is_none(),
+        secret_mount: built_in,
+        stabilization_time: STABILIZATION_TIME.to_owned(),
+        service_accounts: None,
+    }
 }
 
 /// One server, asked in every way that setting up access needs.
@@ -45,6 +55,17 @@ pub struct Ways {
     pub administrator: Arc<Client>,
     /// Over its unix socket.
     pub socket: Client,
+}
+
+impl Ways {
+    /// Returns this server as the leader that access is set up at.
+    pub fn leader(&self) -> Leader<'_> {
+        Leader {
+            vaultyard: &self.vaultyard,
+            administrator: &self.administrator,
+            socket: &self.socket,
+        }
+    }
 }
 
 /// What access to a cluster is kept with.
@@ -77,12 +98,13 @@ pub struct AccessKeeper {
     /// What is set up, once the keys are there.
     access: Option<Access>,
     established: bool,
+    damage: Damage,
 }
 
 impl AccessKeeper {
     /// A keeper that has done nothing yet.
     pub fn new(parts: Parts) -> Self {
-        Self { parts, access: None, established: false }
+        Self { parts, access: None, established: false, damage: Damage::default() }
     }
 
     /// Sets up, or goes on setting up.
@@ -117,13 +139,15 @@ impl AccessKeeper {
             }
         }
         let Some(access) = self.access.as_mut() else { return waits("it begins anew", SOON) };
-        let leader = Leader {
-            vaultyard: &ways.vaultyard,
-            administrator: &ways.administrator,
-            socket: &ways.socket,
-        };
-        let round = access.round(leader, now).await;
+        let round = access.round(ways.leader(), now).await;
         self.established = round.established.is_some();
+        // Without the first root token, a step cannot create what an earlier one left missing.
+        let needs_logins =
+            matches!(&round.held, Some(Reason::Failed { step, .. }) if !step.needs_root());
+        let damage = match needs_logins {
+            true => self.damage.check(ways, &self.parts.settings, true, now).await,
+            false => None,
+        };
         if let Some(Reason::Failed { step: Step::ProveLogins | Step::Sweep, .. }) = &round.held {
             // The root token was refused, and so were the logins: were these the right keys?
             self.access = None;
@@ -133,11 +157,27 @@ impl AccessKeeper {
             (false, Some(reason)) => Some(reason.to_string()),
             (false, None) => Some("logins are being set up and tested".to_owned()),
         };
-        Round {
-            did: round.did.map(|step| step.name()),
-            waiting: reason.map(|reason| Waiting { reason, stuck: false }),
-            next: if self.established { Duration::ZERO } else { round.next },
+        let next = match (self.established, &damage) {
+            (true, _) => Duration::ZERO,
+            (false, Some(_)) => CALM,
+            (false, None) => round.next,
+        };
+        if self.established {
+            self.damage = Damage::none_at(now);
         }
+        let waiting = damage.or(reason.map(|reason| Waiting { reason, stuck: false }));
+        Round { did: round.did.map(|step| step.name()), waiting, next }
+    }
+
+    /// Returns what the logins lack, if the leader is a server that this keeper can ask.
+    async fn look_for_damage(&mut self, now: Timestamp) -> Option<Waiting> {
+        let (leader, refused) = {
+            let observed = self.parts.observed.borrow();
+            let seen = observed.as_ref()?;
+            (seen.leader()?.clone(), matches!(seen.probe, Probe::Answered(_)))
+        };
+        let all = self.parts.ways.borrow().clone();
+        self.damage.check(all.get(&leader)?, &self.parts.settings, refused, now).await
     }
 
     /// Whether a root token lives that was made from the shares, or by one of those.
@@ -196,6 +236,6 @@ impl Keeper for AccessKeeper {
                 changed
             });
         }
-        Round { did: None, waiting: None, next: CALM }
+        Round { did: None, waiting: self.look_for_damage(now).await, next: CALM }
     }
 }

@@ -73,6 +73,13 @@ impl ExistingCertificate {
         if certificate.not_after <= now {
             return Err(stuck(format!("it ended at {}; renew it", certificate.not_after)));
         }
+        if now < certificate.not_before {
+            let reason = format!(
+                "{place}: it is not valid before {}, and is served from then on",
+                certificate.not_before
+            );
+            return Err(Waiting { reason, stuck: false });
+        }
         let shown = self.of.shown(&chain, &certificate).await;
         shown.map_err(|reason| Waiting { reason, stuck: false })?;
         self.served =

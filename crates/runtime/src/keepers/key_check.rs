@@ -133,6 +133,7 @@ mod tests {
             reached: true,
             last_end: None,
             free_bytes: None,
+            usage: None,
         };
         let name = ClusterName::new("vault").unwrap().server(ordinal);
         Observed {

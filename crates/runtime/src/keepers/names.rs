@@ -11,7 +11,7 @@ use jiff::Timestamp;
 use tokio::sync::watch;
 use vaultyard_api::{Answered, Published, Record};
 use vaultyard_dns::client::name_servers::{Answer, NameServers};
-use vaultyard_dns::plan::{DEFAULT_TTL, Present, Rules, Step, Wanted, plan};
+use vaultyard_dns::plan::{DEFAULT_TTL, Instance, Present, Rules, Step, Wanted, plan};
 use vaultyard_dns::registry::Naming;
 use vaultyard_model::cluster::DnsPolicy;
 use vaultyard_model::port::keeper::{Keeper, Round, Waiting};
@@ -38,6 +38,8 @@ pub struct Desired {
     pub records: Vec<Wanted>,
     /// Why not all of them are known: then nothing is deleted.
     pub lacks: Option<String>,
+    /// Whether the cluster is being destroyed, so that its records are left to a successor.
+    pub leaving: bool,
 }
 
 /// See above.
@@ -52,6 +54,8 @@ pub struct Names {
     pub host: RecordName,
     /// Who we are.
     pub owner: String,
+    /// Which of the clusters with that owner id we are.
+    pub instance: Instance,
     /// Which changes are made.
     pub policy: DnsPolicy,
     /// Where ownership records lie.
@@ -137,7 +141,7 @@ impl Names {
         found: Result<Arc<[RecordSet]>, ZoneError>,
         rows: &mut Vec<Record>,
     ) -> Result<bool, Waiting> {
-        let Desired { mut records, lacks } = self.desired.borrow_and_update().clone();
+        let Desired { mut records, lacks, leaving } = self.desired.borrow_and_update().clone();
         let early = self.after.lacks();
         let mut waiting = early.clone().or(lacks.map(waits));
         let is_own = |one: &Wanted| one.name == self.host;
@@ -164,7 +168,14 @@ impl Names {
         };
         let (owner, naming) = (&self.owner, &self.naming);
         let approved = self.approved.borrow().clone();
-        let rules = Rules { owner, policy, naming, approved: approved.as_deref() };
+        let instance = Instance { leaving, ..self.instance.clone() };
+        let rules = Rules {
+            owner,
+            instance: Some(&instance),
+            policy,
+            naming,
+            approved: approved.as_deref(),
+        };
         let plan = plan(&found, &records, &rules);
         let mut refused = BTreeMap::new();
         for step in &plan.steps {
@@ -336,8 +347,9 @@ mod tests {
         let below = DnsName::new("example.com").unwrap();
         let (host, other) = (wanted("vault.example.com"), wanted("other.example.com"));
         let records = vec![host.clone(), other.clone()];
-        let (desired, seen) = watch::channel(Desired { records, lacks: None });
+        let (desired, seen) = watch::channel(Desired { records, ..Desired::default() });
         let mut names = Names {
+            instance: Instance { id: "one".to_owned(), trusts_owner_id: true, leaving: false },
             servers: NameServers { zone: zone.clone(), first: None, listed: Vec::new(), below },
             zone,
             desired: seen,
@@ -351,7 +363,7 @@ mod tests {
             before: Before::default(),
         };
         assert_eq!(names.round(Timestamp::UNIX_EPOCH).await.did, Some("changed"));
-        desired.send_replace(Desired { records: vec![host], lacks: None });
+        desired.send_replace(Desired { records: vec![host], ..Desired::default() });
         assert_eq!(names.round(Timestamp::UNIX_EPOCH).await.waiting, None);
         let told = names.told.borrow().clone();
         let kept = told.iter().find(|row| row.name == other.name.as_str()).unwrap();

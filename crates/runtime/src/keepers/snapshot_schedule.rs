@@ -10,6 +10,7 @@ use tracing::{info, warn};
 use vaultyard_keys::record::Generation;
 use vaultyard_model::cluster::Snapshots;
 use vaultyard_model::port::keeper::{Keeper, Round, Waiting};
+use vaultyard_snapshots::folder::Kept;
 use vaultyard_snapshots::repository::SnapshotRepository;
 use vaultyard_snapshots::schedule::{counting, is_due, newest, surplus};
 use vaultyard_snapshots::take::Taken;
@@ -90,15 +91,26 @@ impl ScheduleKeeper {
         }
         let ours = self.ours.as_ref().filter(|_| repository.is_elsewhere());
         let all = counting(repository.list().await.map_err(failed)?, ours);
-        for name in surplus(&all, usize::from(retain)) {
+        // A snapshot that cannot be deleted must not keep a new one from being taken.
+        if is_mine && is_due(newest(&all, now), interval, now) {
+            let taken = self.taking.take_scheduled(now).await?;
+            info!(name = %taken.name, "a snapshot was taken");
+            self.remove_surplus(&repository, &all, retain).await.ok();
+            return Ok(Some("take-snapshot"));
+        }
+        self.remove_surplus(&repository, &all, retain).await.map(|()| None)
+    }
+
+    async fn remove_surplus(
+        &self,
+        repository: &SnapshotRepository,
+        all: &[Kept],
+        retain: u16,
+    ) -> Result<(), Failure> {
+        for name in surplus(all, usize::from(retain)) {
             repository.remove(&name).await.map_err(failed)?;
             info!(%name, "a snapshot was removed: there are enough newer ones");
         }
-        if !is_mine || !is_due(newest(&all, now), interval, now) {
-            return Ok(None);
-        }
-        let taken = self.taking.take_scheduled(now).await?;
-        info!(name = %taken.name, "a snapshot was taken");
-        Ok(Some("take-snapshot"))
+        Ok(())
     }
 }

@@ -28,6 +28,8 @@ pub struct TemporaryServer<'a> {
     pub way_in: WayIn,
     /// What the keys of the cluster are good for.
     pub kind: KeyKind,
+    /// Returns the last error in its log.
+    pub last_error: Box<dyn Fn() -> Option<String> + Send + Sync>,
 }
 
 impl TemporaryServer<'_> {
@@ -124,6 +126,10 @@ impl TemporaryServer<'_> {
             if began.elapsed() >= within {
                 let seen =
                     seen.map_or_else(|error| error.to_string(), |it| format!("{:?}", it.state));
+                let seen = match (self.last_error)() {
+                    Some(error) => format!("{seen}; last error in its log: {error}"),
+                    None => seen,
+                };
                 let wanted = format!("{wanted:?}");
                 return Err(failed(RuntimeError::ThrowAwayServer { wanted, within, seen }));
             }

@@ -24,10 +24,23 @@ const KEY: u8 = 0x0a;
 ///
 /// # Errors
 /// [`ArchiveError`]
-pub fn isolate(mut archive: File, engines: &BTreeSet<String>) -> Result<File, ArchiveError> {
+pub fn isolate(archive: File, engines: &BTreeSet<String>) -> Result<File, ArchiveError> {
+    keep_only(archive, &|key| stays(key, engines))
+}
+
+/// Returns the same archive without its audit devices (Vault and OpenBao, `vault/audit.go`, `coreAuditConfigPath`). A
+/// server does not become active if it cannot open one of them, or if its configuration declares the same path.
+///
+/// # Errors
+/// [`ArchiveError`]
+pub fn without_audit_devices(archive: File) -> Result<File, ArchiveError> {
+    keep_only(archive, &|key| !["core/audit", "core/local-audit"].contains(&key))
+}
+
+fn keep_only(mut archive: File, keep: &dyn Fn(&str) -> bool) -> Result<File, ArchiveError> {
     archive.rewind().map_err(ArchiveError::Damaged)?;
     check(BufReader::new(&archive))?;
-    rewrite(archive, engines).map_err(ArchiveError::Damaged)
+    rewrite(archive, keep).map_err(ArchiveError::Damaged)
 }
 
 fn stays(key: &str, engines: &BTreeSet<String>) -> bool {
@@ -45,7 +58,7 @@ fn stays(key: &str, engines: &BTreeSet<String>) -> bool {
     engine.is_none_or(|uuid| engines.contains(uuid))
 }
 
-fn rewrite(mut archive: File, engines: &BTreeSet<String>) -> io::Result<File> {
+fn rewrite(mut archive: File, keep: &dyn Fn(&str) -> bool) -> io::Result<File> {
     archive.rewind()?;
     let (mut state, mut meta) = (tempfile::tempfile()?, serde_json::Map::new());
     for part in tar::Archive::new(GzDecoder::new(archive)).entries()? {
@@ -53,7 +66,7 @@ fn rewrite(mut archive: File, engines: &BTreeSet<String>) -> io::Result<File> {
         if *part.path_bytes() == *META.as_bytes() {
             meta = serde_json::from_reader(part)?;
         } else if *part.path_bytes() == *STATE.as_bytes() {
-            filter(BufReader::new(part), BufWriter::new(&state), engines)?;
+            filter(BufReader::new(part), BufWriter::new(&state), keep)?;
         }
     }
     let size = state.stream_position()?;
@@ -80,7 +93,7 @@ fn rewrite(mut archive: File, engines: &BTreeSet<String>) -> io::Result<File> {
 fn filter(
     mut from: impl BufRead,
     mut to: impl Write,
-    engines: &BTreeSet<String>,
+    keep: &dyn Fn(&str) -> bool,
 ) -> io::Result<()> {
     let odd = || io::Error::other("an entry of its state has no key");
     let mut entry = Vec::new();
@@ -90,7 +103,7 @@ fn filter(
         let mut field = entry[begins..].strip_prefix(&[KEY]).ok_or_else(odd)?;
         let mut key = Vec::new();
         let begins = with_length(&mut field, &mut key)?;
-        if stays(&String::from_utf8_lossy(&key[begins..]), engines) {
+        if keep(&String::from_utf8_lossy(&key[begins..])) {
             to.write_all(&entry)?;
         }
     }
@@ -143,15 +156,17 @@ mod tests {
             "namespaces/n/sys/expire/id/aws/creds/a",
         ];
         let mut left = Vec::new();
-        filter(&*state(&[&go[..], &stay, &go].concat()), &mut left, &["kv".to_owned()].into())
-            .unwrap();
+        filter(&*state(&[&go[..], &stay, &go].concat()), &mut left, &|key| {
+            stays(key, &["kv".to_owned()].into())
+        })
+        .unwrap();
         assert_eq!(left, state(&stay));
     }
 
     proptest! {
         #[test]
         fn a_state_that_is_cut_within_an_entry_is_refused(length in 1_usize..258) {
-            prop_assert!(filter(&state(&["core/mounts"])[..length], io::sink(), &BTreeSet::new()).is_err());
+            prop_assert!(filter(&state(&["core/mounts"])[..length], io::sink(), &|_| true).is_err());
         }
     }
 }

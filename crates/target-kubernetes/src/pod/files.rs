@@ -8,6 +8,7 @@ use vaultyard_durable as durable;
 use vaultyard_model::ServerName;
 use vaultyard_render::server_configuration::told_anew;
 
+use super::host::remove;
 use super::paths::Paths;
 
 /// Why a server's files do not let it start.
@@ -32,8 +33,8 @@ pub enum FilesError {
     },
     /// The volume is that of another server, whose data would run, unseal, and never take part.
     #[error(
-        "the volume belongs to {found}, not to {wanted}: give it back to {found}, or delete the \
-         claim and the pod ({wanted} then joins anew)"
+        "the volume belongs to {found}, not to {wanted}: give it back to {found}, or run \
+         `vaultyard replace {wanted}`, which first checks that the other servers have all data"
     )]
     OtherServer {
         /// Whose it is.
@@ -43,8 +44,8 @@ pub enum FilesError {
     },
     /// A part of the data is gone. The server would look like a new one.
     #[error(
-        "the data in {} is incomplete: raft/ is there and vault.db is not; put it back, or delete \
-         the claim and the pod (the server then joins anew)",
+        "the data in {} is incomplete: raft/ is there and vault.db is not; put it back, or run \
+         `vaultyard replace SERVER`, which first checks that the other servers have all data",
         path.display()
     )]
     Incomplete {
@@ -83,6 +84,24 @@ pub fn prepare(paths: &Paths, server: &ServerName, configuration: &str) -> Resul
     durable::replace(&file, configuration.as_bytes(), durable::PRIVATE).map_err(at(&file))?;
     // A server that begins with it is told nothing else.
     note_told(paths)
+}
+
+/// Removes the raft data before a rollback to `snapshot`. The volume records that, so a pod that
+/// restarts later keeps the restored data.
+///
+/// # Errors
+/// [`FilesError::Unusable`]; the call can be repeated.
+pub fn discard_once(paths: &Paths, snapshot: &[u8]) -> Result<(), FilesError> {
+    let (record, data, removed) = (paths.rolled_back(), paths.data(), paths.removed());
+    if durable::read(&record).map_err(at(&record))?.as_deref() == Some(snapshot) {
+        return Ok(());
+    }
+    remove(&removed).map_err(at(&removed))?;
+    if data.exists() {
+        durable::rename(&data, &removed).map_err(at(&data))?;
+    }
+    remove(&removed).map_err(at(&removed))?;
+    durable::replace(&record, snapshot, durable::PRIVATE).map_err(at(&record))
 }
 
 /// Writes as much of the configuration as a server takes over without a new start where it reads it, if it was last told
@@ -292,5 +311,16 @@ mod tests {
         assert!(matches!(error, FilesError::Incomplete { .. }));
         fs::write(paths.data().join("vault.db"), "").unwrap();
         prepare(&paths, &server(0), "{}").unwrap();
+    }
+
+    #[test]
+    fn data_is_discarded_once_for_each_rollback() {
+        let folder = tempfile::tempdir().unwrap();
+        let paths = mounted(folder.path());
+        for (snapshot, stays) in [("one", false), ("one", true), ("another", false)] {
+            fs::create_dir_all(paths.data().join("raft")).unwrap();
+            discard_once(&paths, snapshot.as_bytes()).unwrap();
+            assert_eq!(paths.data().exists(), stays, "{snapshot}");
+        }
     }
 }

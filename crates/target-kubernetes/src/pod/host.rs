@@ -14,9 +14,10 @@ use tracing::{info, warn};
 use vaultyard_durable::growing::{self, Limit};
 use vaultyard_durable::{self as durable, absent};
 use vaultyard_model::ServerName;
-use vaultyard_model::observed::{LastEnd, ProcessSeen};
+use vaultyard_model::observed::{Exit, LastEnd, ProcessSeen};
 use vaultyard_model::port::clock::Clock;
 use vaultyard_model::port::host::{Host, HostError, Signal};
+use vaultyard_model::usage::Usage;
 
 use super::paths::Paths;
 use super::process::Process;
@@ -42,6 +43,8 @@ pub struct PodHost {
     paths: Paths,
     held: watch::Receiver<Option<ServerProcess>>,
     seen: watch::Receiver<ProcessSeen>,
+    clock: Arc<dyn Clock>,
+    restarted: watch::Sender<Option<LastEnd>>,
 }
 
 #[derive(Clone)]
@@ -64,8 +67,9 @@ pub fn watch_server(server: ServerName, paths: Paths, clock: Arc<dyn Clock>) -> 
     let (hold, held) = watch::channel(None);
     let (publish, seen) = watch::channel(ProcessSeen::NotStarted);
     let marker = marker(&paths);
-    let looker = Looker { marker, server: server.clone(), clock, held: hold, seen: publish };
-    (PodHost { server, paths, held, seen }, looker)
+    let looker =
+        Looker { marker, server: server.clone(), clock: clock.clone(), held: hold, seen: publish };
+    (PodHost { server, paths, held, seen, clock, restarted: watch::Sender::new(None) }, looker)
 }
 
 /// The argument that tells the server's process from others.
@@ -233,7 +237,7 @@ impl PodHost {
     }
 }
 
-fn remove(folder: &std::path::Path) -> io::Result<()> {
+pub(super) fn remove(folder: &std::path::Path) -> io::Result<()> {
     absent(fs::remove_dir_all(folder)).map(drop)
 }
 
@@ -243,32 +247,43 @@ impl Host for PodHost {
         self.seen.borrow().clone()
     }
 
-    /// Kubelet knows how containers ended, and the cluster controller asks it.
+    /// Only kubelet knows the exit code. This adds why the unsealer restarted the server.
     fn last_end(&self) -> Option<LastEnd> {
-        None
+        self.restarted.borrow().clone()
     }
 
-    /// What the server writes goes to kubelet.
+    /// Each unsealer could read only its own server's log, so they would disagree on the winner.
     fn election_won(&self) -> Option<Timestamp> {
         None
     }
 
+    fn last_error(&self) -> Option<String> {
+        super::log::last_error(&self.paths.log())
+    }
+
+    fn usage(&self) -> Option<Usage> {
+        let pid = self.process().pid()?;
+        let log = fs::metadata(self.paths.data().join("raft/raft.db"));
+        let written = log.and_then(|log| log.modified()).ok();
+        Usage::from_proc(|file| fs::read_to_string(format!("/proc/{pid}/{file}")).ok(), written)
+    }
+
     async fn restart(&self, signal: Signal, why: &str) -> Result<(), HostError> {
-        warn!(server = %self.server, ?signal, "restarting the server: {why}");
         match self.held() {
-            Some(held) => self.end(&held.process, signal).await,
+            Some(held) => self.restart_process(held.process.pid(), signal, why).await,
             None => Ok(()),
         }
     }
 
     async fn restart_process(&self, pid: u32, signal: Signal, why: &str) -> Result<(), HostError> {
-        match self.held().filter(|held| held.process.pid() == pid) {
-            Some(held) => {
-                warn!(server = %self.server, pid, ?signal, "restarting the server: {why}");
-                self.end(&held.process, signal).await
-            }
-            None => Ok(()),
-        }
+        let Some(held) = self.held().filter(|held| held.process.pid() == pid) else {
+            return Ok(());
+        };
+        warn!(server = %self.server, pid, ?signal, "restarting the server: {why}");
+        self.end(&held.process, signal).await?;
+        let exit = Exit { code: None, signal: None, reason: Some(why.to_owned()), no_space: false };
+        self.restarted.send_replace(Some(LastEnd { exit, at: self.clock.now() }));
+        Ok(())
     }
 
     async fn wipe(&self, why: &str) -> Result<(), HostError> {

@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use vaultyard_render::kubernetes::server_configuration::LOG_FILE;
 use vaultyard_render::kubernetes::server_pod::REVIEWER;
 use vaultyard_render::server_configuration::AUDIT_FILE;
 
@@ -41,6 +42,11 @@ impl Paths {
     /// Where raft data lies while it is being removed.
     pub(crate) fn removed(&self) -> PathBuf {
         self.volume().join("data.removed")
+    }
+
+    /// The snapshot of the last rollback for which the raft data was discarded.
+    pub(crate) fn rolled_back(&self) -> PathBuf {
+        self.volume().join("rolled-back")
     }
 
     /// The unsealer's records: they survive the removal of the raft data.
@@ -101,6 +107,11 @@ impl Paths {
     /// The configuration that the server was last told, while it is to be told another one.
     pub(crate) fn told(&self) -> PathBuf {
         self.run().join("server.told.json")
+    }
+
+    /// The copy of the server's log.
+    pub(crate) fn log(&self) -> PathBuf {
+        self.run().join(LOG_FILE)
     }
 
     /// The certificate that the server serves.

@@ -5,6 +5,7 @@ use std::time::Duration;
 use jiff::Timestamp;
 use serde_json::Value;
 use vaultyard_model::observed::{Exit, LastEnd, ProcessSeen};
+use vaultyard_render::server_log::{LastWords, last_words};
 
 /// Shells, and container runtimes after them, add this to the number of a signal that ended a process.
 const BY_SIGNAL: i32 = 128;
@@ -43,9 +44,10 @@ fn end(terminated: &Value) -> Option<LastEnd> {
     let code = signal.is_none().then_some(code);
     // `Error` and `Completed` say no more than the code does.
     let reason = terminated["reason"].as_str().filter(|it| !["Error", "Completed"].contains(it));
-    let said = terminated["message"].as_str().and_then(|text| text.trim().lines().last());
-    let reason = said.or(reason).map(str::to_owned);
-    let no_space = reason.as_deref().is_some_and(|it| it.contains("no space left on device"));
+    let LastWords { reason: said, no_space } =
+        last_words(terminated["message"].as_str().unwrap_or_default());
+    // A process that was killed did not choose to exit, so its log does not say why.
+    let reason = said.filter(|_| signal.is_none()).or(reason.map(str::to_owned));
     // When it ended is missing only where the node itself was lost.
     let at = terminated["finishedAt"].as_str().and_then(|at| at.parse().ok());
     Some(LastEnd {

@@ -27,9 +27,9 @@ use vaultyard_runtime::rollback::{self, Back};
 use vaultyard_runtime::waits;
 
 use crate::arguments::{Apply, BeforeVersion, Change, Common, Plan, Upgrade};
-use crate::following::Following;
 use crate::output;
 use crate::plan_file::PlanFile;
+use vaultyard_console::following::Following;
 
 /// Between two looks.
 const PAUSE: Duration = Duration::from_millis(100);
@@ -319,11 +319,12 @@ async fn bring(
     progress.done(format!("the document is taken; it changes {}", servers.join(", ")));
     let mut following = Following::new(progress, Some(status));
     let followed = follow(control, &mut following, progress);
-    let late = |_| {
-        let what = format!("not done within {within:?}; it goes on");
-        Err(Failure::text(Kind::NotInTime, what).hint("`vaultyard status` shows how far it is"))
+    let Ok(followed) = tokio::time::timeout(within, followed).await else {
+        let what = format!("not done within {within:?}: {}", following.reason());
+        return Err(Failure::text(Kind::NotInTime, what)
+            .hint("the rollout continues; `vaultyard status` shows its progress"));
     };
-    tokio::time::timeout(within, followed).await.unwrap_or_else(late)?;
+    followed?;
     let (timeline, took) = (following.timeline(), began.elapsed());
     let now = control.waits(since.elapsed()).await.ok();
     let waits = held.zip(now).and_then(|proxy| waits::said([proxy]));

@@ -12,9 +12,32 @@ use vaultyard_certificates::authority::rotation::{Asked, Rotation, Step};
 use vaultyard_runtime::failure::{Failure, Kind};
 use vaultyard_runtime::progress::Progress;
 
+use crate::arguments::CertificatesCommand;
+
 /// Kubelet brings a changed Secret into a pod within two minutes.
 const DEADLINE: Duration = Duration::from_secs(300);
 const PAUSE: Duration = Duration::from_millis(500);
+
+/// How far the command goes.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(in crate::command) enum Goal {
+    /// Until both CAs are trusted.
+    Begin,
+    /// Until only the new CA is left.
+    Finish,
+    /// Back, until only the old CA is left.
+    Abort,
+}
+
+impl From<CertificatesCommand> for Goal {
+    fn from(CertificatesCommand::RotateCa { finish, abort }: CertificatesCommand) -> Self {
+        match (finish, abort) {
+            (_, true) => Self::Abort,
+            (true, false) => Self::Finish,
+            (false, false) => Self::Begin,
+        }
+    }
+}
 
 /// The cluster whose authority is replaced.
 pub(super) trait Replacing {
@@ -22,7 +45,12 @@ pub(super) trait Replacing {
     async fn state(&self) -> Result<(Rotation, String), Failure>;
     /// Has a step done.
     async fn ask(&self, step: &Asked) -> Result<(), Failure>;
-    /// Who does not believe the other authority yet, or still shows a certificate of the former one.
+    /// Returns an error if the step was refused after it was asked for.
+    async fn check_refusal(&self, _: &Asked) -> Result<(), Failure> {
+        Ok(())
+    }
+    /// Returns who does not trust the next CA yet (`Begun`), or still shows a certificate of another
+    /// CA than the one that signs (`Signing`).
     async fn lacks(&self, now: Rotation) -> Result<Option<String>, Failure>;
     /// Where clients find the roots that they are to believe.
     fn roots(&self) -> String;
@@ -31,18 +59,30 @@ pub(super) trait Replacing {
 /// Goes as far as was asked for.
 pub(super) async fn run(
     cluster: &impl Replacing,
-    finish: bool,
+    goal: Goal,
     progress: &Progress,
 ) -> Result<ExitCode, Failure> {
     let (mut now, old) = cluster.state().await?;
     let step = |step| Asked { step, old: old.clone() };
+    if goal == Goal::Abort {
+        if now == Rotation::Signing {
+            now = take(cluster, &step(Step::Revert), Rotation::Begun, progress).await?;
+        }
+        if now == Rotation::Begun {
+            until_nothing_lacks(cluster, Rotation::Signing, progress).await?;
+            take(cluster, &step(Step::Discard), Rotation::None, progress).await?;
+        }
+        progress.done("no rotation is in progress; only the old certificate authority is trusted");
+        progress.end();
+        return Ok(ExitCode::SUCCESS);
+    }
     if now == Rotation::None {
         now = take(cluster, &step(Step::Begin), Rotation::Begun, progress).await?;
     }
     if now == Rotation::Begun {
         until_nothing_lacks(cluster, now, progress).await?;
         progress.done("the whole cluster trusts the new certificate authority and the old one");
-        if !finish {
+        if goal == Goal::Begin {
             progress.end();
             let roots = cluster.roots();
             println!(
@@ -79,9 +119,12 @@ async fn take(
         Step::Begin => "a new certificate authority is made",
         Step::Sign => "certificates are issued by the new certificate authority",
         Step::Withdraw => "the old certificate authority is removed",
+        Step::Revert => "certificates are issued by the old certificate authority",
+        Step::Discard => "the new certificate authority is removed",
     });
     cluster.ask(step).await?;
     while cluster.state().await?.0 != then {
+        cluster.check_refusal(step).await?;
         in_time(began, "the certificate authority is not changed yet")?;
         tokio::time::sleep(PAUSE).await;
     }
@@ -107,6 +150,7 @@ fn in_time(began: Instant, lacks: &str) -> Result<(), Failure> {
         return Ok(());
     }
     let what = format!("{lacks}, after {} s", DEADLINE.as_secs());
-    Err(Failure::text(Kind::NotInTime, what)
-        .hint("both certificate authorities stay trusted; the same command goes on from here"))
+    Err(Failure::text(Kind::NotInTime, what).hint(
+        "both certificate authorities stay trusted; repeat the command, or undo it with --abort",
+    ))
 }

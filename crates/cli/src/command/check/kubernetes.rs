@@ -57,6 +57,11 @@ pub(crate) async fn run(
     for (heading, line) in trial.lines(&keys, snapshots, works) {
         output::data(format!("{heading:<11} {line}"))?;
     }
+    if let Ok(stores) = vaultyard_controllers::key_store::stores_from_outside(&api, cluster).await {
+        for foreign in stores.foreign().await {
+            output::data(format!("owner       {foreign}"))?;
+        }
+    }
     Ok(ExitCode::SUCCESS)
 }
 

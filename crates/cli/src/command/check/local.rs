@@ -9,11 +9,11 @@ use vaultyard_daemon::prepare::{self, Addresses};
 use vaultyard_daemon::program::{self, Program};
 use vaultyard_daemon::removed;
 use vaultyard_daemon::state::Known;
-use vaultyard_model::port::clock::Random;
+use vaultyard_model::port::clock::{Clock, Random};
 use vaultyard_model::{Cluster, Value};
 use vaultyard_runtime::failure::{Failure, Kind, bad_input};
 use vaultyard_runtime::key_store;
-use vaultyard_runtime::system::{self, SystemRandom};
+use vaultyard_runtime::system::{self, SystemClock, SystemRandom};
 use vaultyard_target_local::state::StateError;
 use vaultyard_target_local::{StateDirectory, addresses};
 
@@ -75,10 +75,14 @@ pub(crate) async fn run(common: &Common, arguments: &Document) -> Result<ExitCod
     for plugin in &document.cluster.servers.plugins {
         output::data(format!("plugin      {plugin} has the declared checksum"))?;
     }
+    if kept.is_none() {
+        local::certificates::refuse_unusable_ca(&document.cluster, &layout, SystemClock.now())?;
+    }
     local::seal::refuse_unusable(&document.cluster)?;
     if let Some(seal) = document.cluster.asked_seal() {
         output::data(format!("seal        {seal}"))?;
     }
+    local::ownership::refuse_foreign(&document.cluster, &folder).await?;
     let (keys, snapshots) = (&document.cluster.keys, &document.cluster.snapshots.store);
     let trial = key_store::trial::run(keys, snapshots).await;
     for (heading, line) in trial.lines(keys, snapshots, "it does its part") {

@@ -36,7 +36,7 @@ fn changes(common: &Common, command: &Command) -> Result<bool, Failure> {
             meant.cluster != known.document.cluster
         }
         Command::Apply(_) | Command::Upgrade(_) | Command::Destroy(_) => true,
-        Command::Rollback(back) => back.environment.is_none(),
+        Command::Rollback(back) => back.environment.is_none() && !back.dry_run,
         Command::Snapshot(command) => {
             matches!(command, Snapshot::Restore { .. } | Snapshot::Delete { .. })
         }

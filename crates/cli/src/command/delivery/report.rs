@@ -130,10 +130,11 @@ fn choices(release: &str, Stage { environment, next, .. }: &Stage) -> Option<Str
         ),
         Next::Wait(Why::Frozen { .. }) => format!(
             "{environment} stays as it is until you choose:\n  \
-             - go on with this release, once the cause is mended: `vaultyard promote {release} {environment}`\n  \
-             - go forward: change the documents, run `vaultyard deliver`, and promote the release that it names\n  \
-             - go back, where nothing is lost by that: `vaultyard rollback {environment}`\n  \
-             - bring back the data of before: `snapshot restore` on its cluster, in a protected one after `vaultyard maintenance {environment}`"
+             - continue with this release, once the cause is fixed: `vaultyard promote {release} {environment}`\n  \
+             - roll forward: change the documents, run `vaultyard deliver`, and promote the release that it names\n  \
+             - roll back, if the old version can read the data: `vaultyard rollback {environment}`\n  \
+             - roll back version and data, and lose later writes: `vaultyard rollback {environment} --restore`\n    \
+             (a snapshot restore, so a protected environment needs `vaultyard maintenance {environment}` first)"
         ),
         _ => return None,
     })

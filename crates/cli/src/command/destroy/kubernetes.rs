@@ -65,7 +65,7 @@ pub(crate) async fn run(common: &Common, arguments: &Destroy) -> Result<ExitCode
     if is_published && *policy == DnsPolicy::Sync {
         what += &format!(" {host} is taken out of its zone.");
     } else if is_published {
-        what += &format!(" The records of {host} stay in its zone: delete them there.");
+        what += &format!(" The records of {host} stay in its zone, as spec.dns.policy says.");
     }
     if arguments.yes.as_deref() == Some(name) && !common.quiet {
         eprintln!("{what}");
@@ -95,7 +95,7 @@ fn words(names: &Names, arguments: &Destroy, store: &Store) -> String {
         let authority = if arguments.keys { "goes too" } else { "is kept" };
         return format!(
             "{this} The servers' volumes {volumes}, the certificate authority {authority}. The \
-             encrypted unseal keys stay in {store}: delete them there before a new cluster uses it."
+             encrypted unseal keys stay in {store}; a new cluster needs another location."
         );
     }
     let kept = match (arguments.volumes, arguments.keys) {
@@ -127,8 +127,7 @@ pub(crate) async fn remove(
     let cluster = &document.cluster;
     let (namespace, operations) = (names.namespace(), names.operations());
 
-    let Dns { provider, policy, .. } = &cluster.dns;
-    if *provider != DnsProvider::Embedded && *policy == DnsPolicy::Sync {
+    if cluster.dns.provider != DnsProvider::Embedded {
         name::withdraw(api, names, cluster, progress).await;
     }
 
@@ -328,7 +327,7 @@ mod tests {
         let bucket = Store::GoogleStorage { bucket, prefix };
         for (volumes, keys) in [(false, false), (true, true)] {
             let said = words_for(&bucket, volumes, keys);
-            let stay = "The encrypted unseal keys stay in gs://vault-keys/vault: delete them there";
+            let stay = "The encrypted unseal keys stay in gs://vault-keys/vault; a new cluster";
             assert!(said.contains(stay), "{said}");
         }
         let said = words_for(&Store::KubernetesSecret, true, true);

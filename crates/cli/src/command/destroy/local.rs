@@ -1,15 +1,20 @@
 //! `vaultyard destroy`
 
-use std::path::Path;
+use std::net::TcpStream;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
 
 use vaultyard_daemon as local;
 use vaultyard_daemon::control::client::AskError;
 use vaultyard_daemon::inheritance::Inheritance;
-use vaultyard_model::cluster::{DnsProvider, Store};
+use vaultyard_daemon::ownership;
+use vaultyard_model::Cluster;
+use vaultyard_model::cluster::{Dns, DnsProvider, Store};
+use vaultyard_model::layout::API_PORT;
 use vaultyard_runtime::failure::{Failure, bad_input, failed};
 use vaultyard_runtime::names;
+use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::system::SystemClock;
 use vaultyard_target_local::StateDirectory;
 
@@ -18,37 +23,27 @@ use crate::command::down;
 use crate::output;
 use crate::output::document::stays_elsewhere;
 
+/// What becomes of the unseal keys.
+enum Keys {
+    /// They are in the state directory.
+    Inside,
+    /// They are in this directory, and are deleted.
+    Owned(PathBuf),
+    /// They stay; the sentence says why.
+    Stay(String),
+}
+
 pub(crate) async fn run(common: &Common, arguments: &Destroy) -> Result<ExitCode, Failure> {
     let yes = arguments.yes.as_deref();
     let folder = local::state::folder(common.state.as_deref())?;
     let state = StateDirectory::open(&folder).map_err(bad_input)?;
     let name = state.cluster().as_str();
-    let root = state.paths().root();
-    let in_folder =
-        |folder: &Path| format!("the unseal keys in {} and what opens them, ", folder.display());
     let cluster = local::document::of_state(&state)?.map(|document| document.cluster);
-    let elsewhere = cluster.as_ref().map(stays_elsewhere);
-    let dns = cluster.as_ref().map(|cluster| cluster.dns.clone());
-    let (keys_elsewhere, keys, stays) = match cluster.map(|cluster| cluster.keys.store) {
-        Some(Store::Directory { path: Some(path) }) => {
-            let keys = in_folder(&path);
-            (Some(path), keys, String::new())
-        }
-        Some(Store::Directory { path: None }) | None => (None, in_folder(root), String::new()),
-        Some(other) => {
-            let stays = format!(
-                " The encrypted unseal keys stay in {other}: delete them there before a new cluster \
-                 uses it."
-            );
-            (None, String::new(), stays)
-        }
+    let keys = match &cluster {
+        Some(cluster) => keys(cluster, &state).await,
+        None => Keys::Inside,
     };
-    let what = format!(
-        "This removes the cluster {name:?} in {} for good: the servers' data and its snapshots, \
-         {keys}the certificates. There is no way back.{stays}{}",
-        root.display(),
-        elsewhere.unwrap_or_default()
-    );
+    let what = warning(&state, &keys) + &cluster.as_ref().map(stays_elsewhere).unwrap_or_default();
     if yes == Some(name) && !common.quiet {
         eprintln!("{what}");
     }
@@ -59,18 +54,65 @@ pub(crate) async fn run(common: &Common, arguments: &Destroy) -> Result<ExitCode
         Err(AskError::NotRunning(_)) => {}
         _ => down::local::stop(&control, &progress).await?,
     }
-    if let Some(dns) = dns.filter(|dns| dns.provider != DnsProvider::Embedded) {
-        // Without its cluster the name leads nowhere; a zone that cannot be changed keeps no cluster alive.
-        match names::withdraw(&dns, Arc::new(SystemClock)).await {
-            Ok(true) => progress.done(format!("{} is taken out of its zone", dns.host)),
-            Ok(false) => eprintln!("{} stays in its zone, as spec.dns.policy says", dns.host),
-            Err(failure) => eprintln!("{} stays in its zone: {}", dns.host, failure.message()),
-        }
+    if let Some(cluster) = cluster.as_ref().filter(|it| it.dns.provider != DnsProvider::Embedded) {
+        withdraw(&cluster.dns, &state, &progress).await;
     }
     let (state, lock) = local::state::take(&folder, state.cluster()).await.map_err(failed)?;
     local::prepare::end_leftovers(state.paths(), &Inheritance::default(), &progress).await?;
-    state.destroy(keys_elsewhere.as_deref(), lock).map_err(failed)?;
+    let stores = cluster.and_then(|cluster| ownership::stores(&cluster, &state).ok());
+    let owned = match &keys {
+        Keys::Owned(directory) => Some(directory.as_path()),
+        Keys::Inside | Keys::Stay(_) => None,
+    };
+    state.destroy(owned, lock).map_err(failed)?;
+    if let Some(stores) = stores {
+        stores.release().await;
+    }
     progress.done(format!("{name} is destroyed"));
     progress.end();
     Ok(ExitCode::SUCCESS)
+}
+
+async fn keys(cluster: &Cluster, state: &StateDirectory) -> Keys {
+    let store = &cluster.keys.store;
+    match (store, ownership::owns_keys(cluster, state).await) {
+        (Store::Directory { path: None }, _) => Keys::Inside,
+        (Store::Directory { path: Some(path) }, true) => Keys::Owned(path.clone()),
+        (_, true) => Keys::Stay(format!(
+            " The encrypted unseal keys stay in {store}: delete them there before a new cluster uses it."
+        )),
+        (_, false) => Keys::Stay(format!(
+            " Nothing in {store} is deleted, because another cluster may need the keys there."
+        )),
+    }
+}
+
+fn warning(state: &StateDirectory, keys: &Keys) -> String {
+    let root = state.paths().root();
+    let deleted = |at: &Path| format!("the unseal keys in {} and what opens them, ", at.display());
+    let (deleted, stay) = match keys {
+        Keys::Inside => (deleted(root), ""),
+        Keys::Owned(directory) => (deleted(directory), ""),
+        Keys::Stay(why) => (String::new(), why.as_str()),
+    };
+    format!(
+        "This removes the cluster {:?} in {} for good: the servers' data and its snapshots, \
+         {deleted}the certificates. This cannot be undone.{stay}",
+        state.cluster().as_str(),
+        root.display()
+    )
+}
+
+/// A zone that cannot be changed does not keep the cluster from being destroyed.
+async fn withdraw(dns: &Dns, state: &StateDirectory, progress: &Progress) {
+    let address = state.first_address().ok().flatten();
+    // This cluster has stopped, so whatever answers is the original of a copied state directory.
+    if address.is_some_and(|address| TcpStream::connect((address, API_PORT)).is_ok()) {
+        return eprintln!("{} stays in its zone: another cluster serves at its address", dns.host);
+    }
+    match names::withdraw(dns, state.instance_id(), address, Arc::new(SystemClock)).await {
+        Ok(None) => progress.done(format!("{} is taken out of its zone", dns.host)),
+        Ok(Some(why)) => eprintln!("{} stays in its zone, {why}", dns.host),
+        Err(failure) => eprintln!("{} stays in its zone: {}", dns.host, failure.message()),
+    }
 }

@@ -72,6 +72,7 @@ pub(in crate::command) fn show_plan(arguments: &DnsPlan) -> Result<ExitCode, Fai
         }
     }
     let rules = Rules {
+        instance: None,
         owner: &arguments.owner,
         policy: match arguments.policy {
             DnsPolicy::CreateOnly => cluster::DnsPolicy::CreateOnly,

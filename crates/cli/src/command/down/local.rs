@@ -1,7 +1,7 @@
 //! `vaultyard down`
 
 use std::process::ExitCode;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use vaultyard_daemon as local;
 use vaultyard_daemon::control::client::{AskError, Control};
@@ -15,6 +15,7 @@ use crate::output;
 /// The proxy's requests may take 10 s, the keepers' last round 30 s, and each of up to nine servers
 /// 30 s.
 const DEADLINE: Duration = Duration::from_secs(10 + 30 + 9 * 30);
+const RESTART: Duration = Duration::from_secs(60);
 const PAUSE: Duration = Duration::from_millis(100);
 
 pub(crate) async fn run(common: &Common) -> Result<ExitCode, Failure> {
@@ -35,7 +36,16 @@ pub(crate) async fn run(common: &Common) -> Result<ExitCode, Failure> {
 
 /// Asks a running `up` to stop, and waits until it has.
 pub(crate) async fn stop(control: &Control, progress: &Progress) -> Result<(), Failure> {
-    control.stop().await.map_err(failed)?;
+    let mut asked = control.stop().await;
+    // It is restarting, as in a CA rotation, and its successor has to be asked.
+    if matches!(asked, Err(AskError::TooEarly(_))) {
+        let began = Instant::now();
+        while asked.is_err() && began.elapsed() < RESTART {
+            tokio::time::sleep(PAUSE).await;
+            asked = control.stop().await;
+        }
+    }
+    asked.map_err(failed)?;
     progress.waiting("the servers are stopped in order, the leader last");
     let gone = async {
         while !matches!(control.status().await, Err(AskError::NotRunning(_))) {

@@ -26,8 +26,8 @@ use vaultyard_target_local::process::identity::Identity;
 use crate::arguments::Common;
 use crate::environment::{both, export, export_own_path, on_this_machine};
 use crate::kubernetes::find_cluster::{self, Found};
-use crate::kubernetes::forward::Forward;
 use crate::output;
+use vaultyard_installer::forward::Forward;
 
 /// Between two looks whether the session goes on.
 const LOOK: Duration = Duration::from_secs(1);
@@ -159,7 +159,7 @@ pub(crate) async fn forward(common: &Common, session: u32) -> Result<ExitCode, F
     let changes = ClusterObject::new(found.api.clone(), &found.names).watch();
     let is_copy = folder.cluster.is_rehearsal();
     let destroyed = changes.any(|now| std::future::ready(matches!(now, Ok(None))));
-    let forward = Forward::open(found).await?;
+    let forward = Forward::open((found.api, found.names)).await?;
     let process = Identity::of(std::process::id()).map_err(cannot("find", "this process"))?;
     let own = Forwarding { process, port: forward.address().port() };
     let text = serde_json::to_string(&own).map_err(failed)?;

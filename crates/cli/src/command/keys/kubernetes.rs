@@ -16,7 +16,7 @@ use vaultyard_runtime::document;
 use vaultyard_runtime::failure::{Failure, Kind, failed};
 use vaultyard_runtime::key_store::Opened;
 
-use super::{copy, export, take_over, verify};
+use super::{adopt, copy, export, take_over, verify};
 use crate::arguments::{self, Common, Keys};
 use crate::kubernetes::find_cluster::{self, Found};
 use crate::kubernetes::{in_unsealer, operations};
@@ -49,6 +49,14 @@ pub(crate) async fn run(common: &Common, keys: &Keys) -> Result<ExitCode, Failur
             copy::run(from, to, "Run `vaultyard apply -f FILE` to use the new store.").await
         }
         Keys::TakeOver(left) => take_over::run(arguments::Target::Kubernetes, left).await,
+        Keys::Adopt { yes, .. } => adopt::on_kubernetes(common, yes.as_deref()).await,
+        Keys::RepairLogin => {
+            let found = find_cluster::cluster(common).await?;
+            let status = found.status().await?;
+            let at = (&found.names, root_token::leader(&status)?);
+            in_unsealer::said(&found.api, at, &["repair-login"], None).await?;
+            root_token::repaired(common)
+        }
         Keys::GenerateRoot { yes } => generate_root(common, yes.as_deref()).await,
     }
 }
@@ -85,8 +93,8 @@ async fn stores(common: &Common, file: &Path) -> Result<[Arc<dyn KeyStore>; 2], 
         );
         return Err(Failure::text(Kind::BadInput, what).hint("name the document of this cluster"));
     }
-    let store = async |store| key_store::store(&found.api, &found.names, store).await;
-    Ok([store(&cluster.keys.store).await?, store(&document.keys.store).await?])
+    let from = key_store::store(&found.api, &found.names, &cluster.keys.store).await?;
+    Ok([from, key_store::stores_from_outside(&found.api, &document).await?.keys()])
 }
 
 /// The cluster that is meant, as it is.

@@ -6,8 +6,9 @@ use vaultyard_daemon as local;
 use vaultyard_keys::rekey::Wanted;
 use vaultyard_runtime::failure::Failure;
 
-use super::{copy, export, generate_root, rekey, rewrap, take_over, verify};
+use super::{adopt, copy, export, generate_root, rekey, rewrap, take_over, verify};
 use crate::arguments::{Common, Keys, Target};
+use crate::output::root_token;
 
 pub(crate) async fn run(common: &Common, keys: &Keys) -> Result<ExitCode, Failure> {
     let state = async || local::keys::of_state(common.state.as_deref()).await;
@@ -37,6 +38,14 @@ pub(crate) async fn run(common: &Common, keys: &Keys) -> Result<ExitCode, Failur
             copy::run(custody.store, to, next).await
         }
         Keys::TakeOver(left) => take_over::run(Target::Local, left).await,
+        Keys::Adopt { file, yes } => {
+            adopt::on_this_machine(common, file.as_deref(), yes.as_deref()).await
+        }
+        Keys::RepairLogin => {
+            let (known, custody) = state().await?;
+            local::repair::logins(&known, &custody).await?;
+            root_token::repaired(common)
+        }
         Keys::GenerateRoot { yes } => {
             let (known, custody) = state().await?;
             generate_root::run(common, &known, &custody, yes.as_deref()).await

@@ -33,7 +33,7 @@ pub(super) async fn run(
     let progress = output::progress(common.quiet);
     progress.waiting("a snapshot is taken first");
     // Where a server dies in the middle of it, the way back is the data of before.
-    let (repository, moment) = (snapshots::repository(known), Moment::asked(SystemClock.now()));
+    let (repository, moment) = (snapshots::repository(known)?, Moment::asked(SystemClock.now()));
     let taken = snapshots::take(known, custody, &repository, moment).await?;
     progress.done(format!("snapshot {}", taken.name));
     let LoggedIn { login, server, client } = login::log_in(known).await?;

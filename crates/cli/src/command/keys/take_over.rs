@@ -2,6 +2,7 @@
 
 use std::process::ExitCode;
 
+use vaultyard_keys::owner;
 use vaultyard_keys::take_over::{Left, take_over};
 use vaultyard_manifest::Target as Meant;
 use vaultyard_model::cluster::{Bucket, GoogleKey};
@@ -32,6 +33,12 @@ pub(super) async fn run(target: Target, arguments: &TakeOver) -> Result<ExitCode
     let key = GoogleKey::new(&arguments.kms_key);
     let key = key.ok_or_else(|| wrong("the full name of a key", &arguments.kms_key))?;
     let (store, encryption) = key_store::open_elsewhere(&cluster.keys)?;
+    if let Some((owner, _)) = owner::look(&*store).await.map_err(failed)?.owner {
+        let text = format!("cannot use {}: it belongs to {owner}", store.describe());
+        let hint =
+            "set spec.keys.store to a location that no other cluster uses; nothing was changed";
+        return Err(Failure::text(Kind::BadInput, text).hint(hint));
+    }
     let left = key_store::left_by_vault_init(bucket, key, &cluster.name).await?;
     let left = left.ok_or_else(|| {
         let text = format!("vault-init left no keys in the bucket {}", arguments.bucket);

@@ -42,7 +42,7 @@ fn print(found: &VerifiedKeys, arguments: &Output) -> Result<ExitCode, Failure> 
 /// Has the keys that count, and no others, open the newest snapshot; its name.
 async fn prove(common: &Common, known: &Known, custody: &Custody) -> Result<String, Failure> {
     let ring = custody.load_all(&known.document.cluster.name).await?;
-    let repository = snapshots::repository(known);
+    let repository = snapshots::repository(known)?;
     let newest = snapshot::newest(&repository, &ring.current().header.generation).await?;
     let rekey = newest.header.map_err(failed)?.rekey;
     if rekey != ring.current().header.rekey {

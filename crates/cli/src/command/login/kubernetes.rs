@@ -17,7 +17,7 @@ use vaultyard_vault::{Client, Login};
 
 use crate::arguments::Common;
 use crate::kubernetes::find_cluster::{self, Found};
-use crate::kubernetes::forward::Forward;
+use vaultyard_installer::forward::Forward;
 
 /// For the login alone. A proxy may hold it until a server leads.
 const DEADLINE: Duration = Duration::from_secs(30);
@@ -46,7 +46,7 @@ pub(crate) async fn as_administrator<T>(
     let root = trust::read(api, names).await?;
     let tls = client_config(root.as_bytes(), None, &["http/1.1"]).map_err(failed)?;
     let name = Host::Name(DnsName::new(&names.service_host()).map_err(bad_input)?);
-    let forward = Forward::open(found.clone()).await?;
+    let forward = Forward::open((found.api.clone(), found.names.clone())).await?;
     let address = Address::from(forward.address());
     let client = identities::client(address, identities::tls_name(&name)?, &tls);
     let role = ServiceIdentity::Administrator.as_str();

@@ -36,6 +36,7 @@ async fn import(common: &Common, arguments: &Import) -> Result<(), Failure> {
     let cluster = &document.cluster;
     refuse_a_bucket(cluster)?;
     restore_test::refuse_a_seal(cluster)?;
+    local::ownership::refuse_foreign(cluster, &folder).await?;
     let archive = foreign_snapshot::whole(&arguments.snapshot)?;
     let keys = foreign_snapshot::keys(arguments, cluster)?;
 

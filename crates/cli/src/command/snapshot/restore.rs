@@ -48,7 +48,7 @@ pub(super) async fn run(
         Err(AskError::NotRunning(_)) if recovery::loss_is_noted(&known) => true,
         Err(error) => return Err(failed(error)),
     };
-    let (repository, cluster) = (repository(&known), &known.document.cluster.name);
+    let (repository, cluster) = (repository(&known)?, &known.document.cluster.name);
     let ring = custody.load_all(cluster).await?;
     let keys = &ring.current().header.generation;
     let encryption = &*custody.encryption;

@@ -16,7 +16,7 @@ pub(super) async fn run(common: &Common) -> Result<ExitCode, Failure> {
     let (known, custody) = keys::of_state(common.state.as_deref()).await?;
     let progress = output::progress(common.quiet);
     progress.waiting("the leader gives a snapshot");
-    let (repository, moment) = (snapshots::repository(&known), Moment::asked(SystemClock.now()));
+    let (repository, moment) = (snapshots::repository(&known)?, Moment::asked(SystemClock.now()));
     let taken = snapshots::take(&known, &custody, &repository, moment).await;
     progress.end();
     let Taken { name, header, meta } = taken?;

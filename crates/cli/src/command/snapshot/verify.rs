@@ -27,7 +27,7 @@ pub(super) async fn run(
     arguments: &Output,
 ) -> Result<ExitCode, Failure> {
     let (known, custody) = local::keys::of_state(common.state.as_deref()).await?;
-    let repository = snapshots::repository(&known);
+    let repository = snapshots::repository(&known)?;
     let name = name.map(super::named).transpose()?;
     let ring = custody.load_all(&known.document.cluster.name).await?;
     let name = match name {

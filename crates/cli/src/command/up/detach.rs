@@ -5,10 +5,11 @@ use std::fs::File;
 use std::io::{Read, Seek, SeekFrom};
 use std::path::Path;
 use std::process::{Child, Command, ExitCode, Stdio};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use rustix::fs::{MemfdFlags, memfd_create};
 use rustix::process::{Pid, Signal, kill_process};
+use vaultyard_console::following::Crashes;
 use vaultyard_daemon as local;
 use vaultyard_daemon::control::client::Control;
 use vaultyard_runtime::failure::{Failure, Kind, cannot};
@@ -98,6 +99,7 @@ async fn watch(
 ) -> Result<StartOutcome, Failure> {
     let control = Control::new(folder, &folder.join("control.sock")).of(background.id());
     let mut stops = Stops::listen()?;
+    let (began, mut crashes) = (Instant::now(), Crashes::default());
     loop {
         let waited =
             background.try_wait().map_err(cannot("wait for", "the process in the background"));
@@ -107,6 +109,7 @@ async fn watch(
         }
         if let Ok(status) = control.status().await {
             progress.waiting(&status.reason);
+            crashes.check(&status, began.elapsed())?;
             match status.phase.as_str() {
                 "Ready" => return Ok(StartOutcome::Ready),
                 "Degraded" => return Ok(StartOutcome::Late),

@@ -10,6 +10,7 @@ use serde_json::Value;
 use tokio::time::{sleep, timeout};
 use vaultyard_api as api;
 use vaultyard_controllers::declared::{self, LEAVES, RESUMED, STOPPED};
+use vaultyard_controllers::rollback::{self, ROLLBACK};
 use vaultyard_controllers::{rollout, volumes};
 use vaultyard_installer::check::Wanted;
 use vaultyard_installer::{install, plugins, protection};
@@ -30,15 +31,15 @@ use vaultyard_target_kubernetes::{Api, Reference};
 
 use crate::arguments::{Common, Up};
 use crate::command::{check, destroy};
-use crate::following::Following;
 use crate::kubernetes::find_cluster;
 use crate::kubernetes::images;
-use crate::kubernetes::waits;
 use crate::output;
 use crate::shell::SameCluster;
+use vaultyard_console::following::Following;
 use vaultyard_installer::ports;
 use vaultyard_installer::retire;
 use vaultyard_installer::waiting;
+use vaultyard_installer::waits;
 
 /// Between two looks at the pods while nothing else tells what is waited for.
 const LOOK: Duration = Duration::from_secs(1);
@@ -172,6 +173,13 @@ async fn apply(
     if standing.as_ref().is_some_and(declared::is_stopped) {
         object.annotate(install::MANAGER, STOPPED, None).await.map_err(failed)?;
         progress.done("it was stopped, and is started again");
+    }
+    // The confirmation of a rollback that was abandoned must not count for a later change.
+    let is_stale = |it: &Value| {
+        rollback::annotated(it).is_some() && rollback::requested(it, cluster).is_none()
+    };
+    if standing.as_ref().is_some_and(is_stale) {
+        object.annotate(install::MANAGER, ROLLBACK, None).await.map_err(failed)?;
     }
     // A `destroy` that was interrupted has taken the name out of its zone.
     if standing.as_ref().is_some_and(|it| !it["metadata"]["annotations"][LEAVES].is_null()) {

@@ -59,6 +59,9 @@ async fn in_foreground(
     let progress = output::progress(common.quiet);
     progress.say(format!("{} in {}", document.headline(), folder.display()));
     let mut stops = Stops::listen()?;
+    if !inheritance.has_servers() {
+        local::ownership::refuse_foreign(&document.cluster, folder).await?;
+    }
     let site = Site {
         folder,
         address: arguments.document.address,
@@ -101,18 +104,16 @@ async fn live(
             welcome(&assembly, &status, progress, (began, arguments.in_background));
             stay(&mut assembly, arguments, progress, stops).await
         }
-        // Stopping what serves would make it worse; the keepers go on with what it lacks.
-        Ok(Outcome::Late { reason, serves: true }) => {
+        Ok(Outcome::Degraded(failure)) => {
             progress.end();
-            progress
-                .say(format!("{}; it serves requests, and continues", late(arguments, &reason)));
+            progress.say(format!("{failure}; it serves requests, and continues"));
             assembly.channels.overdue.send_replace(true);
             stay(&mut assembly, arguments, progress, stops).await
         }
         Ok(Outcome::Stop) => Err(Failure::text(Kind::Interrupted, "stopped before it was ready")
             .hint("nothing is lost: `vaultyard up` continues where it stopped")),
-        Ok(Outcome::Late { reason, serves: false }) => {
-            Err(Failure::text(Kind::NotInTime, late(arguments, &reason))
+        Err(failure) if failure.kind() == Kind::NotInTime => {
+            Err(failure
                 .hint("`vaultyard up` continues where it stopped; `vaultyard logs` shows more"))
         }
         Err(failure) => {
@@ -157,10 +158,6 @@ async fn stay(
         _ = stops.next() => Ok(ExitCode::SUCCESS),
         Ok(_) = asked.wait_for(Option::is_some) => Ok(ExitCode::SUCCESS),
     }
-}
-
-fn late(arguments: &Up, reason: &str) -> String {
-    format!("not ready within {:?}: {reason}", arguments.timeout)
 }
 
 fn welcome(

@@ -1,9 +1,16 @@
 use super::*;
-use crate::output::timeline::tests::status;
+
+fn status() -> Status {
+    let status = serde_json::json!({
+        "name": "vault", "target": "local", "phase": "Ready", "reason": "", "address": "",
+        "servers": [], "controllers": [], "conditions": [],
+    });
+    serde_json::from_value(status).unwrap()
+}
 
 #[test]
 fn documents_stand_apart() {
-    let status = status([Some(false); 2]);
+    let status = status();
     let text = |format| document(format, &status, Timestamp::UNIX_EPOCH).ok().unwrap();
     assert_eq!(text(Format::Json).lines().count(), 1);
     assert!(text(Format::Yaml).starts_with("---\nname: "));
@@ -11,7 +18,7 @@ fn documents_stand_apart() {
 
 #[test]
 fn one_more_success_is_no_reason_for_a_document() {
-    let mut before = status([Some(false); 2]);
+    let mut before = status();
     before.controllers = vec![vaultyard_api::Controller {
         name: "proxy".to_owned(),
         ready: true,

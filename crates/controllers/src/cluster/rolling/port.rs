@@ -17,6 +17,7 @@ use vaultyard_model::port::rollout::{Rollout, Stale, Standing, VersionChange};
 use vaultyard_model::{ServerName, Software, Version};
 use vaultyard_plan::versions;
 use vaultyard_render::kubernetes::Names;
+use vaultyard_runtime::rollback::restore::Restore;
 use vaultyard_runtime::system::SystemClock;
 use vaultyard_target_kubernetes::cluster::ClusterObject;
 use vaultyard_target_kubernetes::kind::POD;
@@ -59,6 +60,8 @@ pub(super) struct PodRollout {
     pub(super) generation: u64,
     /// Whether a snapshot comes before another version.
     pub(super) wants_snapshot: bool,
+    /// The rollback in progress, which is complete once the declared version leads.
+    pub(super) rollback: Option<Restore>,
     /// What the last look has told.
     pub(super) pods: watch::Receiver<Option<Pods>>,
     /// Where changes of version are kept.
@@ -212,6 +215,9 @@ impl Rollout for PodRollout {
     async fn standing(&self) -> Result<Standing, HostError> {
         let pods = self.pods("tell which pods are as declared")?;
         if pods.leads.as_ref() == Some(&self.version) {
+            if let Some(rollback) = self.rollback.as_ref().filter(|_| self.change().is_none()) {
+                self.keep("record the rollback", rollback.record(None, SystemClock.now())).await?;
+            }
             self.note_led().await?;
         }
         let barred =

@@ -53,8 +53,8 @@ pub(super) fn removed(seen: &UnsealFacts) -> Decided {
     replace(seen, Wipe::TakenOut, otherwise)
 }
 
-/// Replaced only when the cluster demonstrably lives without it (invariant 1). The initialising
-/// server is never replaced in this way, and none that has no data of its own.
+/// Replaces the server only when a restart has not helped and the cluster works without it
+/// (invariant 1). This never applies to the first server, or to servers that share a bucket.
 fn replace(seen: &UnsealFacts, wipe: Wipe, otherwise: Reason) -> Decided {
     if seen.server.initialises() || seen.bucket.is_some() {
         return Err(hold(otherwise));
@@ -62,7 +62,9 @@ fn replace(seen: &UnsealFacts, wipe: Wipe, otherwise: Reason) -> Decided {
     match &seen.membership {
         None => Err(Decision::Look(Look::Membership)),
         Some(Ok(Membership { quorum_without: true, keys_proven_elsewhere: true, member })) => {
-            Ok(Decision::Do(if *member {
+            Ok(Decision::Do(if seen.memory.restarted_for.as_ref() != Some(&wipe) {
+                Step::Restart(wipe)
+            } else if *member {
                 Step::RemovePeer(seen.server.clone())
             } else {
                 Step::Wipe(wipe)

@@ -79,7 +79,9 @@ prop_compose! {
         uninitialised_since in prop::option::of(long_ago()),
         keys_since in prop::option::of(long_ago()),
         told_to_join in prop::option::of(at()),
-        unanswered in 0..4_u32,
+        hang in (0..4_u32, prop::option::of(long_ago()), prop::option::of(prop::sample::select(
+            vec![Wipe::HalfJoined, Wipe::ForeignData, Wipe::TakenOut],
+        ))),
         outside in (prop::option::of(long_ago()), prop::option::of(long_ago())),
     ) -> Memory {
         Memory {
@@ -100,7 +102,9 @@ prop_compose! {
             keys_since,
             told_to_join,
             tried: None,
-            unanswered,
+            unanswered: hang.0,
+            idle_since: hang.1,
+            restarted_for: hang.2,
             member_looked: outside.0,
             outside_since: outside.1,
         }
@@ -181,6 +185,15 @@ fn check(seen: &UnsealFacts, step: &Step) -> Result<(), TestCaseError> {
         prop_assert!(!begins_anew || seen.own == Own::Uninitialised);
     }
     match step {
+        Step::Wipe(Wipe::LostAnswer(_)) => {}
+        Step::Wipe(fault) => prop_assert_eq!(seen.memory.restarted_for.as_ref(), Some(fault)),
+        Step::RemovePeer(_) => prop_assert!(seen.memory.restarted_for.is_some()),
+        _ => {}
+    }
+    match step {
+        Step::Restart(_) => {
+            prop_assert!(seen.own != Own::Unsealed || seen.memory.outside_since.is_some());
+        }
         Step::Wipe(Wipe::LostAnswer(intent)) => {
             prop_assert!(seen.server.initialises());
             prop_assert_eq!(volume().intent, Some(intent.clone()));
@@ -321,7 +334,7 @@ proptest! {
     }
 }
 
-/// A follower that should have joined long ago, with everything else as it should be.
+/// A follower that should have joined long ago and was restarted in vain, with everything else as it should be.
 fn half_joined(own: Own, unanswered: u32, seconds: i64) -> UnsealFacts {
     let server = ClusterName::new("vault").unwrap().server(1);
     let keys = Generation { attempt: 1, intent: IntentId::random(&SeededRandom::new(7)).unwrap() };
@@ -330,10 +343,15 @@ fn half_joined(own: Own, unanswered: u32, seconds: i64) -> UnsealFacts {
         now: now(),
         kind: KeyKind::Unseal,
         bucket: None,
-        own,
+        own: own.clone(),
         memory: Memory {
             keys: Some(keys),
             unanswered,
+            idle_since: Some(now() - SignedDuration::from_secs(10)),
+            restarted_for: Some(match own {
+                Own::Unsealed | Own::Removed => Wipe::TakenOut,
+                _ => Wipe::HalfJoined,
+            }),
             uninitialised_since: Some(now() - SignedDuration::from_secs(seconds)),
             ..Memory::default()
         },
@@ -414,6 +432,22 @@ fn a_follower_ended_in_the_middle_of_joining_is_replaced_once_the_others_live_wi
         let mut alone = removed;
         alone.membership.as_mut().unwrap().as_mut().unwrap().quorum_without = false;
         assert!(!matches!(decide(&alone), Decision::Do(Step::Wipe(_) | Step::RemovePeer(_))));
+    }
+}
+
+#[test]
+fn a_server_that_hangs_in_unseal_is_restarted_without_a_quorum_unless_it_is_busy() {
+    let restart = Decision::Do(Step::Restart(Wipe::HalfJoined));
+    let mut seen = half_joined(Own::Hangs("nothing within 2000 ms".to_owned()), 2, 0);
+    seen.membership = Some(Err("no server is active".to_owned()));
+    let first = None;
+    let again = Some(Wipe::HalfJoined);
+    for (restarted_for, idle, restarts) in
+        [(&first, 9, false), (&first, 10, true), (&again, 59, false), (&again, 60, true)]
+    {
+        seen.memory.restarted_for.clone_from(restarted_for);
+        seen.memory.idle_since = Some(now() - SignedDuration::from_secs(idle));
+        assert_eq!(decide(&seen) == restart, restarts, "{restarted_for:?} {idle}");
     }
 }
 

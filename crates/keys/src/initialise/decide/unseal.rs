@@ -1,17 +1,22 @@
 //! A server whose keys are known.
 
+use jiff::SignedDuration;
 use vaultyard_model::port::server::KeyKind;
 
 use super::{Decided, Decision, Look, foreign, hold};
 use crate::initialise::reason::{Stuck, Waiting};
 use crate::initialise::seen::{Given, Own, PeerSeen, UnsealFacts, VolumeSeen};
-use crate::initialise::step::Step;
+use crate::initialise::step::{Step, Wipe};
 use crate::initialise::{GIVEN_LASTS, JOIN_AGAIN, JOIN_LASTS, REFUSED_RETRY};
 use crate::record::Generation;
 
 /// A server that was killed while it took the shares answers the next time. One that hangs twice
 /// will hang again.
 const UNANSWERED: u32 = 2;
+/// How long a server that is being unsealed may show no progress.
+const HANG_LASTS: SignedDuration = SignedDuration::from_secs(10);
+/// The same after a restart has not helped.
+const RESTART_AGAIN: SignedDuration = SignedDuration::from_secs(60);
 
 pub(super) fn decide(seen: &UnsealFacts, keys: &Generation) -> Decided {
     match &seen.own {
@@ -80,16 +85,34 @@ pub(super) fn waits_too_long(seen: &UnsealFacts) -> bool {
 }
 
 fn hangs(seen: &UnsealFacts, why: &str) -> Decided {
-    if hangs_for_ever(seen) {
-        return foreign::half_joined(seen, Waiting::ToBeReplaced(why.to_owned()));
-    }
-    Err(hold(Waiting::Server(why.to_owned())))
+    let waiting = match is_stuck(seen, HANG_LASTS) && !seen.server.initialises() {
+        true => Waiting::ToBeReplaced(why.to_owned()),
+        false => Waiting::Server(why.to_owned()),
+    };
+    Ok(unstick(seen)?.map_or_else(|| hold(waiting), Decision::Do))
 }
 
-fn hangs_for_ever(seen: &UnsealFacts) -> bool {
+/// Returns the step for a server that hangs in unseal. A restart is always safe and usually enough,
+/// so it needs no quorum, and it is repeated while the server cannot be replaced.
+fn unstick(seen: &UnsealFacts) -> Result<Option<Step>, Decision> {
+    if !is_stuck(seen, HANG_LASTS) {
+        return Ok(None);
+    }
+    if seen.memory.restarted_for != Some(Wipe::HalfJoined) {
+        return Ok(Some(Step::Restart(Wipe::HalfJoined)));
+    }
+    match foreign::half_joined(seen, Waiting::Unsealing) {
+        Ok(Decision::Do(step)) => Ok(Some(step)),
+        Err(look @ Decision::Look(_)) => Err(look),
+        _ => Ok(is_stuck(seen, RESTART_AGAIN).then_some(Step::Restart(Wipe::HalfJoined))),
+    }
+}
+
+/// Returns whether the server does not answer and has made no progress for this long.
+fn is_stuck(seen: &UnsealFacts, time: SignedDuration) -> bool {
     seen.kind == KeyKind::Unseal
         && seen.memory.unanswered >= UNANSWERED
-        && !seen.server.initialises()
+        && seen.memory.idle_since.is_some_and(|since| seen.now.duration_since(since) >= time)
 }
 
 fn sealed(seen: &UnsealFacts, keys: &Generation) -> Decided {
@@ -100,13 +123,8 @@ fn sealed(seen: &UnsealFacts, keys: &Generation) -> Decided {
         }
         return Ok(Decision::Do(Step::Unseal));
     }
-    if hangs_for_ever(seen) {
-        if seen.membership.is_none() {
-            return Err(Decision::Look(Look::Membership));
-        }
-        if let Ok(step) = foreign::half_joined(seen, Waiting::Unsealing) {
-            return Ok(step);
-        }
+    if let Some(step) = unstick(seen)? {
+        return Ok(Decision::Do(step));
     }
     match &seen.memory.given {
         Some(Given { at, .. }) if seen.is_recent(*at, GIVEN_LASTS) => Err(hold(Waiting::Unsealing)),

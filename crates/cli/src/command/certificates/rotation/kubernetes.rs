@@ -6,27 +6,30 @@ use std::process::ExitCode;
 use vaultyard_api::trust::{TRUST, Trust};
 use vaultyard_certificates::Entries;
 use vaultyard_certificates::authority::rotation::{self, Asked, Rotation};
+use vaultyard_controllers::certificates::refusal_in;
 use vaultyard_controllers::declared::{AUTHORITY, MANAGER};
 use vaultyard_controllers::trust;
 use vaultyard_controllers::trusted::prints;
+use vaultyard_render::kubernetes::controllers::CERTIFICATES;
 use vaultyard_runtime::failure::{Failure, Kind, failed};
 use vaultyard_target_kubernetes::Reference;
 use vaultyard_target_kubernetes::cluster::ClusterObject;
-use vaultyard_target_kubernetes::kind::{POD, SECRET};
+use vaultyard_target_kubernetes::kind::{LEASE, POD, SECRET};
+use vaultyard_target_kubernetes::lease::hindrance;
 use zeroize::Zeroizing;
 
-use super::{Replacing, not_shown};
+use super::{Goal, Replacing, not_shown};
 use crate::arguments::Common;
 use crate::command::certificates::kubernetes::rows;
 use crate::kubernetes::find_cluster::{self, Found};
-use crate::kubernetes::forward;
-use crate::kubernetes::waits::ask_pod;
 use crate::output;
+use vaultyard_installer::forward;
+use vaultyard_installer::waits::ask_pod;
 
-pub(in crate::command) async fn run(common: &Common, finish: bool) -> Result<ExitCode, Failure> {
+pub(in crate::command) async fn run(common: &Common, goal: Goal) -> Result<ExitCode, Failure> {
     let found = find_cluster::cluster(common).await?;
     let progress = output::progress(common.quiet);
-    super::run(&found, finish, &progress).await
+    super::run(&found, goal, &progress).await
 }
 
 impl Replacing for Found {
@@ -43,6 +46,18 @@ impl Replacing for Found {
         let object = ClusterObject::new(self.api.clone(), &self.names);
         let asked = object.annotate(MANAGER, AUTHORITY, Some(&step.to_string())).await;
         asked.map(drop).map_err(failed)
+    }
+
+    async fn check_refusal(&self, step: &Asked) -> Result<(), Failure> {
+        let lease =
+            Reference::within(LEASE, self.names.operations(), &CERTIFICATES.objects(&self.names));
+        let lease = self.api.get(&lease).await.ok().flatten().unwrap_or_default();
+        let Some(why) = hindrance(&lease).and_then(|said| refusal_in(said, step)) else {
+            return Ok(());
+        };
+        let object = ClusterObject::new(self.api.clone(), &self.names);
+        object.annotate(MANAGER, AUTHORITY, None).await.map_err(failed)?;
+        Err(Failure::text(Kind::Failed, why))
     }
 
     async fn lacks(&self, now: Rotation) -> Result<Option<String>, Failure> {

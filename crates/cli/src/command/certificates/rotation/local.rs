@@ -6,30 +6,42 @@ use std::process::ExitCode;
 use vaultyard_certificates::Folder;
 use vaultyard_certificates::authority::rotation::{self, Asked, Rotation};
 use vaultyard_daemon as local;
-use vaultyard_daemon::control::client::Control;
+use vaultyard_daemon::control::client::{AskError, Control};
 use vaultyard_daemon::state::Known;
 use vaultyard_runtime::failure::{Failure, failed};
 use vaultyard_runtime::progress::Progress;
+use vaultyard_target_local::lock::Lock;
 
-use super::{Replacing, not_shown};
+use super::{Goal, Replacing, not_shown};
 use crate::arguments::Common;
 use crate::command::certificates::rows;
 use crate::command::restart;
 use crate::output;
 
-/// The cluster of a state directory, which runs.
+/// The cluster of a state directory.
 struct Here<'a> {
     known: Known,
     control: Control,
+    /// The lock of the state directory, if the cluster does not run.
+    lock: Option<Lock>,
     progress: &'a Progress,
 }
 
-pub(in crate::command) async fn run(common: &Common, finish: bool) -> Result<ExitCode, Failure> {
+pub(in crate::command) async fn run(common: &Common, goal: Goal) -> Result<ExitCode, Failure> {
     let known = local::state::known(common.state.as_deref())?;
     let control = local::state::control(common.state.as_deref())?;
     let progress = output::progress(common.quiet);
-    let here = Here { known, control, progress: &progress };
-    super::run(&here, finish, &progress).await
+    // A CA that does not work can keep the cluster from starting, so an abort does not need it.
+    let is_down = matches!(control.status().await, Err(AskError::NotRunning(_)));
+    let state = &known.state;
+    let lock = match is_down && goal == Goal::Abort {
+        true => {
+            Some(local::state::take(state.paths().root(), state.cluster()).await.map_err(failed)?.1)
+        }
+        false => None,
+    };
+    let here = Here { known, control, lock, progress: &progress };
+    super::run(&here, goal, &progress).await
 }
 
 impl Here<'_> {
@@ -44,14 +56,20 @@ impl Replacing for Here<'_> {
         Ok((now, old.unwrap_or_default()))
     }
 
-    /// The program begins anew with it, so that every part of it believes the same. The servers go on.
+    /// Vaultyard restarts itself after each step, so that all its parts trust the same CAs.
     async fn ask(&self, step: &Asked) -> Result<(), Failure> {
+        if self.lock.is_some() {
+            return local::rotation::advance(&self.known, step);
+        }
         let before = self.control.program().await.map_err(failed)?;
         self.control.replace_authority(step).await?;
         restart::until_ready(&self.control, &before, self.progress).await.map(drop)
     }
 
     async fn lacks(&self, _: Rotation) -> Result<Option<String>, Failure> {
+        if self.lock.is_some() {
+            return Ok(None);
+        }
         Ok(not_shown(&rows(&self.known).await?))
     }
 

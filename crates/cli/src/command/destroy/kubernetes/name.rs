@@ -5,6 +5,7 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 use vaultyard_controllers::declared::{LEAVES, MANAGER};
 use vaultyard_model::Cluster;
+use vaultyard_model::cluster::DnsPolicy;
 use vaultyard_render::kubernetes::Names;
 use vaultyard_runtime::progress::Progress;
 use vaultyard_target_kubernetes::Api;
@@ -19,7 +20,11 @@ const PATIENCE: Duration = Duration::from_secs(30);
 /// Has the certificates controller do it. A cluster goes all the same when that cannot be.
 pub(super) async fn withdraw(api: &Api, names: &Names, cluster: &Cluster, progress: &Progress) {
     let (object, host) = (ClusterObject::new(api.clone(), names), &cluster.dns.host);
-    progress.waiting(format!("{host} is taken out of its zone"));
+    let what = match cluster.dns.policy {
+        DnsPolicy::Sync => format!("{host} is taken out of its zone"),
+        _ => format!("{host} is released for another cluster"),
+    };
+    progress.waiting(&what);
     let until = Instant::now() + PATIENCE;
     let mut left = object.annotate(MANAGER, LEAVES, Some("true")).await.map(Some);
     while let Ok(Some(now)) = &left {
@@ -27,7 +32,7 @@ pub(super) async fn withdraw(api: &Api, names: &Names, cluster: &Cluster, progre
         let is_known = now["status"]["names"].is_array();
         let published = status(now).map(|status| status.names).unwrap_or_default();
         if is_known && published.iter().all(|record| record.name != host.as_str()) {
-            progress.done(format!("{host} is taken out of its zone"));
+            progress.done(what);
             return;
         }
         if Instant::now() > until {
@@ -37,5 +42,5 @@ pub(super) async fn withdraw(api: &Api, names: &Names, cluster: &Cluster, progre
         left = object.read().await;
     }
     let why = left.err().map(|error| format!(": {error}")).unwrap_or_default();
-    eprintln!("{host} may still be in its zone{why}; delete its records there");
+    eprintln!("{host} may still be in its zone{why}; check where its records point");
 }

@@ -11,7 +11,7 @@ use vaultyard_runtime::system;
 const TICK: Duration = Duration::from_millis(100);
 
 /// Where the progress of a command is shown; nowhere when only failures are to be told.
-pub(crate) fn progress(quiet: bool) -> Progress {
+pub fn progress(quiet: bool) -> Progress {
     match (quiet, system::fancy_terminal()) {
         (true, _) => Progress::quiet(),
         (false, false) => Progress::to(Lines),

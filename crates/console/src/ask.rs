@@ -5,12 +5,7 @@ use std::io::{IsTerminal, Write};
 use vaultyard_runtime::failure::{Failure, Kind, cannot};
 
 /// Goes on only when the person gives `name`: by `--yes NAME`, or typed `times` times.
-pub(crate) fn confirm(
-    what: &str,
-    name: &str,
-    given: Option<&str>,
-    times: u32,
-) -> Result<(), Failure> {
+pub fn confirm(what: &str, name: &str, given: Option<&str>, times: u32) -> Result<(), Failure> {
     if let Some(given) = given {
         return if given == name { Ok(()) } else { Err(wrong(name, given)) };
     }
@@ -30,7 +25,7 @@ pub(crate) fn confirm(
 }
 
 /// Goes on only when the person types `yes`.
-pub(crate) fn approve(question: &str) -> Result<(), Failure> {
+pub fn approve(question: &str) -> Result<(), Failure> {
     if !std::io::stdin().is_terminal() {
         return Err(Failure::text(Kind::Refused, "not confirmed; nothing was changed")
             .hint("confirm on a terminal, or with --yes"));
@@ -42,7 +37,7 @@ pub(crate) fn approve(question: &str) -> Result<(), Failure> {
 }
 
 /// Goes on only when the person also wants no snapshot before another version.
-pub(crate) fn approve_without_snapshot() -> Result<(), Failure> {
+pub fn approve_without_snapshot() -> Result<(), Failure> {
     approve("Without a snapshot the present data cannot be restored. Continue anyway?")
 }
 

@@ -1,18 +1,18 @@
-//! What a server's log tells: why it ended, and when it came to lead. Pure.
+//! Parses a server's log: why the server exited, its last error, and when it won an election.
 //!
-//! A server with `log_format: json` writes JSON lines once it has read its configuration. Before
-//! that, in a panic, and in its last words it writes plain text.
+//! Every configuration sets `log_format: json`. Before a server has read its configuration, in a
+//! panic, and when it fails to start, it writes plain text.
 
 use jiff::Timestamp;
 use serde_json::Value as Json;
 
 /// What the log says of the end.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub(super) struct LastWords {
+pub struct LastWords {
     /// The line that says why.
-    pub(super) reason: Option<String>,
+    pub reason: Option<String>,
     /// Whether the disk was full.
-    pub(super) no_space: bool,
+    pub no_space: bool,
 }
 
 /// The longest reason, in characters; panics can be very long.
@@ -23,11 +23,11 @@ const NOISE: [&str; 3] =
     ["==> ", "Error closing listeners", "Error parsing listener configuration."];
 
 /// Reads the end of a log.
-pub(super) fn last_words(log: &str) -> LastWords {
+pub fn last_words(log: &str) -> LastWords {
     let panic = log.lines().find(|line| is_panic(line)).map(str::to_owned);
     let reason = panic.or_else(|| log.lines().rev().find_map(failure));
     LastWords {
-        reason: reason.map(|text| text.chars().take(LONGEST).collect()),
+        reason: reason.as_deref().map(one_line),
         no_space: log.contains("no space left on device"),
     }
 }
@@ -37,8 +37,19 @@ pub fn reason_of_end(log: &str) -> Option<String> {
     last_words(log).reason
 }
 
+/// Returns the last error that a running server has logged.
+pub fn last_error(log: &str) -> Option<String> {
+    let error = log.lines().rev().filter(|line| line.starts_with('{')).find_map(failure)?;
+    Some(one_line(&error))
+}
+
+/// Joins the lines of a Go multi-error and limits the length.
+fn one_line(text: &str) -> String {
+    text.split_whitespace().collect::<Vec<_>>().join(" ").chars().take(LONGEST).collect()
+}
+
 /// When the log last says that the server won an election.
-pub(super) fn election_won(log: &str) -> Option<Timestamp> {
+pub fn election_won(log: &str) -> Option<Timestamp> {
     let mut lines = log.lines().rev().filter(|line| line.contains("\"election won\""));
     lines.find_map(|line| {
         let entry: Json = serde_json::from_str(line).ok()?;
@@ -157,5 +168,16 @@ exit status 2
     #[test]
     fn a_reason_has_an_end() {
         assert_eq!(reason(&"ä".repeat(10_000)).unwrap().chars().count(), LONGEST);
+    }
+
+    #[test]
+    fn the_last_error_of_a_running_server_is_one_line() {
+        let log = r#"of a line that was cut off"}
+{"@level":"error","@message":"failed to audit request","error":"1 error occurred:\n\t* is a directory\n\n"}
+{"@level":"info","@message":"revoked lease"}
+"#;
+        let error = "failed to audit request: 1 error occurred: * is a directory";
+        assert_eq!(last_error(log).as_deref(), Some(error));
+        assert_eq!(last_error("of a line that was cut off\"}\n"), None);
     }
 }

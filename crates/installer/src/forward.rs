@@ -10,23 +10,21 @@ use tracing::debug;
 use vaultyard_model::layout::API_PORT;
 use vaultyard_render::kubernetes::Names;
 use vaultyard_render::kubernetes::labels::{Component, selector};
-use vaultyard_runtime::failure::{Failure, Kind, cannot, failed};
+use vaultyard_runtime::failure::{Failure, cannot, failed, refused};
 use vaultyard_target_kubernetes::kind::POD;
 use vaultyard_target_kubernetes::port_forward::PodConnection;
 use vaultyard_target_kubernetes::{Api, ApiError, Reason, Reference};
 
-use super::find_cluster::Found;
-
 /// The port, and where it leads.
-pub(crate) struct Forward {
+pub struct Forward {
     listener: TcpListener,
     address: SocketAddr,
-    to: Found,
+    to: (Api, Names),
 }
 
 impl Forward {
     /// A free port. That a proxy is reached is seen before anybody is told of it.
-    pub(crate) async fn open(to: Found) -> Result<Self, Failure> {
+    pub async fn open(to: (Api, Names)) -> Result<Self, Failure> {
         drop(connect(&to).await?);
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))
             .await
@@ -36,12 +34,12 @@ impl Forward {
     }
 
     /// Where it listens.
-    pub(crate) fn address(&self) -> SocketAddr {
+    pub fn address(&self) -> SocketAddr {
         self.address
     }
 
     /// Carries every connection to a proxy, until it is dropped.
-    pub(crate) async fn run(&self) -> Failure {
+    pub async fn run(&self) -> Failure {
         let mut carried = JoinSet::new();
         loop {
             tokio::select! {
@@ -55,7 +53,7 @@ impl Forward {
     }
 }
 
-async fn carry(mut near: TcpStream, to: Found) {
+async fn carry(mut near: TcpStream, to: (Api, Names)) {
     match connect(&to).await {
         Ok(mut far) => {
             // What ends a connection is seen by whoever speaks over it.
@@ -69,9 +67,30 @@ async fn carry(mut near: TcpStream, to: Found) {
     }
 }
 
+/// Why no proxy takes a connection.
+#[derive(Debug, thiserror::Error)]
+pub enum ForwardError {
+    /// No proxy pod is ready.
+    #[error("no proxy of {cluster} in {namespace} is ready")]
+    NoProxy {
+        /// The cluster.
+        cluster: String,
+        /// Its namespace.
+        namespace: String,
+    },
+    /// RBAC refuses port forwarding.
+    #[error(
+        "you may not connect to the proxies: that takes the rights to get and to create \
+         pods/portforward in the namespace {namespace}"
+    )]
+    Forbidden {
+        /// The namespace of the proxies.
+        namespace: String,
+    },
+}
+
 /// A connection to the first proxy that takes one.
-async fn connect(to: &Found) -> Result<PodConnection, Failure> {
-    let Found { api, names } = to;
+async fn connect((api, names): &(Api, Names)) -> Result<PodConnection, Failure> {
     let mut last = None;
     for pod in ready_proxies(api, names).await? {
         match api.connect(&pod, API_PORT).await {
@@ -79,34 +98,23 @@ async fn connect(to: &Found) -> Result<PodConnection, Failure> {
             Err(error) => last = Some(error),
         }
     }
-    let none = || {
-        let what = format!("no proxy of {} in {} is ready", names.cluster(), names.namespace());
-        Failure::text(Kind::Failed, what)
-            .hint("`vaultyard status --target kubernetes` says how the cluster is")
-    };
+    let (cluster, namespace) = (names.cluster().to_owned(), names.namespace().to_owned());
+    let none = || failed(ForwardError::NoProxy { cluster, namespace });
     Err(last.map_or_else(none, |error| may_not(error, names)))
 }
 
-/// The API server asks for one right after the other, and says nothing of the second.
+/// The API server checks one right after the other, and names only the first that is missing.
 fn may_not(error: ApiError, names: &Names) -> Failure {
-    let namespace = names.namespace();
     match &error.reason {
         Reason::Forbidden { .. } => {
-            let what = format!(
-                "you may not connect to the proxies: that takes the rights to get and to create \
-                 pods/portforward in the namespace {namespace}"
-            );
-            Failure::text(Kind::Refused, what).hint(
-                "who runs the cluster gives them by a Role there with the rule {apiGroups: [\"\"], \
-                 resources: [pods/portforward], verbs: [get, create]}",
-            )
+            refused(ForwardError::Forbidden { namespace: names.namespace().to_owned() })
         }
         _ => failed(error),
     }
 }
 
 /// The proxies that take connections.
-pub(crate) async fn ready_proxies(api: &Api, names: &Names) -> Result<Vec<Reference>, Failure> {
+pub async fn ready_proxies(api: &Api, names: &Names) -> Result<Vec<Reference>, Failure> {
     let labels = selector(names, Component::Proxy);
     let labels: Vec<_> = labels.iter().map(|(name, value)| format!("{name}={value}")).collect();
     let narrowed = [("labelSelector", labels.join(","))];
@@ -127,6 +135,8 @@ fn is_ready(pod: &Value) -> bool {
 mod tests {
     use serde_json::json;
     use vaultyard_target_kubernetes::error::Refused;
+
+    use vaultyard_runtime::failure::Kind;
 
     use super::*;
 

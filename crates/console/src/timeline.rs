@@ -6,11 +6,9 @@ use std::time::Duration;
 
 use vaultyard_api::Status;
 
-use crate::output;
-
 /// When each server went and came back.
 #[derive(Default)]
-pub(crate) struct Timeline {
+pub struct Timeline {
     servers: BTreeMap<String, Absences>,
 }
 
@@ -28,7 +26,7 @@ struct Absences {
 
 impl Timeline {
     /// Notes what is seen now, `at` this time since all began.
-    pub(crate) fn note(&mut self, status: &Status, at: Duration) {
+    pub fn note(&mut self, status: &Status, at: Duration) {
         for server in &status.servers {
             let absences = self.servers.entry(server.name.clone()).or_default();
             let serves = server.sealed == Some(false) && server.role != "none";
@@ -62,7 +60,7 @@ impl Display for Timeline {
         }
         rows.sort_by_key(|(from, _)| *from);
         let rows = rows.into_iter().map(|(_, row)| row).collect();
-        writeln!(f, "{}", output::table(&["SERVER", "WENT AFTER", "WAS AWAY FOR"], rows))
+        writeln!(f, "{}", crate::table(&["SERVER", "WENT AFTER", "WAS AWAY FOR"], rows))
     }
 }
 

@@ -1,39 +1,44 @@
 //! A rollout as it is told to whoever waits for it, from one status to the next.
 
+mod crashes;
+
 use std::time::{Duration, Instant};
 
 use vaultyard_api::Status;
 use vaultyard_runtime::failure::{Failure, Kind};
 use vaultyard_runtime::progress::Progress;
 
-use crate::output::changes::{Change, between};
-use crate::output::timeline::Timeline;
+pub use self::crashes::Crashes;
+use crate::changes::{Change, between};
+use crate::timeline::Timeline;
 
 /// So long after it was asked for a rollout must have begun. Until then what is told may be of before.
 const BEGIN: Duration = Duration::from_secs(10);
 
 /// What was seen of it so far.
-pub(crate) struct Following<'a> {
+pub struct Following<'a> {
     progress: &'a Progress,
     asked: Instant,
     before: Option<Status>,
     begun: bool,
     timeline: Timeline,
+    crashes: Crashes,
 }
 
 impl<'a> Following<'a> {
     /// Of a rollout that is asked for now; `before` is how the cluster was.
-    pub(crate) fn new(progress: &'a Progress, before: Option<Status>) -> Self {
+    pub fn new(progress: &'a Progress, before: Option<Status>) -> Self {
         let (asked, timeline) = (Instant::now(), Timeline::default());
-        Self { progress, asked, before, begun: false, timeline }
+        Self { progress, asked, before, begun: false, timeline, crashes: Crashes::default() }
     }
 
     /// Takes the next status and tells what happened to servers. Whether it is over, as far as can be
     /// told by now.
     ///
     /// # Errors
-    /// A [`Failure`] when it goes on only when a person says so.
-    pub(crate) fn note(&mut self, now: Status) -> Result<bool, Failure> {
+    /// A [`Failure`] when the rollout is frozen, or a server fails at every start.
+    pub fn note(&mut self, now: Status) -> Result<bool, Failure> {
+        self.crashes.check(&now, self.asked.elapsed())?;
         let late = self.asked.elapsed() > BEGIN;
         let (under_way, frozen) = (now.under_way(), now.is_frozen());
         if let Some(condition) = under_way.filter(|_| frozen && (self.begun || late)) {
@@ -59,8 +64,13 @@ impl<'a> Following<'a> {
         Ok(over)
     }
 
+    /// Returns the reason in the last status.
+    pub fn reason(&self) -> &str {
+        self.before.as_ref().map_or("", |status| &status.reason)
+    }
+
     /// When each server went, and for how long; empty when none did.
-    pub(crate) fn timeline(&self) -> &Timeline {
+    pub fn timeline(&self) -> &Timeline {
         &self.timeline
     }
 }
@@ -80,7 +90,7 @@ fn is_of_a_server(change: &Change) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::output::timeline::tests::status;
+    use crate::timeline::tests::status;
     use vaultyard_api::Condition;
 
     #[test]

@@ -25,7 +25,7 @@ type Told = BTreeMap<String, Waits>;
 
 /// What the proxies held in the last `within`. `None` where one of them cannot be asked, which takes the right to connect to
 /// pods: nobody is kept from his work by that.
-pub(crate) async fn ask(api: &Api, names: &Names, within: Duration) -> Option<Told> {
+pub async fn ask(api: &Api, names: &Names, within: Duration) -> Option<Told> {
     let mut all = Told::new();
     for pod in forward::ready_proxies(api, names).await.ok()? {
         let told = ask_pod(api, &pod, &format!("{WAITS}{}", within.as_millis())).await?;
@@ -35,11 +35,7 @@ pub(crate) async fn ask(api: &Api, names: &Names, within: Duration) -> Option<To
 }
 
 /// What a proxy or an unsealer answers to a question at its door for probes; `None` when it does not, or says no.
-pub(crate) async fn ask_pod<T: DeserializeOwned>(
-    api: &Api,
-    pod: &Reference,
-    question: &str,
-) -> Option<T> {
+pub async fn ask_pod<T: DeserializeOwned>(api: &Api, pod: &Reference, question: &str) -> Option<T> {
     let asked = async {
         let stream = api.connect(pod, probes::PORT).await.ok()?;
         let request = Request::get(question).header(header::HOST, "vaultyard");
@@ -51,7 +47,7 @@ pub(crate) async fn ask_pod<T: DeserializeOwned>(
 }
 
 /// What clients noticed between two answers; nothing where other proxies have come meanwhile.
-pub(crate) fn said(before: &Told, now: &Told) -> Option<String> {
+pub fn said(before: &Told, now: &Told) -> Option<String> {
     let same = before.keys().eq(now.keys());
     let held = before.values().map(|before| before.held);
     same.then(|| waits::said(held.zip(now.values().copied()))).flatten()

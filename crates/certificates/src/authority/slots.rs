@@ -1,0 +1,99 @@
+//! Moves CAs between the three places in their store: next, current and former.
+//!
+//! A move takes several writes, so a marker is written first. The next process that opens the store
+//! finds it and completes the move.
+
+use super::ca::first_of;
+use super::{AuthorityError, CLIENTS, ROOT, SERVERS};
+use crate::store::{Access, PemStore, certificate_name, key_name};
+
+/// The prefix of the names of the CAs that will sign.
+pub(super) const NEXT: &str = "next-";
+/// The prefix of the names of the CAs that have signed.
+pub(super) const FORMER: &str = "former-";
+const ALL: [&str; 3] = [ROOT, SERVERS, CLIENTS];
+
+/// Makes the CAs of one place the current ones, and keeps the current ones in the other place.
+pub(super) struct Move {
+    marker: &'static str,
+    from: &'static str,
+    to: &'static str,
+}
+
+/// The move of a rotation.
+pub(super) const FORWARD: Move = Move { marker: "taking-over", from: NEXT, to: FORMER };
+/// The move that undoes it.
+pub(super) const BACK: Move = Move { marker: "reverting", from: FORMER, to: NEXT };
+
+impl Move {
+    /// Returns whether all keys are there that the move needs.
+    pub(super) fn is_possible(&self, store: &dyn PemStore) -> Result<bool, AuthorityError> {
+        for name in ALL {
+            if store.read(&key_name(&format!("{}{name}", self.from)))?.is_none() {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+
+    pub(super) fn run(&self, store: &mut dyn PemStore) -> Result<(), AuthorityError> {
+        store.write(
+            self.marker,
+            b"the certificate authority is being replaced\n",
+            Access::Public,
+        )?;
+        complete_move(store)
+    }
+
+    fn complete(&self, store: &mut dyn PemStore) -> Result<(), AuthorityError> {
+        for name in ALL {
+            let (from, to) = (format!("{}{name}", self.from), format!("{}{name}", self.to));
+            // If the copy exists, an interrupted move may have replaced the original already.
+            if store.read(&certificate_name(&to))?.is_none() {
+                copy(store, name, &to)?;
+            }
+            copy(store, &from, name)?;
+            store.remove(&certificate_name(&from))?;
+            store.remove(&key_name(&from))?;
+        }
+        Ok(store.remove(self.marker)?)
+    }
+}
+
+/// Completes a move that was interrupted.
+pub(super) fn complete_move(store: &mut dyn PemStore) -> Result<(), AuthorityError> {
+    for step in [FORWARD, BACK] {
+        if store.read(step.marker)?.is_some() {
+            step.complete(store)?;
+        }
+    }
+    Ok(())
+}
+
+/// Deletes the CAs with this prefix. The certificate of the CA `last` goes last, because it marks
+/// the rotation as unfinished.
+pub(super) fn remove(
+    store: &mut dyn PemStore,
+    prefix: &str,
+    last: &str,
+) -> Result<(), AuthorityError> {
+    let others = ALL.into_iter().filter(|name| *name != last).map(certificate_name);
+    for name in ALL.map(key_name).into_iter().chain(others).chain([certificate_name(last)]) {
+        store.remove(&format!("{prefix}{name}"))?;
+    }
+    Ok(())
+}
+
+fn copy(store: &mut dyn PemStore, from: &str, to: &str) -> Result<(), AuthorityError> {
+    if let (Some(key), Some(pem)) =
+        (store.read(&key_name(from))?, store.read(&certificate_name(from))?)
+    {
+        // `root.crt` also holds the other trusted root.
+        let pem = String::from_utf8_lossy(&pem);
+        store.write_pair(
+            (&key_name(to), &key),
+            (&certificate_name(to), first_of(&pem).as_bytes()),
+        )?;
+    }
+    Ok(())
+}

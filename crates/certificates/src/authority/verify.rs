@@ -1,0 +1,101 @@
+//! Issues only certificates that work, and tries a CA before the cluster depends on it.
+
+use jiff::Timestamp;
+use rustls::{CertificateError, Error};
+use rustls_pki_types::CertificateDer;
+use vaultyard_model::chain;
+use vaultyard_model::port::clock::Random;
+
+use super::ca::Ca;
+use super::{AuthorityError, IssueError, Issued};
+use crate::inspect::Certificate;
+use crate::tls::Pair;
+use crate::trial;
+use crate::wanted::{Usage, Wanted};
+
+/// Issues every certificate that the cluster needs from these CAs, and discards them. `above` are
+/// the issuers of the root, if it has any.
+pub(super) fn try_out(
+    [root, servers, clients]: &[Ca; 3],
+    above: &[CertificateDer<'static>],
+    needed: &[Wanted],
+    random: &dyn Random,
+    now: Timestamp,
+) -> Result<(), AuthorityError> {
+    for wanted in needed {
+        let ca = if wanted.usage == Usage::Server { servers } else { clients };
+        issue([root, ca], above, wanted, random, now).map_err(|error| {
+            let subject = root.certificate.subject.clone();
+            AuthorityError::Unusable { subject, source: Box::new(error) }
+        })?;
+    }
+    Ok(())
+}
+
+/// Issues a certificate from `ca`, and verifies it.
+pub(super) fn issue(
+    [root, ca]: [&Ca; 2],
+    above: &[CertificateDer<'static>],
+    wanted: &Wanted,
+    random: &dyn Random,
+    now: Timestamp,
+) -> Result<Issued, IssueError> {
+    for certificate in [&root.certificate, &ca.certificate] {
+        let Certificate { not_before, not_after, .. } = *certificate;
+        if now < not_before || now >= not_after {
+            let subject = certificate.subject.clone();
+            return Err(IssueError::NotValid { subject, not_before, not_after, now });
+        }
+    }
+    // A client that trusts only the issuer of a given root needs that root in the chain.
+    let is_given = root.certificate.issuer != root.certificate.subject;
+    let common_name = || wanted.common_name.clone();
+    let issued = ca.issue(wanted, if is_given { &root.pem } else { "" }, random, now);
+    let issued = issued.map_err(|what| IssueError::Crypto { common_name: common_name(), what })?;
+    let tried = Pair::from_pem(issued.chain.as_bytes(), issued.key.expose())
+        .map_err(|error| chain(&error))
+        .and_then(|pair| match wanted.usage {
+            Usage::Client => trial::as_client(&pair, std::slice::from_ref(&ca.der), now)
+                .map_err(|error| error.to_string()),
+            Usage::Server => serves(pair, &root.der, above, wanted, now),
+        });
+    tried.map_err(|why| IssueError::Handshake { common_name: common_name(), why })?;
+    Ok(issued)
+}
+
+/// Tries every name of a server's certificate, as a client of the root and of each issuer above.
+fn serves(
+    mut pair: Pair,
+    root: &CertificateDer<'static>,
+    above: &[CertificateDer<'static>],
+    wanted: &Wanted,
+    now: Timestamp,
+) -> Result<(), String> {
+    let names: Vec<_> = wanted.sans().iter().map(ToString::to_string).collect();
+    for anchor in std::iter::once(root).chain(above) {
+        for name in &names {
+            match trial::as_server(&pair, std::slice::from_ref(anchor), name, now) {
+                Ok(()) => {}
+                // The file of the root may also hold certificates that are not its issuers.
+                Err(Error::InvalidCertificate(CertificateError::UnknownIssuer))
+                    if anchor != root => {}
+                Err(error) => return Err(explain(&error, &names)),
+            }
+        }
+        pair.chain.push(anchor.clone());
+    }
+    Ok(())
+}
+
+fn explain(error: &Error, names: &[String]) -> String {
+    let error = error.to_string();
+    // rustls has no variant for the first, and prints all its algorithm ids for the second.
+    if error.contains("NameConstraintViolation") {
+        format!("the name constraints of the CA must permit all of {}", names.join(", "))
+    } else if error.contains("UnsupportedSignatureAlgorithm") {
+        "the chain of the CA has a signature algorithm that TLS clients refuse, such as SHA-1"
+            .to_owned()
+    } else {
+        error
+    }
+}

@@ -1,0 +1,86 @@
+//! Serves the public certificate for the cluster's host name, and the private one otherwise.
+
+use std::sync::{Arc, PoisonError, RwLock};
+
+use jiff::Timestamp;
+use rustls::client::verify_server_name;
+use rustls::server::{ClientHello, ParsedCertificate, ResolvesServerCert};
+use rustls::sign::CertifiedKey;
+use rustls_pki_types::ServerName;
+use vaultyard_model::DnsName;
+
+use super::{Pair, Swappable, TlsError};
+use crate::inspect::Certificate;
+use crate::trial;
+
+/// The two certificates of one server.
+#[derive(Debug)]
+pub struct ByHost {
+    host: DnsName,
+    others: Arc<Swappable>,
+    public: RwLock<Option<Public>>,
+}
+
+#[derive(Debug)]
+struct Public {
+    certified: Arc<CertifiedKey>,
+    /// Until when it is known to work; `None` if its handshake has failed.
+    works_until: Option<Timestamp>,
+}
+
+impl ByHost {
+    /// Serves `others` to all clients until there is a public certificate.
+    pub fn new(host: DnsName, others: Arc<Swappable>) -> Self {
+        Self { host, others, public: RwLock::default() }
+    }
+
+    /// Serves this certificate for the host name from now on.
+    ///
+    /// A certificate that works is replaced only by one that passes a handshake. Without one, a
+    /// chain that cannot be verified is served too, because clients may know its issuer.
+    ///
+    /// # Errors
+    /// [`TlsError`] when clients would refuse it. The former certificate is then still served.
+    pub fn show(&self, pair: &Pair, now: Timestamp) -> Result<(), TlsError> {
+        let certified = Arc::new(pair.certified()?);
+        let until = valid_until(pair, now)?;
+        self.check_name(pair).map_err(TlsError::Refused)?;
+        let issuers = pair.chain.get(1..).filter(|rest| !rest.is_empty()).unwrap_or(&pair.chain);
+        let tried = trial::as_server(pair, issuers, self.host.as_str(), now);
+        let mut public = self.public.write().unwrap_or_else(PoisonError::into_inner);
+        let former_works = public.as_ref().is_some_and(|it| it.works_until > Some(now));
+        match tried {
+            Err(error) if former_works => return Err(TlsError::Refused(error)),
+            tried => *public = Some(Public { certified, works_until: tried.ok().map(|()| until) }),
+        }
+        Ok(())
+    }
+
+    fn check_name(&self, pair: &Pair) -> Result<(), rustls::Error> {
+        let leaf = pair.chain.first().ok_or(rustls::Error::NoCertificatesPresented)?;
+        let name = ServerName::try_from(self.host.as_str());
+        let name = name.map_err(|_| rustls::Error::UnsupportedNameType)?;
+        verify_server_name(&ParsedCertificate::try_from(leaf)?, &name)
+    }
+}
+
+/// Checks the dates of the leaf and its issuer. Clients skip an expired cross-signed root above.
+fn valid_until(pair: &Pair, now: Timestamp) -> Result<Timestamp, TlsError> {
+    pair.chain.iter().take(2).try_fold(Timestamp::MAX, |until, der| {
+        let Certificate { subject, not_before, not_after, .. } = Certificate::from_der(der)?;
+        if now < not_before || now >= not_after {
+            return Err(TlsError::NotValid { subject, not_before, not_after });
+        }
+        Ok(until.min(not_after))
+    })
+}
+
+impl ResolvesServerCert for ByHost {
+    fn resolve(&self, hello: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
+        let by_host =
+            hello.server_name().is_some_and(|it| it.eq_ignore_ascii_case(self.host.as_str()));
+        let public = self.public.read().unwrap_or_else(PoisonError::into_inner);
+        let public = public.as_ref().filter(|_| by_host).map(|it| it.certified.clone());
+        public.or_else(|| Some(self.others.present()))
+    }
+}

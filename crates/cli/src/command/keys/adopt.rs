@@ -1,0 +1,52 @@
+//! `vaultyard keys adopt`
+
+use std::path::Path;
+use std::process::ExitCode;
+
+use vaultyard_daemon as local;
+use vaultyard_model::ClusterName;
+use vaultyard_runtime::failure::{Failure, bad_input, failed};
+use vaultyard_target_local::StateDirectory;
+use vaultyard_target_local::state::StateError;
+
+use crate::arguments::Common;
+use crate::kubernetes::{find_cluster, in_unsealer};
+use crate::output;
+
+/// Works without a cluster too, because `up` creates none while a store is foreign.
+pub(super) async fn on_this_machine(
+    common: &Common,
+    file: Option<&Path>,
+    yes: Option<&str>,
+) -> Result<ExitCode, Failure> {
+    let directory = local::state::folder(common.state.as_deref())?;
+    let cluster = local::document::find(file, &directory)?.cluster;
+    confirm(&cluster.name, yes)?;
+    let state = match StateDirectory::open(&directory) {
+        Err(StateError::Missing { .. }) => {
+            local::state::take(&directory, &cluster.name).await.map(|(state, _)| state)
+        }
+        other => other,
+    };
+    let state = state.map_err(bad_input)?;
+    state.refuse_other(&cluster.name).map_err(bad_input)?;
+    let adopted = local::ownership::stores(&cluster, &state)?.adopt().await;
+    output::data(adopted.map_err(failed)?).map(|()| ExitCode::SUCCESS)
+}
+
+/// Runs in a server's pod, which has the credentials for the stores.
+pub(super) async fn on_kubernetes(common: &Common, yes: Option<&str>) -> Result<ExitCode, Failure> {
+    let found = find_cluster::cluster(common).await?;
+    let name = found.document().await?.cluster.name;
+    confirm(&name, yes)?;
+    let first = name.server(0);
+    let said =
+        in_unsealer::said(&found.api, (&found.names, first.as_str()), &["adopt"], None).await?;
+    output::data(said.expose_text().unwrap_or_default().trim_end()).map(|()| ExitCode::SUCCESS)
+}
+
+fn confirm(cluster: &ClusterName, yes: Option<&str>) -> Result<(), Failure> {
+    let what = "This makes the cluster the owner of the key store, snapshot store and data bucket that \
+                its document names. Continue only if the cluster that owns them no longer exists.";
+    output::ask::confirm(what, cluster.as_str(), yes, 1)
+}

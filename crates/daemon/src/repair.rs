@@ -1,0 +1,35 @@
+//! Restores Vaultyard's own logins in a cluster on this machine.
+
+use std::sync::Arc;
+
+use vaultyard_keys::access::Access;
+use vaultyard_keys::generate_root::record::RootRecord;
+use vaultyard_model::access::Identity;
+use vaultyard_model::port::clock::Clock;
+use vaultyard_runtime::failure::{Failure, failed};
+use vaultyard_runtime::faults;
+use vaultyard_runtime::keepers::access::{self, Ways};
+use vaultyard_runtime::system::SystemClock;
+use vaultyard_vault::Client;
+
+use crate::error::DaemonError;
+use crate::keys::Custody;
+use crate::login;
+use crate::state::Known;
+
+/// Restores the logins at the leader, with the stored keys.
+pub async fn logins(known: &Known, custody: &Custody) -> Result<(), Failure> {
+    let (cluster, paths) = (&known.document.cluster, known.state.paths());
+    let (server, administrator) = login::leader(known).await?;
+    let vaultyard = login::clients_of(known, Identity::Vaultyard)?.remove(&server);
+    let ways = Ways {
+        vaultyard: vaultyard.ok_or_else(|| failed(DaemonError::NoClient(server.clone())))?,
+        administrator,
+        socket: Client::unix(paths.server(&server).admin_socket()),
+    };
+    let authorities = login::client_authorities(known)?;
+    let settings = access::settings(cluster, known.document.built_in, &authorities);
+    let keys = Arc::new(custody.load(&cluster.name).await?);
+    let access = Access::new(settings, keys, RootRecord::new(paths.root_tokens()), faults::hook());
+    access.repair(ways.leader(), SystemClock.now()).await.map_err(failed)
+}

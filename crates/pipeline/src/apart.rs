@@ -1,0 +1,101 @@
+//! Refuses a release whose environments would change each other.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use serde_json::Value;
+use vaultyard_delivery::release::Release;
+use vaultyard_manifest::Target;
+use vaultyard_model::Cluster;
+use vaultyard_model::cluster::{DnsProvider, Store};
+use vaultyard_model::pipeline::Pipeline;
+use vaultyard_runtime::error::RuntimeError;
+use vaultyard_runtime::failure::{Failure, bad_input};
+
+use crate::PipelineError;
+use crate::documents::{declared, document};
+
+/// Refuses environments that share a store, a host name or, on Kubernetes, a namespace.
+pub(crate) fn check(pipeline: &Pipeline, release: &Release) -> Result<(), Failure> {
+    if release.images.is_some() {
+        namespaces(pipeline, release)?;
+    }
+    let mut users = BTreeMap::new();
+    // The copy of a rehearsal has no stores or DNS records outside itself.
+    for name in pipeline.environments.iter().filter(|it| it.rehearsal.is_none()).map(|it| &it.name)
+    {
+        let (cluster, written) = (declared(release, name)?, document(pipeline, release, name)?);
+        for (field, what) in resources(&cluster, &written, release.images.is_none()) {
+            if let Some(one) = users.insert(what.clone(), name).filter(|one| *one != name) {
+                let (one, other) = (one.clone(), name.clone());
+                return Err(bad_input(PipelineError::Shared { one, other, what, field }));
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Returns what the cluster uses outside itself, each with the field that names it.
+fn resources(cluster: &Cluster, written: &Value, is_local: bool) -> Vec<(&'static str, String)> {
+    let place = |store: &Store| match store {
+        Store::Directory { path: Some(path) } if is_local => Some(directory(path)),
+        Store::Directory { .. } | Store::KubernetesSecret => None,
+        Store::S3 { endpoint: Some(endpoint), .. } => Some(format!("{store} at {endpoint}")),
+        Store::S3 { .. } | Store::GoogleStorage { .. } => Some(store.to_string()),
+    };
+    // Without any of these, only the cluster's own DNS server knows the default host name.
+    let is_public = cluster.dns.provider != DnsProvider::Embedded
+        || cluster.ingress.front.is_some()
+        || written["spec"]["dns"]["host"].is_string();
+    let all = [
+        ("spec.keys.store", place(&cluster.keys.store)),
+        ("spec.snapshots.store", place(&cluster.snapshots.store)),
+        (
+            "spec.servers.storage",
+            cluster.servers.bucket.as_ref().map(|it| format!("the bucket {it}")),
+        ),
+        ("spec.dns.host", is_public.then(|| format!("the host name {}", cluster.dns.host))),
+    ];
+    all.into_iter().filter_map(|(field, what)| Some((field, what?))).collect()
+}
+
+/// Names a directory the same way for every spelling of its path, also before it exists.
+fn directory(path: &Path) -> String {
+    let resolved = path.ancestors().find_map(|above| {
+        let rest = path.strip_prefix(above).ok()?.components();
+        Some(rest.fold(above.canonicalize().ok()?, |path, part| path.join(part)))
+    });
+    format!("the directory {}", resolved.as_deref().unwrap_or(path).display())
+}
+
+fn namespaces(pipeline: &Pipeline, release: &Release) -> Result<(), Failure> {
+    let mut seen = BTreeMap::new();
+    for name in pipeline.environments.iter().map(|it| &it.name) {
+        let text = format!("{:#}", document(pipeline, release, name)?);
+        // The namespace of a rehearsal may be too long.
+        let parsed = vaultyard_manifest::parse(name.as_str(), text, Target::Kubernetes);
+        let parsed = parsed.map_err(|findings| bad_input(RuntimeError::Document(findings)))?;
+        let namespace = parsed.namespace.to_string();
+        if let Some(one) = seen.insert(namespace.clone(), name.to_string()) {
+            let other = name.to_string();
+            return Err(bad_input(PipelineError::SameNamespace { one, other, namespace }));
+        }
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_spelling_of_a_directory_is_the_same_directory() {
+        let home = tempfile::tempdir().unwrap();
+        std::os::unix::fs::symlink(home.path(), home.path().join("link")).unwrap();
+        let named = |path: &str| directory(&home.path().join(path));
+        for spelling in ["keys/", "./keys", "link/keys", "link//keys/."] {
+            assert_eq!(named(spelling), named("keys"));
+        }
+        assert_ne!(named("keys/acceptance"), named("keys"));
+    }
+}

@@ -1,0 +1,141 @@
+//! `vaultyard rollback ENVIRONMENT`: takes an environment back to an earlier release.
+
+use vaultyard_delivery::canonical::Digest;
+use vaultyard_delivery::course::{Next, Stage};
+use vaultyard_delivery::log::{Event, Log};
+use vaultyard_delivery::release::{Images, Release};
+use vaultyard_model::ClusterName;
+use vaultyard_plan::proposal::Before;
+use vaultyard_plan::way_back::WayBack;
+use vaultyard_runtime::failure::{Failure, bad_input, failed, refused};
+
+use crate::by_hand::maintenance_end;
+use crate::cluster::Cluster;
+use crate::documents::declared;
+use crate::steps::take;
+use crate::way::name;
+use crate::{PipelineError, Way, notify, way_back};
+
+/// How a rollback treats data that the earlier release cannot read.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Data {
+    /// The rollback is refused.
+    Keep,
+    /// The snapshot from before the upgrade is restored.
+    Restore,
+}
+
+/// Returns the release that a rollback goes to: `named`, else the last one verified in the environment.
+fn rollback_target(
+    way: &Way<'_>,
+    environment: &ClusterName,
+    log: &Log,
+    named: Option<Digest>,
+    data: Data,
+) -> Result<Digest, Failure> {
+    let standing = log.standing();
+    // An interrupted rollback is repeated and goes no further back. So is one that failed for lack of a restore.
+    let repeats =
+        way_back::is_under_way(log) && (standing.interrupted.is_some() || data == Data::Restore);
+    let begun = log.entries().iter().rev().find_map(|entry| match &entry.event {
+        Event::RolledBack { to, .. } if repeats => Some(to.clone()),
+        _ => None,
+    });
+    let to = named.or(begun).or(standing.last_good);
+    let to = to.ok_or_else(|| bad_input(PipelineError::NothingBefore(environment.clone())))?;
+    let mut of_it = log.entries().iter().filter(|it| it.release.as_ref() == Some(&to));
+    if !of_it.any(|it| matches!(it.event, Event::Verified { .. })) {
+        let (environment, release) = (environment.clone(), name(way, &to));
+        return Err(refused(PipelineError::NeverVerified { environment, release }));
+    }
+    Ok(to)
+}
+
+/// Returns what a rollback with [`Data::Restore`] would lose; `None` if it needs no restore.
+///
+/// # Errors
+/// There is no such release, or its snapshot cannot be restored.
+pub async fn plan_restore(
+    way: &Way<'_>,
+    environment: &ClusterName,
+    to: Option<Digest>,
+) -> Result<Option<String>, Failure> {
+    let log = way.folder.history(environment)?;
+    let to = rollback_target(way, environment, &log, to, Data::Restore)?;
+    let old = way.folder.release(&to)?;
+    let version = |release: &Release| declared(release, environment).map(|it| it.servers.version);
+    if version(&left(way, &log, &to)?)? == version(&old)? {
+        return Ok(None);
+    }
+    let plan = restore(way, environment, &log, (&to, &old), "--dry-run").await?;
+    Ok(Some(plan.trim_end().to_owned()).filter(|plan| !plan.is_empty()))
+}
+
+/// Returns the release that a rollback to `to` leaves: the last other one whose rollout began.
+fn left(way: &Way<'_>, log: &Log, to: &Digest) -> Result<Release, Failure> {
+    let begun = log.entries().iter().rev().filter(|entry| entry.event == Event::Began);
+    let other = begun.filter_map(|entry| entry.release.as_ref()).find(|release| *release != to);
+    way.folder.release(other.unwrap_or(to))
+}
+
+/// Runs `rollback --restore` on the environment's cluster, with `--dry-run` or `--yes`.
+async fn restore(
+    way: &Way<'_>,
+    environment: &ClusterName,
+    log: &Log,
+    (to, old): (&Digest, &Release),
+    mode: &str,
+) -> Result<String, Failure> {
+    // The Vaultyard image of the old release may not support a restore, so it is applied afterwards.
+    let both = old.images.clone().zip(left(way, log, to)?.images);
+    let images = both.map(|(old, running)| Images { server: old.server, ..running });
+    Cluster { images: images.as_ref(), ..way.cluster(environment, old)? }.restore(mode).await
+}
+
+/// Takes an environment from the way's release back to an earlier one, and returns the name of that one.
+///
+/// # Errors
+/// There is no such release, going there would lose data that is to be kept, or it fails too.
+pub async fn roll_back(
+    way: &Way<'_>,
+    environment: &ClusterName,
+    to: Option<Digest>,
+    data: Data,
+    reason: &str,
+) -> Result<String, Failure> {
+    let _lock = way.folder.lock()?;
+    let (log, from) = (way.folder.history(environment)?, &way.release.0);
+    let standing = log.standing();
+    let to = rollback_target(way, environment, &log, to, data)?;
+    match way_back::barred(way, environment, &log, &to)? {
+        Some(WayBack::Restore { .. }) if data == Data::Restore => {}
+        Some(class) => {
+            let restores = matches!(class, WayBack::Restore { kept: Before::Snapshot, .. });
+            let (environment, why) = (environment.clone(), class.to_string());
+            return Err(refused(PipelineError::NoWayBack { environment, why, restores }));
+        }
+        None => {}
+    }
+    let restores =
+        data == Data::Restore && plan_restore(way, environment, Some(to.clone())).await?.is_some();
+    let is_protected = restores && way.folder.policy(environment, &log, None)?.is_some();
+    if is_protected && maintenance_end(&log).is_none_or(|until| until <= way.clock.now()) {
+        return Err(refused(PipelineError::NeedsMaintenance(environment.clone())));
+    }
+    way.note(environment, from, Event::RolledBack { to: to.clone(), reason: reason.to_owned() })
+        .await?;
+    if standing.frozen.is_some() {
+        way.note(environment, from, Event::Resumed { reason: reason.to_owned() }).await?;
+    }
+    if restores {
+        restore(way, environment, &log, (&to, &way.folder.release(&to)?), "--yes").await?;
+    }
+    for next in [Next::Apply, Next::Verify] {
+        let stage =
+            Stage { environment: environment.clone(), release: to.clone(), next, goes_on: true };
+        let taken = take(way, &stage).await;
+        notify::tell(way).await;
+        taken?.map_err(|why| failed(PipelineError::Command(why)))?;
+    }
+    Ok(name(way, &to))
+}

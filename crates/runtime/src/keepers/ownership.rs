@@ -1,0 +1,68 @@
+//! Claims the stores of a running cluster that have no owner yet, and reports those that another
+//! cluster instance owns.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use jiff::{SignedDuration, Timestamp};
+use tokio::sync::watch;
+use vaultyard_model::ServerName;
+use vaultyard_model::observed::Observed;
+use vaultyard_model::port::keeper::{Keeper, Round, Waiting};
+
+use crate::ownership::Stores;
+
+/// The time between two checks while all is well, and while it is not.
+const EVERY: SignedDuration = SignedDuration::from_mins(10);
+const AGAIN: SignedDuration = SignedDuration::from_secs(10);
+/// The time between two looks whether a check is due.
+const LOOK: Duration = Duration::from_secs(1);
+
+/// The keeper.
+pub struct OwnershipKeeper {
+    stores: watch::Receiver<Arc<Stores>>,
+    /// The server that must lead for this keeper to act; `None` where there is only one keeper.
+    server: Option<ServerName>,
+    observed: watch::Receiver<Option<Observed>>,
+    /// When the stores were last checked, and what was wrong.
+    checked: Option<(Timestamp, Option<Waiting>)>,
+}
+
+impl OwnershipKeeper {
+    /// Returns a keeper that has not checked yet.
+    pub fn new(
+        stores: watch::Receiver<Arc<Stores>>,
+        server: Option<ServerName>,
+        observed: watch::Receiver<Option<Observed>>,
+    ) -> Self {
+        Self { stores, server, observed, checked: None }
+    }
+
+    /// A cluster that serves has proven that the stored keys are its own.
+    fn is_due(&self, now: Timestamp) -> bool {
+        let observed = self.observed.borrow();
+        let Some(seen) = observed.as_ref().filter(|seen| seen.serves()) else { return false };
+        let leads = self.server.is_none() || self.server.as_ref() == seen.leader();
+        let is_old = self.checked.as_ref().is_none_or(|(at, wrong)| {
+            now.duration_since(*at).abs() >= if wrong.is_some() { AGAIN } else { EVERY }
+        });
+        leads && (is_old || self.stores.has_changed().unwrap_or(false))
+    }
+}
+
+#[async_trait]
+impl Keeper for OwnershipKeeper {
+    async fn round(&mut self, now: Timestamp) -> Round {
+        if self.is_due(now) {
+            let stores = self.stores.borrow_and_update().clone();
+            let wrong = match stores.claim().await {
+                Ok(foreign) => foreign.map(|it| Waiting { reason: it.to_string(), stuck: true }),
+                Err(error) => Some(Waiting { reason: error.to_string(), stuck: false }),
+            };
+            self.checked = Some((now, wrong));
+        }
+        let waiting = self.checked.as_ref().and_then(|(_, wrong)| wrong.clone());
+        Round { did: None, waiting, next: LOOK }
+    }
+}

@@ -1,0 +1,179 @@
+//! Decides what `vaultyard rollback --restore` does; the same on every target.
+
+use std::path::PathBuf;
+
+use jiff::Timestamp;
+use vaultyard_manifest::Target;
+use vaultyard_model::port::rollout::VersionChange;
+use vaultyard_model::{Cluster, Version};
+use vaultyard_plan::change::{self, Fault, is_otherwise};
+use vaultyard_plan::versions::{self, NoWayBack};
+
+use crate::document::{self, Document};
+use crate::edit::{self, Edit};
+use crate::error::RuntimeError;
+use crate::failure::{Failure, bad_input, refused};
+
+/// A rollback that replaces the data with the snapshot from before the upgrade.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Restore {
+    /// The version that wrote the current data.
+    pub from: Version,
+    /// The version to return to.
+    pub to: Version,
+    /// The snapshot, as the record of the upgrade names it.
+    pub snapshot: String,
+    /// When the snapshot was taken.
+    pub taken: Timestamp,
+}
+
+/// What it takes to undo the last upgrade.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Decision {
+    /// The old version cannot read the current data.
+    Restore(Restore),
+    /// The old version is declared, but an interrupted command did not record the rollback.
+    Unfinished(Restore),
+    /// The old version can read the current data, so a plain rollback loses nothing.
+    KeepData {
+        /// The snapshot from before the upgrade, if one was taken.
+        snapshot: Option<String>,
+    },
+    /// The last version change was a rollback already.
+    Done,
+}
+
+/// Decides how to undo `change`, the last version change of the `declared` cluster.
+pub fn decide(change: Option<&VersionChange>, declared: &Cluster) -> Result<Decision, Failure> {
+    let change = change.ok_or_else(|| bad_input(RuntimeError::NothingToUndo))?;
+    let (software, declared) = (declared.servers.software, &declared.servers.version);
+    let way_back = |declared| versions::way_back(software, change, declared);
+    let restore = || {
+        let Err(NoWayBack::Passed { towards, snapshot, taken, .. }) = way_back(&change.towards)
+        else {
+            return None;
+        };
+        Some(Restore { from: towards, to: change.from.last()?.clone(), snapshot: snapshot?, taken })
+    };
+    match (way_back(declared), restore()) {
+        (Ok(_), _) => Ok(Decision::KeepData { snapshot: change.snapshot.clone() }),
+        (Err(NoWayBack::Forward { .. }), _) => Ok(Decision::Done),
+        (Err(NoWayBack::Passed { .. }), Some(restore)) => Ok(Decision::Restore(restore)),
+        (Err(why @ NoWayBack::Passed { .. }), None) => Err(refused(RuntimeError::NoWayBack(why))),
+        (Err(_), Some(restore)) if restore.to == *declared => Ok(Decision::Unfinished(restore)),
+        (Err(_), None) if change.from.contains(declared) => Ok(Decision::Done),
+        (Err(why), _) => Err(bad_input(RuntimeError::NoWayBack(why))),
+    }
+}
+
+impl Restore {
+    /// Returns the name under which `snapshot list` shows the snapshot. On Kubernetes the record
+    /// also names the server that took it.
+    pub fn snapshot_name(&self) -> &str {
+        self.snapshot.rsplit('/').next().unwrap_or(&self.snapshot)
+    }
+
+    /// Describes the rollback and what it loses.
+    pub fn plan(&self, cluster: &Cluster) -> String {
+        let (Self { from, to, taken, .. }, name) = (self, &cluster.name);
+        format!(
+            "Plan: roll {name} back from {from} to {to}, and restore the snapshot {}.\n\n  \
+             Lost      everything written after {taken:.0}: secrets, policies, tokens and leases.\n            \
+             What was deleted or revoked since then is valid again.\n  \
+             Downtime  all servers stop; requests fail until the restore is complete.\n  \
+             Backup    if a server leads, a snapshot of the current data is taken first. Only {from} can read it.",
+            self.snapshot_name()
+        )
+    }
+
+    /// Returns the record of the finished rollback.
+    pub fn record(&self, snapshot: Option<String>, now: Timestamp) -> VersionChange {
+        let (from, towards) = ([self.from.clone()].into(), self.to.clone());
+        VersionChange { from, towards, snapshot, taken: now, led: true }
+    }
+
+    /// Returns the document to declare, and the edit that gives it to the user's `file`: that file
+    /// if it has the old version already, else the `former` document, else only the old version.
+    pub fn document(
+        &self,
+        file: Option<PathBuf>,
+        declared: &Document,
+        former: Option<Document>,
+        target: Target,
+    ) -> Result<(Option<Edit>, Document), Failure> {
+        if let Some(path) = &file {
+            let written = document::from_file(path, target)?;
+            let version = written.cluster.servers.version.clone();
+            if version == self.to {
+                return Ok((None, written));
+            }
+            if version != self.from {
+                let (file, snapshot) = (path.clone(), self.to.clone());
+                return Err(bad_input(RuntimeError::NotOfSnapshot { file, version, snapshot }));
+            }
+        }
+        let fits = |former: &Document| {
+            let (former, declared) = (&former.cluster, &declared.cluster);
+            former.servers.version == self.to
+                && (is_otherwise(former, declared) || former.servers.binary.is_some())
+                && change::refuse(declared, former).iter().all(Fault::is_refused_passage)
+        };
+        match former.filter(fits) {
+            Some(former) => Ok((Edit::of_declared(file, &declared.text), former)),
+            None => edit::with_version(file, declared.text.clone(), &self.to, target),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::failure::Kind;
+
+    fn version(text: &str) -> Version {
+        Version::new(text).unwrap()
+    }
+
+    fn declaring(text: &str) -> Cluster {
+        let mut cluster = document::built_in(Target::Local).ok().unwrap().cluster;
+        cluster.servers.version = version(text);
+        cluster
+    }
+
+    fn change(from: &str, towards: &str, led: bool) -> VersionChange {
+        VersionChange {
+            from: [version(from)].into(),
+            towards: version(towards),
+            snapshot: Some("vault-1/before".to_owned()),
+            taken: Timestamp::UNIX_EPOCH,
+            led,
+        }
+    }
+
+    fn decided(change: &VersionChange, declared: &str) -> Result<Decision, Kind> {
+        decide(Some(change), &declaring(declared)).map_err(|failure| failure.kind())
+    }
+
+    #[test]
+    fn data_is_replaced_only_when_the_old_version_cannot_read_it() {
+        let keep = Ok(Decision::KeepData { snapshot: Some("vault-1/before".to_owned()) });
+        assert_eq!(decided(&change("2.7.1", "2.7.2", true), "2.7.2"), keep);
+        assert_eq!(decided(&change("2.6.2", "2.7.2", false), "2.7.2"), keep);
+
+        let upgrade = change("2.6.2", "2.7.2", true);
+        let Ok(Decision::Restore(restore)) = decided(&upgrade, "2.7.2") else { panic!() };
+        assert_eq!((&restore.to, restore.snapshot_name()), (&version("2.6.2"), "before"));
+
+        let without = VersionChange { snapshot: None, ..upgrade };
+        assert_eq!(decided(&without, "2.7.2"), Err(Kind::Refused));
+    }
+
+    #[test]
+    fn a_repeated_command_never_restores_twice() {
+        let upgrade = change("2.6.2", "2.7.2", true);
+        let Ok(Decision::Unfinished(restore)) = decided(&upgrade, "2.6.2") else { panic!() };
+        let record = restore.record(Some("backup".to_owned()), Timestamp::UNIX_EPOCH);
+        assert_eq!(decided(&record, "2.6.2"), Ok(Decision::Done));
+        assert_eq!(decided(&upgrade, "2.7.1"), Err(Kind::BadInput));
+    }
+}

@@ -1,0 +1,51 @@
+//! What a cluster may do in a snapshot store that belongs to another cluster instance.
+
+use async_trait::async_trait;
+use vaultyard_keys::record::Generation;
+use vaultyard_model::port::custody::CustodyError;
+
+use crate::folder::{Kept, Name};
+
+/// Tells whether the cluster owns the store.
+#[async_trait]
+pub trait Tenancy: Send + Sync {
+    /// Returns `None` if the cluster owns the store.
+    ///
+    /// # Errors
+    /// [`CustodyError`] when that cannot be told.
+    async fn as_guest(&self) -> Result<Option<Guest>, CustodyError>;
+}
+
+/// A cluster in a store that it does not own. It may already have snapshots there: it was recovered
+/// from them, or it shared the store before owners were recorded. Its backups must not stop then.
+pub struct Guest {
+    /// The generation of its keys.
+    pub generation: Option<Generation>,
+    /// Whether these keys are its own. If not, the snapshots that they open are the owner's.
+    pub owns_keys: bool,
+    /// Names the owner, and says what to do.
+    pub refusal: String,
+}
+
+impl Guest {
+    /// Refuses a write, unless the store already has snapshots of the guest's data.
+    pub(super) fn may_write(self, all: &[Kept]) -> Result<(), CustodyError> {
+        let allowed = all.iter().any(|kept| self.opens(kept));
+        self.refuse_unless(allowed)
+    }
+
+    /// Refuses to delete a snapshot, unless it is certain to be the guest's own.
+    pub(super) fn may_remove(self, all: &[Kept], name: &Name) -> Result<(), CustodyError> {
+        let is_own = |kept: &Kept| self.owns_keys && self.opens(kept);
+        let allowed = all.iter().filter(|kept| kept.name == *name).all(is_own);
+        self.refuse_unless(allowed)
+    }
+
+    fn opens(&self, kept: &Kept) -> bool {
+        kept.header.as_ref().is_ok_and(|it| Some(&it.generation) == self.generation.as_ref())
+    }
+
+    fn refuse_unless(self, allowed: bool) -> Result<(), CustodyError> {
+        if allowed { Ok(()) } else { Err(CustodyError::Fatal(self.refusal)) }
+    }
+}
