@@ -20,10 +20,19 @@ impl Home {
     /// When that fails.
     #[track_caller]
     pub fn set_up_by_hand(&self) -> ByHand {
+        self.set_up_by_hand_with("table")
+    }
+
+    /// Does the same with another `-format` of `operator init`.
+    ///
+    /// # Panics
+    /// When that fails.
+    #[track_caller]
+    pub fn set_up_by_hand_with(&self, format: &str) -> ByHand {
         let api = format!("{}:18200", self.address());
         let settings = format!(
             r#"{{"listener": {{"tcp": {{"address": "{api}", "tls_disable": true}}}}, "api_addr": "http://{api}",
-                "cluster_addr": "https://{}:18201", "disable_mlock": true,
+                "cluster_addr": "https://{}:18201", "disable_mlock": true, "unsafe_allow_api_audit_creation": true,
                 "storage": {{"raft": {{"path": "other", "node_id": "old"}}}}}}"#,
             self.address()
         );
@@ -31,10 +40,12 @@ impl Home {
         let script = format!(
             r#"mkdir other; bao server -config=other.json > other.log 2>&1 & server=$!; trap 'kill $server' EXIT
             export BAO_ADDR=http://{api}
-            until bao operator init -key-shares=5 -key-threshold=3 > init.txt 2> /dev/null; do sleep 0.1; done
-            for key in $(sed -n 's/^Unseal Key [1-3]: //p' init.txt); do bao operator unseal "$key"; done
-            export BAO_TOKEN="$(sed -n 's/^Initial Root Token: //p' init.txt)"
-            until bao secrets enable -path=old -version=2 kv; do sleep 0.1; done
+            tries=0; again() {{ tries=$((tries + 1)); [ $tries -lt 200 ] || {{ cat other.log; exit 1; }}; sleep 0.1; }}
+            until bao operator init -key-shares=5 -key-threshold=3 -format={format} > init.txt 2> /dev/null; do again; done
+            for key in $(grep -oE '[A-Za-z0-9+/]{{44}}' init.txt | head -3); do bao operator unseal "$key"; done
+            export BAO_TOKEN="$(grep -oE 's\.[A-Za-z0-9]{{24}}' init.txt)"
+            until bao secrets enable -path=old -version=2 kv; do again; done
+            bao audit enable file file_path=other/audit.log
             bao kv put old/hello name=world
             bao operator raft snapshot save old.snap"#
         );

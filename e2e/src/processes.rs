@@ -68,6 +68,19 @@ impl Processes {
         }
     }
 
+    /// Lets a process run for only about 4% of this time.
+    pub fn slow_down(&self, id: u32, time: Duration) {
+        let began = std::time::Instant::now();
+        self.signal(id, Signal::STOP);
+        while began.elapsed() < time && self.lives(id) {
+            std::thread::sleep(Duration::from_millis(50));
+            send(id, Signal::CONT);
+            std::thread::sleep(Duration::from_millis(2));
+            send(id, Signal::STOP);
+        }
+        self.signal(id, Signal::CONT);
+    }
+
     /// `kill -9`, and waits until it is gone.
     pub fn kill(&self, id: u32) {
         self.signal(id, Signal::KILL);

@@ -7,7 +7,7 @@ use std::time::Instant;
 use vaultyard_e2e::kubernetes::{Kube, Machines, SINGLE};
 
 use crate::changes::volumes;
-use crate::{controllers, drift, first_run, keys, kills, neighbours, permissions, pods};
+use crate::{controllers, drift, first_run, keys, kills, neighbours, permissions, pods, safety};
 
 /// Has a cluster go through one thing; which one, and how long it took, stands in the test's output.
 #[track_caller]
@@ -46,6 +46,8 @@ fn of_a_single_server() {
         &cluster,
         controllers::another_leads_after_a_kill_and_at_once_after_an_orderly_end,
     );
+    goes_through(&cluster, safety::a_field_that_was_added_with_kubectl_is_removed);
+    goes_through(&cluster, safety::a_deleted_login_is_named_and_repaired);
     goes_through(&cluster, pods::an_audit_file_that_has_grown);
     goes_through(&cluster, volumes::one_grows_under_its_server);
     goes_through(&cluster, permissions::what_is_not_needed_is_refused);

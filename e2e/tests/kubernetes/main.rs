@@ -24,4 +24,5 @@ mod plugins;
 mod pods;
 mod public_certificate;
 mod questions;
+mod safety;
 mod soak;

@@ -45,7 +45,7 @@ pub(crate) fn written() -> Home {
 }
 
 /// Makes it a pipeline in which no cluster starts before so many have approved. `more` is a field of its `spec`.
-fn production_alone(home: &Home, required: u8, more: &str) {
+pub(crate) fn production_alone(home: &Home, required: u8, more: &str) {
     let pipeline = format!(
         "apiVersion: vaultyard.dev/v1alpha1\nkind: Pipeline\nmetadata: {{name: vault}}\nspec:\n  base: vaultyard.yaml\n  \
          {more}\n  environments: [{{name: production, approvals: {{required: {required}, approvers: approvers}}}}]\n"

@@ -37,6 +37,19 @@ fn a_snapshot_of_another_cluster_becomes_one_of_ours() {
 }
 
 #[test]
+fn keys_are_read_from_the_json_that_operator_init_prints() {
+    let home = Home::new();
+    let _ = home.set_up_by_hand_with("json");
+    let document = "apiVersion: vaultyard.dev/v1alpha1\nkind: VaultCluster\nmetadata: {name: vault}\n\
+                    spec: {servers: {replicas: 1}}\n";
+    let _ = home.write("vaultyard.yaml", document);
+    let import = "vaultyard snapshot import old.snap --keys init.txt --address auto";
+    let _ = home.shell(import).done();
+    let read = "eval \"$(vaultyard env)\"; vaultyard login -q; bao kv get -field=name old/hello";
+    assert_eq!(home.shell(read).done().lines().last(), Some("world"));
+}
+
+#[test]
 fn a_cluster_that_was_given_another_ones_snapshot_by_force_is_led_back() {
     let other = Home::new();
     let old = other.set_up_by_hand().snapshot.display().to_string();

@@ -30,6 +30,7 @@ mod removed_server;
 mod rollout;
 mod rollout_troubles;
 mod run_command;
+mod safety;
 mod scale;
 mod seal;
 mod second_up;

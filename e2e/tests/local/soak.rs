@@ -49,6 +49,18 @@ fn servers_that_share_a_bucket_change_their_version_without_a_failed_request() {
     crate::shared_storage::they_change_their_version_without_a_failed_request();
 }
 
+#[test]
+fn three_servers_restore_and_roll_back_700_mib_under_write_load() {
+    let (mut cluster, file) = crate::rollout::cluster_of("2.6.2");
+    crate::safety::watchdog::three_servers_restore_700_mib_under_write_load(&mut cluster);
+    crate::safety::rollback::upgrades_and_rolls_back(&mut cluster, &file);
+}
+
+#[test]
+fn sealing_every_leader_removes_no_data() {
+    crate::safety::watchdog::sealing_every_leader_removes_no_data();
+}
+
 /// What upgrades Vaultyard itself on one machine: the program of a release is replaced, and `restart` has the new one go on.
 #[test]
 fn the_released_program_gives_way_to_this_one_while_clients_write() {
