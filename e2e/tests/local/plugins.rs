@@ -165,7 +165,7 @@ fn a_seal_whose_new_plugin_does_not_start_costs_one_server_until_it_is_rolled_ba
     let mut cluster = Cluster::of(home, &FILE);
     let (home, before) = (cluster.home(), cluster.home().processes().servers());
     declare(home, "replicas: 3", &[&kms("v2.0.0", "backend")], &seal);
-    refused(&run(home, "apply --yes --timeout 1s"), 4, "it goes on");
+    refused(&run(home, "apply --yes --timeout 1s"), 4, "the rollout continues");
     cluster.wait_for("telling why", |_, status| {
         SERVERS.iter().filter_map(|it| status.last_end(it)).any(|it| it.reason.contains("plugin"))
     });
