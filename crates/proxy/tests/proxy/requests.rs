@@ -301,6 +301,7 @@ async fn a_body_of_unknown_length_counts_while_it_waits() {
         tls.write_all(format!("{:x}\r\n", chunk.len()).as_bytes()).await.unwrap();
         // The second one may be answered before all of it is written.
         tls.write_all(&chunk).await.ok();
+        tls.flush().await.ok();
         until(|| play.handle.counts().held == 1).await;
     }
     let mut answer = [0; 12];

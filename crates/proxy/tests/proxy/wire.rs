@@ -47,6 +47,8 @@ impl One {
         let (head, body) = written(asked, version);
         self.0.write_all(&head).await.unwrap();
         self.0.write_all(&body).await.unwrap();
+        // TLS keeps the last records in its buffer if the socket is full.
+        self.0.flush().await.unwrap();
         tokio::time::timeout(WITHIN, self.answer()).await.unwrap()
     }
 
@@ -61,6 +63,7 @@ impl One {
 
     pub(crate) async fn write(&mut self, text: &str) {
         self.0.write_all(text.as_bytes()).await.unwrap();
+        self.0.flush().await.unwrap();
     }
 
     pub(crate) async fn answer(&mut self) -> Answered {

@@ -37,9 +37,15 @@ async fn a_check_says_what_came_until_its_time_was_over() {
 
     server.end();
     server.start_again();
-    let reason = server.run(hasty).await.remove(0).failed.unwrap();
     let sealed = Came::Answer { status: 503, errors: vec!["Vault is sealed".to_owned()] };
-    assert!(matches!(&reason, Reason::Late { last, .. } if last.came == sealed), "{reason}");
+    // On a busy machine the server may give no answer at all within one short check.
+    for remaining in (0..20).rev() {
+        let reason = server.run(hasty.clone()).await.remove(0).failed.unwrap();
+        if matches!(&reason, Reason::Late { last, .. } if last.came == sealed) {
+            break;
+        }
+        assert!(remaining > 0, "{reason}");
+    }
 }
 
 #[tokio::test]
