@@ -133,6 +133,9 @@ pub(super) struct Notice {
     /// The same.
     #[serde(rename = "w", default, skip_serializing_if = "Option::is_none")]
     pub(super) withdrawn: Option<i64>,
+    /// The time of this revision, in seconds since 1970.
+    #[serde(rename = "m", default, skip_serializing_if = "Option::is_none")]
+    pub(super) modified: Option<i64>,
     #[serde(rename = "s", default, skip_serializing_if = "Option::is_none")]
     severity: Option<usize>,
     #[serde(rename = "c", default, skip_serializing_if = "Option::is_none")]
@@ -151,6 +154,7 @@ impl Notice {
             summary: summary(advisory),
             published: advisory.published.as_deref().and_then(seconds),
             withdrawn: advisory.withdrawn.as_deref().and_then(seconds),
+            modified: advisory.modified.as_deref().and_then(seconds),
             severity: scored.map(|it| it.0).or_else(worded).and_then(place),
             score: scored.map(|it| it.1),
         }

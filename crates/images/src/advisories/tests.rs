@@ -94,6 +94,24 @@ fn repairs(findings: &[Finding]) -> Vec<(&str, Option<&str>)> {
 }
 
 #[test]
+fn an_import_replaces_only_an_older_revision_of_an_advisory() {
+    let revision = |modified: &str, fixed: &str| {
+        let events = json!([{ "introduced": "0" }, { "fixed": fixed }]);
+        with(advisory("GO-1", "Go", "example.com/a", &events), "modified", json!(modified))
+    };
+    let (directory, database) = of(&[revision("2026-12-20T00:00:00Z", "1.3.0")]);
+    let inventory = image("", [package(Ecosystem::Go, "example.com/a", "v1.2.0")]);
+    for (modified, fixed, expected) in
+        [("2026-12-01T00:00:00Z", "1.1.0", "1.3.0"), ("2026-12-22T00:00:00Z", "1.4.0", "1.4.0")]
+    {
+        let file = directory.path().join("revision.json");
+        fs::write(&file, revision(modified, fixed).to_string()).unwrap();
+        assert_eq!(import(directory.path(), &file, now()).unwrap().sources[0].count, 1);
+        assert_eq!(repairs(&found(&database, &inventory)), [("GO-1", Some(expected))]);
+    }
+}
+
+#[test]
 fn a_go_advisory_matches_the_module_that_it_names() {
     let (_folder, database) = of_go();
     let crypto = |version| image("", [package(Ecosystem::Go, "golang.org/x/crypto", version)]);
