@@ -334,6 +334,18 @@ pub(crate) fn runtime() -> &'static Runtime {
     })
 }
 
+/// Returns a shell script that writes this many MiB of incompressible data below `bulk/`.
+#[must_use]
+pub fn bulk_script(mebibytes: u32) -> String {
+    format!(
+        r#"cd; bao secrets enable -path=bulk kv
+        printf '{{"v":"%s"}}' "$(head -c 393216 /dev/urandom | base64 -w0)" > half.json
+        printf 'X-Vault-Token: %s' "$(cat .vault-token)" > header
+        curl -sSf --cacert "$BAO_CACERT" -H @header --data-binary @half.json "$BAO_ADDR/v1/bulk/k[1-{}]""#,
+        mebibytes * 2
+    )
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

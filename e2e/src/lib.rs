@@ -46,4 +46,4 @@ pub use https::{Access, Answer, Client, NoAnswer, Tls};
 pub use outside::Outside;
 pub use processes::Processes;
 pub use status::{Certificate, Condition, Controller, Server, Status};
-pub use wait::wait;
+pub use wait::{wait, wait_until_logged};

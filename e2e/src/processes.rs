@@ -70,15 +70,9 @@ impl Processes {
 
     /// Lets a process run for only about 4% of this time.
     pub fn slow_down(&self, id: u32, time: Duration) {
-        let began = std::time::Instant::now();
-        self.signal(id, Signal::STOP);
-        while began.elapsed() < time && self.lives(id) {
-            std::thread::sleep(Duration::from_millis(50));
-            send(id, Signal::CONT);
-            std::thread::sleep(Duration::from_millis(2));
-            send(id, Signal::STOP);
+        if self.lives(id) {
+            slow_down(id, time);
         }
-        self.signal(id, Signal::CONT);
     }
 
     /// `kill -9`, and waits until it is gone.
@@ -153,4 +147,15 @@ fn send(id: u32, signal: Signal) {
     let id = i32::try_from(id).ok().and_then(Pid::from_raw);
     // That it has ended in the meantime is what was wanted.
     let _ = id.map(|id| kill_process(id, signal));
+}
+
+/// Lets a process run for only about 4% of this time, or until it exits.
+pub(crate) fn slow_down(id: u32, time: Duration) {
+    let began = std::time::Instant::now();
+    while began.elapsed() < time && Path::new(&format!("/proc/{id}")).exists() {
+        send(id, Signal::STOP);
+        std::thread::sleep(Duration::from_millis(50));
+        send(id, Signal::CONT);
+        std::thread::sleep(Duration::from_millis(2));
+    }
 }

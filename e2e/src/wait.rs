@@ -24,3 +24,17 @@ pub fn wait<T>(what: &str, within: Duration, mut look: impl FnMut() -> Option<T>
         sleep(PAUSE.max(2 * took));
     }
 }
+
+/// Returns within a millisecond after `text` appears in a log file, for tests that interfere with a
+/// server at an exact moment.
+///
+/// # Panics
+/// If the text does not appear within three minutes.
+#[track_caller]
+pub fn wait_until_logged(log: &std::path::Path, text: &str) {
+    let began = Instant::now();
+    while !std::fs::read_to_string(log).is_ok_and(|log| log.contains(text)) {
+        assert!(began.elapsed() < Duration::from_secs(180), "{} lacks {text:?}", log.display());
+        std::thread::sleep(Duration::from_millis(1));
+    }
+}

@@ -42,6 +42,12 @@ impl Kube {
         kill_process(id, signal).unwrap();
     }
 
+    /// Returns a function that lets the server of a pod run for only about 4% of the given time.
+    pub fn throttle(&self, pod: &str) -> impl FnOnce(Duration) + use<> {
+        let id = self.process(pod, Container::Server.name()).expect("the server is running");
+        move |time| crate::processes::slow_down(id.as_raw_nonzero().get().unsigned_abs(), time)
+    }
+
     /// `kill -9` to the servers in these pods, all at once.
     #[track_caller]
     pub fn kill(&self, servers: &[&str]) {

@@ -63,5 +63,6 @@ fn of_the_built_in_document() {
         &cluster,
         drift::edited_and_deleted_objects_come_back_and_a_wrong_document_changes_none,
     );
+    goes_through(&cluster, safety::a_leader_that_cannot_write_its_audit_file_hands_over);
     goes_through(&cluster, first_run::it_goes_without_a_trace);
 }

@@ -1,7 +1,12 @@
 //! No accepted change loses data or locks people out.
 
-use vaultyard_e2e::Said;
-use vaultyard_e2e::kubernetes::{Kube, Machines, SINGLE, image};
+use std::fs;
+use std::thread::scope;
+use std::time::Duration;
+
+use rustix::process::Signal;
+use vaultyard_e2e::kubernetes::{Container, Kube, Machines, SINGLE, image};
+use vaultyard_e2e::{Said, journal, wait_until_logged};
 
 use crate::changes::rollouts::{declared, versions};
 
@@ -13,12 +18,16 @@ fn as_administrator(cluster: &Kube, line: &str) -> Said {
 }
 
 pub(crate) fn a_field_that_was_added_with_kubectl_is_removed(cluster: &Kube) {
-    let patch = r#"{"spec":{"proxy":{"open":["generate-root"]}}}"#;
+    let open = || {
+        let object = cluster.object(&["vaultcluster", cluster.name()]).unwrap();
+        object["spec"]["ingress"]["proxy"]["open"].clone()
+    };
+    let patch = r#"{"spec":{"ingress":{"proxy":{"open":["generate-root"]}}}}"#;
     let _ =
         cluster.kubectl(&["patch", "vaultcluster", cluster.name(), "--type=merge", "-p", patch]);
+    assert_eq!(open()[0], "generate-root");
     let _ = cluster.up(&[]).done();
-    let object = cluster.object(&["vaultcluster", cluster.name()]).unwrap();
-    assert!(object["spec"]["proxy"]["open"].is_null(), "{:#}", object["spec"]);
+    assert!(open().is_null(), "{}", open());
 }
 
 pub(crate) fn a_deleted_login_is_named_and_repaired(cluster: &Kube) {
@@ -30,6 +39,55 @@ pub(crate) fn a_deleted_login_is_named_and_repaired(cluster: &Kube) {
     let _ = cluster.vaultyard(&["keys", "repair-login"]).done();
     cluster.wait_until_ready();
     let _ = as_administrator(cluster, "bao secrets list").done();
+}
+
+pub(crate) fn a_leader_that_cannot_write_its_audit_file_hands_over(cluster: &Kube) {
+    let (leader, access) = (cluster.leader(), cluster.access());
+    journal::provide(&access);
+    let audit = cluster.files_of(&leader, Container::Server).join("vaultyard/data/audit.log");
+    fs::remove_file(&audit).unwrap();
+    fs::create_dir(&audit).unwrap();
+    cluster.signal(&leader, Container::Server, Signal::HUP);
+
+    cluster.wait_for("explained", |status| status.reason.contains("audit"));
+    cluster.wait_for("led by another", |status| status.leader().is_some_and(|it| it != leader));
+    journal::write_once(&access, "after", "the handover");
+
+    let audit = cluster.files_of(&leader, Container::Unsealer).join("vaultyard/data/audit.log");
+    fs::remove_dir(&audit).unwrap();
+    cluster.wait_until_ready();
+}
+
+#[test]
+fn a_slow_server_is_not_killed_while_it_restores() {
+    let _machines = Machines::shared();
+    // With several threads the server still answers health checks, as it does at full speed.
+    let cluster = Kube::declared_up(&SINGLE.replacen('{', "{environment: {GOMAXPROCS: '4'}, ", 1));
+    let _ = as_administrator(&cluster, &journal::bulk_script(100)).done();
+    let name = cluster.vaultyard(&["snapshot", "take"]).done();
+    let _ = as_administrator(&cluster, "bao write bulk/later v=1").done();
+
+    let server = cluster.server(0);
+    let restarts = cluster.restarts(&server, Container::Server);
+    let log = cluster.files_of(&server, Container::Server).join("vaultyard/run/server.log");
+    let throttle = cluster.throttle(&server);
+    let restored = scope(|scope| {
+        scope.spawn(|| {
+            wait_until_logged(&log, "applying snapshot");
+            throttle(Duration::from_secs(20));
+        });
+        cluster.vaultyard(&["snapshot", "restore", name.trim(), "--yes", cluster.name()])
+    });
+    assert_eq!(restored.code, Some(0), "{restored:#?}\n{}", cluster.all_there_is());
+    cluster.wait_until_ready();
+    assert_eq!(
+        cluster.restarts(&server, Container::Server),
+        restarts,
+        "{}",
+        cluster.all_there_is()
+    );
+    let lost = as_administrator(&cluster, "bao read bulk/k1 > /dev/null; bao read bulk/later");
+    assert!(lost.stderr.contains("No value found at bulk/later"), "{lost:#?}");
 }
 
 #[test]

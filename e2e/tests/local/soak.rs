@@ -56,11 +56,6 @@ fn three_servers_restore_and_roll_back_700_mib_under_write_load() {
     crate::safety::rollback::upgrades_and_rolls_back(&mut cluster, &file);
 }
 
-#[test]
-fn sealing_every_leader_removes_no_data() {
-    crate::safety::watchdog::sealing_every_leader_removes_no_data();
-}
-
 /// What upgrades Vaultyard itself on one machine: the program of a release is replaced, and `restart` has the new one go on.
 #[test]
 fn the_released_program_gives_way_to_this_one_while_clients_write() {

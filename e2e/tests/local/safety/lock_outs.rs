@@ -9,8 +9,13 @@ use crate::delivery::{deliver, production_alone, written};
 
 /// Writes a new CA to `ca.crt` and `ca.key`, and returns the field of `spec` that names it.
 fn company_ca(home: &Home, more: &str) -> String {
+    // Guides use both commands, and `ecparam` writes the curve's parameters before the key.
+    let generate = match home.folder().join("ca.key").exists() {
+        false => "genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256",
+        true => "ecparam -name prime256v1 -genkey",
+    };
     let line = format!(
-        "umask 077; openssl ecparam -name prime256v1 -genkey -out ca.key
+        "umask 077; openssl {generate} -out ca.key
          openssl req -x509 -key ca.key -out ca.crt -subj /CN=company -days 90 \
          -addext keyUsage=critical,keyCertSign {more}"
     );

@@ -1,26 +1,13 @@
 //! Self-healing never works against an operation in progress.
 
-use std::collections::BTreeSet;
 use std::fs;
 use std::thread::{scope, sleep};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use rustix::process::Signal;
-use vaultyard_e2e::{Cluster, Home, Said, journal};
+use vaultyard_e2e::{Cluster, Home, Said, Status, journal, wait_until_logged};
 
 use super::as_administrator;
-
-/// Writes so many MiB of data that does not compress.
-pub(crate) fn fill(home: &Home, mebibytes: u32) {
-    let line = format!(
-        r#"bao secrets enable -path=bulk kv
-        printf '{{"v":"%s"}}' "$(head -c 393216 /dev/urandom | base64 -w0)" > half.json
-        printf 'X-Vault-Token: %s' "$(cat .vault-token)" > header
-        curl -sSf --cacert "$BAO_CACERT" -H @header --data-binary @half.json "$BAO_ADDR/v1/bulk/k[1-{}]""#,
-        mebibytes * 2
-    );
-    let _ = as_administrator(home, &line).done();
-}
 
 /// Takes a snapshot, has `run` restore it, and checks that it took effect without a restart.
 fn restores(cluster: &mut Cluster, run: impl FnOnce(&Cluster, &[&str]) -> Said) {
@@ -41,25 +28,17 @@ fn a_slow_server_is_not_killed_while_it_restores() {
     // With several threads the server still answers health checks, as it does at full speed.
     let home = Home::new().with_environment(vec![("GOMAXPROCS".to_owned(), "4".to_owned())]);
     let mut cluster = Cluster::of_one_in(home);
-    fill(cluster.home(), 100);
+    let _ = as_administrator(cluster.home(), &journal::bulk_script(100)).done();
     restores(&mut cluster, |cluster, words| {
         let processes = cluster.home().processes();
         let (server, log) = (
             processes.server("vault-0").unwrap(),
             processes.folder_of("vault-0").join("server.log"),
         );
-        let logged = |words| fs::read_to_string(&log).unwrap().contains(words);
         scope(|scope| {
             // The restore then takes as long as that of a snapshot of gigabytes.
             scope.spawn(|| {
-                let began = Instant::now();
-                while !logged("applying snapshot") {
-                    assert!(
-                        began.elapsed() < Duration::from_secs(180),
-                        "the restore did not begin"
-                    );
-                    sleep(Duration::from_millis(1));
-                }
+                wait_until_logged(&log, "applying snapshot");
                 processes.slow_down(server, Duration::from_secs(20));
             });
             cluster.home().run(words)
@@ -68,7 +47,7 @@ fn a_slow_server_is_not_killed_while_it_restores() {
 }
 
 pub(crate) fn three_servers_restore_700_mib_under_write_load(cluster: &mut Cluster) {
-    fill(cluster.home(), 700);
+    let _ = as_administrator(cluster.home(), &journal::bulk_script(700)).done();
     let writing = cluster.start_writing();
     writing.wait_for(50);
     restores(cluster, |cluster, words| cluster.home().run(words));
@@ -101,24 +80,54 @@ fn deliver_fails_with_the_error_of_a_server_that_exits_at_start() {
     super::assert_refused(&said, "malformed GOMEMLIMIT");
 }
 
-/// A server that has joined since its start hangs in its next unseal in about one of six clusters,
-/// by a race in OpenBao's `retry_join`. So this tries several.
-pub(crate) fn sealing_every_leader_removes_no_data() {
-    for _ in 0..8 {
-        let mut cluster = Cluster::new();
-        let mut sealed = BTreeSet::new();
-        for _ in 0..12 {
-            let status = cluster.wait_until_ready();
-            let leader = status.servers.iter().find(|it| it.role == "leader").unwrap();
-            let command = if sealed.insert(leader.name.clone()) { "seal" } else { "step-down" };
-            let line = format!("BAO_ADDR={} bao operator {command}", leader.address);
-            let _ = as_administrator(cluster.home(), &line);
-            if sealed.len() == 3 {
-                break;
-            }
+/// Scales a cluster from one server to three, and returns it if vault-1 will hang in its next unseal.
+///
+/// If OpenBao's `retry_join` loop runs between a join and the first replicated data, it leaves a
+/// challenge behind, and the next unseal waits for that join forever (`JoinRaftCluster` and
+/// `unsealWithRaft` in OpenBao 2.6). The loop runs every 2 s, so a pause of the leader provokes it.
+fn cluster_with_a_stale_join() -> Option<Cluster> {
+    let cluster = Cluster::of_one();
+    let (home, processes) = (cluster.home(), cluster.home().processes());
+    let leader = processes.server("vault-0").unwrap();
+    let log = processes.folder_of("vault-0").with_file_name("vault-1").join("server.log");
+    let document = fs::read_to_string(home.folder().join("vaultyard.yaml")).unwrap();
+    let _ = home.write("vaultyard.yaml", &document.replace("replicas: 1", "replicas: 3"));
+    scope(|scope| {
+        scope.spawn(|| {
+            wait_until_logged(&log, "creating Raft");
+            processes.signal(leader, Signal::STOP);
+            sleep(Duration::from_millis(2500));
+            processes.signal(leader, Signal::CONT);
+        });
+        let _ = home.run(&["apply", "--yes"]).done();
+    });
+    let log = fs::read_to_string(&log).unwrap();
+    let (_, after_join) = log.split_once("creating Raft")?;
+    after_join.contains("waiting for unseal keys to be supplied").then_some(cluster)
+}
+
+#[test]
+fn a_sealed_leader_that_hangs_in_unseal_is_restarted_with_its_data() {
+    // Sometimes the loop itself completes the join, and leaves nothing behind.
+    let mut cluster = (0..12).find_map(|_| cluster_with_a_stale_join()).unwrap();
+    let operator = |home: &Home, status: &Status, command: &str| {
+        let leader = status.servers.iter().find(|it| it.role == "leader").unwrap();
+        as_administrator(home, &format!("BAO_ADDR={} bao operator {command}", leader.address))
+    };
+    let mut status = cluster.wait_until_ready();
+    for _ in 0..10 {
+        if status.leader() == Some("vault-1") {
+            break;
         }
-        cluster.wait_until_ready();
-        let log = fs::read_to_string(cluster.home().state().join("vaultyard.log")).unwrap();
-        assert!(!log.contains("removing the server's data"), "{log}");
+        let _ = operator(cluster.home(), &status, "step-down").done();
+        status = cluster
+            .wait_for("led by another", |_, it| it.is_ready() && it.leader() != status.leader());
     }
+    assert_eq!(status.leader(), Some("vault-1"));
+    let marker = cluster.data_of("vault-1").join("marker");
+    fs::write(&marker, "").unwrap();
+    cluster.recovers_from(&["vault-1"], |cluster| {
+        let _ = operator(cluster.home(), &status, "seal").done();
+    });
+    assert!(marker.exists(), "{}", cluster.up().said());
 }
