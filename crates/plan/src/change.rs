@@ -1,4 +1,4 @@
-//! Which changes of a document a cluster that exists cannot follow.
+//! Detects manifest changes that cannot be applied to an existing cluster.
 
 use std::fmt::{self, Display};
 use std::net::Ipv4Addr;
@@ -33,7 +33,7 @@ impl Fault {
         (was != is).then_some(Self { what, was, is, why })
     }
 
-    /// Whether it is a version to which there is no way from the present one.
+    /// Returns whether this is an unsupported version change.
     pub fn is_refused_passage(&self) -> bool {
         matches!(self.why, Why::Version(_))
     }
@@ -42,26 +42,26 @@ impl Fault {
 impl Display for Fault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { what, was, is, why } = self;
-        write!(f, "{what} was {was} and is {is} now: ")?;
+        write!(f, "cannot change {what} from {was} to {is}: ")?;
         match why {
             Why::Sealed => f.write_str(
-                "remove the old seal first: leave spec.seal out and move it to spec.formerSeal",
+                "remove the old seal first by moving it from spec.seal to spec.formerSeal",
             ),
-            Why::Fixed => f.write_str("it is fixed once the cluster exists"),
+            Why::Fixed => f.write_str("it is immutable once the cluster exists"),
             Why::OnlyGrows => f.write_str("volumes can grow, but not shrink"),
             Why::Unopened => f.write_str(
-                "the stored keys could not be decrypted any more; keep the old encryption in spec.keys.formerEncryption",
+                "the stored keys could not be decrypted afterwards; keep the old encryption in spec.keys.formerEncryption",
             ),
             Why::AtRest => f.write_str(
-                "the servers are stopped, and a snapshot must be taken first; start them with the document as it was, then change the version",
+                "a snapshot is required first, but the servers are stopped; start them with the previous manifest, then change the version",
             ),
             Why::Version(refused) => refused.fmt(f),
         }
     }
 }
 
-/// Every change from `old` to `new` that a cluster which exists cannot follow, wherever it runs. The
-/// unseal key was split once.
+/// Returns every change from `old` to `new` that an existing cluster rejects on any target. Shares and threshold are
+/// fixed when the unseal key is split.
 pub fn refuse(old: &Cluster, new: &Cluster) -> Vec<Fault> {
     let mut faults = Vec::new();
     let mut compare = |what, was: String, is: String, why| {
@@ -76,7 +76,7 @@ pub fn refuse(old: &Cluster, new: &Cluster) -> Vec<Fault> {
     };
     compare("spec.servers.storage", storage(old), storage(new), Why::Fixed);
     let seal = |seal: &Option<Seal>| seal.as_ref().map_or("none".to_owned(), ToString::to_string);
-    // Servers come to one from none, and give it up for none.
+    // A seal can be added or removed, but not replaced directly.
     let given_up = new.seal.is_none() && seal(&new.former_seal) == seal(&old.seal);
     let both = new.seal.as_ref().zip(old.seal.as_ref());
     let rotated = both.is_some_and(|(new, old)| new.is_rotation_of(old));
@@ -96,7 +96,7 @@ pub fn refuse(old: &Cluster, new: &Cluster) -> Vec<Fault> {
     faults
 }
 
-/// Why the keys cannot be encrypted by something else from now on, if that is what is declared.
+/// Returns why the declared change of key encryption is rejected, if it is.
 fn other_encryption(before: &Keys, after: &Keys) -> Option<Why> {
     let is_among = |keys: &Keys, one: &Encryption| {
         keys.encryptions().any(|other| other.to_string() == one.to_string())
@@ -104,12 +104,12 @@ fn other_encryption(before: &Keys, after: &Keys) -> Option<Why> {
     if !is_among(after, &before.encryption) {
         return Some(Why::Unopened);
     }
-    // A key beside the data is made with the first keys and never again.
+    // A local key-encryption key is generated only at initialisation.
     let made_anew = after.encryption == Encryption::Local && !is_among(before, &after.encryption);
     made_anew.then_some(Why::Fixed)
 }
 
-/// Whether servers of the version `from` cannot come to that of the new document.
+/// Returns a fault if servers running `from` cannot move to the version in `new`.
 pub fn passage(old: &Cluster, new: &Cluster, from: &Version) -> Option<Fault> {
     let (software, to) = (new.servers.software, &new.servers.version);
     if old.servers.software != software {
@@ -120,8 +120,7 @@ pub fn passage(old: &Cluster, new: &Cluster, from: &Version) -> Option<Fault> {
     Fault::between("spec.servers.version", from.to_string(), to.to_string(), why)
 }
 
-/// Whether more is changed than how many servers there are, and what they are started as: their version,
-/// program, plugins and configuration.
+/// Returns whether anything changed other than the servers' count, version, binary, plugins and configuration.
 pub fn beyond_servers(old: &Cluster, new: &Cluster) -> bool {
     let mut as_new = old.clone();
     let (before, after) = (&mut as_new.servers, &new.servers);
@@ -135,7 +134,7 @@ pub fn beyond_servers(old: &Cluster, new: &Cluster) -> bool {
     as_new != *new
 }
 
-/// Whether two documents differ in more than the version of the servers, and where its program is.
+/// Returns whether two manifests differ in more than the server version and binary.
 pub fn is_otherwise(one: &Cluster, other: &Cluster) -> bool {
     let mut as_other = one.clone();
     as_other.servers.version = other.servers.version.clone();
@@ -143,22 +142,20 @@ pub fn is_otherwise(one: &Cluster, other: &Cluster) -> bool {
     as_other != *other
 }
 
-/// Whether servers that are at rest would come back in another version: nobody could take a snapshot
-/// before.
+/// Returns a fault if stopped servers would restart with another version: no snapshot can be taken first.
 pub fn at_rest(old: &Cluster, new: &Cluster) -> Option<Fault> {
     let version = |cluster: &Cluster| cluster.servers.version.to_string();
     Fault::between("spec.servers.version", version(old), version(new), Why::AtRest)
 }
 
-/// Whether the first address of a cluster on one machine has moved: raft keeps the addresses of its
-/// peers.
+/// Returns a fault if the first address of a local cluster changed: raft stores its peers' addresses.
 pub fn moved(old_first: Option<Ipv4Addr>, new_first: Ipv4Addr) -> Option<Fault> {
     let old_first = old_first.unwrap_or(new_first);
     Fault::between("the first address", old_first.to_string(), new_first.to_string(), Why::Fixed)
 }
 
-/// Whether the volumes of a cluster on Kubernetes would have to become smaller, which Kubernetes refuses (Persistent
-/// Volumes, "Expanding Persistent Volumes Claims").
+/// Returns a fault if the volumes would shrink, which Kubernetes rejects (Persistent Volumes, "Expanding Persistent
+/// Volumes Claims").
 pub fn shrunk(old: &Cluster, new: &Cluster) -> Option<Fault> {
     let size = |cluster: &Cluster| Binary(cluster.servers.volume_bytes).to_string();
     let what = "spec.servers.storage.raft.size";
@@ -166,13 +163,13 @@ pub fn shrunk(old: &Cluster, new: &Cluster) -> Option<Fault> {
     fault.filter(|_| !grown(old, new))
 }
 
-/// Whether the volumes of a cluster on Kubernetes are to grow.
+/// Returns whether the volumes on Kubernetes must grow.
 pub fn grown(old: &Cluster, new: &Cluster) -> bool {
     new.servers.volume_bytes > old.servers.volume_bytes
 }
 
-/// Whether the volumes of a cluster on Kubernetes are of another class: volumes that exist stay where
-/// they are. To name the class that is the default one is a change too, since claims name it then.
+/// Returns a fault if the storage class changed: existing volumes cannot move. Naming the default class explicitly
+/// also counts, because it changes the claims.
 pub fn reclassed(old: &Cluster, new: &Cluster) -> Option<Fault> {
     let class = |cluster: &Cluster| match &cluster.servers.storage_class {
         Some(class) => class.to_string(),
@@ -235,7 +232,7 @@ mod tests {
             what,
             ["spec.seal", "spec.keys.shares", "spec.keys.threshold", "spec.keys.encryption"]
         );
-        let expected = "spec.seal was transit by transit/unseal and is none now: remove the old seal first: leave spec.seal out and move it to spec.formerSeal";
+        let expected = "cannot change spec.seal from transit by transit/unseal to none: remove the old seal first by moving it from spec.seal to spec.formerSeal";
         assert_eq!(faults[0].to_string(), expected);
         let mut given_up = sample::cluster(3);
         given_up.former_seal.clone_from(&old.seal);
@@ -258,7 +255,7 @@ mod tests {
         let is_taken = |old: &Cluster, new: &Cluster| refuse(old, new).is_empty();
         let with_former = of(&one, Some(&local));
         assert!(is_taken(&of(&local, None), &with_former));
-        // It goes when nothing of its time is needed any more, or comes back.
+        // The former encryption can be dropped once nothing needs it, or become current again.
         assert!(is_taken(&with_former, &of(&one, None)));
         assert!(is_taken(&with_former, &of(&local, Some(&one))));
         assert!(is_taken(&with_former, &of(&other, Some(&one))));
@@ -284,26 +281,26 @@ mod tests {
         let minor = refuse(&old, &of("2.6.2"));
         assert!(minor.iter().all(Fault::is_refused_passage));
         let minor = minor.iter().map(Fault::to_string).collect::<Vec<_>>().join("\n");
-        let expected = "spec.servers.version was 2.7.2 and is 2.6.2 now: 2.6 cannot read data";
+        let expected = "cannot change spec.servers.version from 2.7.2 to 2.6.2: 2.6 cannot read data";
         assert!(minor.starts_with(expected), "{minor}");
     }
 
     #[test]
     fn other_addresses_and_other_volumes_are_named() {
         let fault = moved(Some(FIRST), Ipv4Addr::new(127, 0, 1, 10)).unwrap().to_string();
-        assert!(fault.starts_with("the first address was 127.0.0.10 and is 127.0.1.10"), "{fault}");
+        assert!(fault.starts_with("cannot change the first address from 127.0.0.10 to 127.0.1.10"), "{fault}");
         let old = sample::cluster(3);
         let mut new = old.clone();
         new.servers.volume_bytes = 20 << 30;
         assert_eq!(shrunk(&old, &new), None);
         let fault = shrunk(&new, &old).unwrap().to_string();
-        let expected = "raft.size was 20Gi and is 10Gi now: volumes can grow";
+        let expected = "raft.size from 20Gi to 10Gi: volumes can grow";
         assert!(fault.contains(expected), "{fault}");
         new.servers.storage_class = ObjectName::new("fast");
-        let expected = "spec.servers.storage.raft.storageClassName was the default class and is fast \
-                        now: it is fixed once the cluster exists";
+        let expected = "cannot change spec.servers.storage.raft.storageClassName from the default class to \
+                        fast: it is immutable once the cluster exists";
         assert_eq!(reclassed(&old, &new).unwrap().to_string(), expected);
         let fault = reclassed(&new, &old).unwrap().to_string();
-        assert!(fault.contains("was fast and is the default class now"), "{fault}");
+        assert!(fault.contains("from fast to the default class"), "{fault}");
     }
 }

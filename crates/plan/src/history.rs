@@ -1,4 +1,4 @@
-//! The part of the past that decisions depend on, folded over the rounds of observation.
+//! State from earlier observation rounds that decisions depend on.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -10,17 +10,17 @@ use vaultyard_model::usage::{Meter, Usage};
 
 use crate::life::{Ailment, Remedy};
 
-/// What earlier rounds have shown. Times are on the clock of [`Observed::uptime`].
+/// State accumulated over earlier rounds. Times are on the clock of [`Observed::uptime`].
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct History {
-    /// Whether the cluster has been `Ready`, or the wait for that is over. From then on, anything
-    /// that it lacks makes it `Degraded`.
+    /// Whether the cluster has been `Ready`, or the wait for that timed out. From then on, any health issue makes it
+    /// `Degraded`.
     pub in_service: bool,
-    /// Since when a quorum is unsealed and no server is active.
+    /// When the cluster became leaderless despite an unsealed quorum.
     pub leaderless_since: Option<Duration>,
     /// The server processes that run on this machine.
     pub processes: BTreeMap<ServerName, Process>,
-    /// How often in a row each server was killed before it had ever answered.
+    /// Consecutive times each server was killed before its first response.
     pub failed_starts: BTreeMap<ServerName, u32>,
     /// The restarts during the current incident, newest last.
     pub ended: Vec<(ServerName, Duration)>,
@@ -35,7 +35,7 @@ pub struct Process {
     pub pid: u32,
     /// Whether it has ever answered `sys/health`.
     pub has_answered: bool,
-    /// Since when it does not answer `sys/health`.
+    /// When it stopped responding to `sys/health`.
     pub silent_since: Option<Duration>,
     /// Its progress since it showed a symptom; `None` while it shows none.
     pub meter: Option<Meter>,

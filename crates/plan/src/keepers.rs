@@ -1,5 +1,5 @@
-//! The table of keepers: loops that each keep one thing true. `status`, conditions, metrics and what unsealers report go over
-//! its rows, so that a new keeper is a row here, its own file, and one line where a target starts it.
+//! The table of keepers (reconcilers). `status`, conditions, metrics and unsealer reports iterate over its rows, so a
+//! new reconciler needs a row here, its own file, and one line in each target that starts it.
 
 mod reports;
 
@@ -9,46 +9,46 @@ use vaultyard_model::port::keeper::Waiting;
 
 pub use reports::Reports;
 
-/// One keeper.
+/// The description of one reconciler.
 #[derive(Debug)]
 pub struct Row {
     /// Its name in `status` and in logs.
     pub name: &'static str,
-    /// Who is told how it is.
+    /// Where its state is reported.
     pub told: Told,
-    /// Its name in what unsealers report. Pods of another version read it: it stays.
+    /// Its name in unsealer reports. Must not change: pods of other versions read it.
     pub reported_as: &'static str,
-    /// Whether the cluster has one.
+    /// Whether the cluster needs this reconciler.
     pub wanted: fn(&Cluster) -> bool,
-    /// Whether all counts as well until it has looked for the first time.
+    /// Whether it counts as healthy before its first check.
     pub trusted: bool,
-    /// Whether it is left out while it has nothing to say.
+    /// Whether it is omitted while it has nothing to report.
     pub quiet: bool,
-    /// What `status` says of it beside its line.
+    /// The condition that it adds to `status`.
     pub condition: Option<Shown>,
 }
 
-/// Who is told how a keeper is.
+/// Where a reconciler's state is reported.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Told {
-    /// Everybody. Of those beside each server the first that lacks something speaks for all.
+    /// In `status`. One runs per server, and the first with a problem represents all.
     OfEveryServer,
-    /// Everybody, as the one beside the server that leads says.
+    /// In `status`, from the leader's instance.
     OfLeader,
-    /// Everybody, as the only one of the cluster says.
+    /// In `status`, from the cluster's only instance.
     OfCluster,
-    /// Only the other parts of Vaultyard, and who reads logs.
+    /// Only to other Vaultyard components and in logs.
     Within,
 }
 
-/// The condition of a keeper.
+/// The status condition of a reconciler.
 #[derive(Debug)]
 pub struct Shown {
     /// Its type.
     pub kind: &'static str,
-    /// Its reason and message while all is well.
+    /// The reason and message when healthy.
     pub holds: (&'static str, &'static str),
-    /// Its reason while the keeper waits, and when it cannot go on without a person.
+    /// The reason while the reconciler is waiting, and when it needs an operator.
     pub waits: [&'static str; 2],
 }
 
@@ -58,7 +58,7 @@ impl Shown {
     }
 }
 
-/// All of them, in the order in which `status` names them.
+/// All reconcilers, in `status` order.
 pub static ALL: [&Row; 18] = [
     &UNSEALER,
     &CONFIGURATION,
@@ -82,7 +82,7 @@ pub static ALL: [&Row; 18] = [
 
 /// Initialises and unseals a server.
 pub static UNSEALER: Row = row("unsealer", Told::OfEveryServer);
-/// Has a server take over by SIGHUP what it need not be started anew for.
+/// Applies reloadable configuration with SIGHUP.
 pub static CONFIGURATION: Row = row("configuration", Told::OfEveryServer);
 /// Keeps logins working without a root token.
 pub static ACCESS: Row = row("access", Told::OfLeader);
@@ -95,7 +95,7 @@ pub static LOGINS: Row = Row {
     }),
     ..row("logins", Told::OfLeader)
 };
-/// Looks whether the keys are still kept and can be decrypted.
+/// Checks that the keys are still stored and can be decrypted.
 pub static KEY_CHECK: Row = Row {
     trusted: true,
     condition: Some(Shown {
@@ -116,81 +116,81 @@ pub static OWNERSHIP: Row = Row {
     }),
     ..row("ownership", Told::OfLeader)
 };
-/// Renews certificates and has them served.
+/// Renews certificates and makes the servers load them.
 pub static CERTIFICATES: Row = row("certificates", Told::OfEveryServer);
-/// Keeps the certificate of an authority that the world trusts, where the document asks for one.
+/// Maintains the publicly trusted certificate, if the manifest requests one.
 pub static PUBLIC_CERTIFICATE: Row = Row {
     wanted: |cluster| !matches!(cluster.certificates.public, Issuer::PrivateCa(_)),
     condition: Some(Shown {
         kind: "PublicCertificate",
-        holds: ("Served", "clients who come by the host name see it"),
+        holds: ("Served", "the certificate is served to clients that connect by host name"),
         waits: ["NotServed", "Refused"],
     }),
     ..row("public-certificate", Told::OfCluster)
 };
-/// Keeps the cluster's names at a DNS provider, where the document names one.
+/// Reconciles the cluster's DNS records, if the manifest specifies a provider.
 pub static NAMES: Row = Row {
     wanted: |cluster| cluster.dns.provider != DnsProvider::Embedded,
     condition: Some(Shown {
         kind: "NamesPublished",
-        holds: ("Answered", "every authoritative server answers with the wanted records"),
+        holds: ("Answered", "every authoritative server returns the desired records"),
         waits: ["NotAnswered", "Refused"],
     }),
     ..row("names", Told::OfCluster)
 };
-/// Replaces the servers that are not as the document says.
+/// Replaces servers that do not match the manifest.
 pub static ROLLOUT: Row = Row {
     condition: Some(Shown {
         kind: "RolledOut",
-        holds: ("Complete", "every server was started as the document says"),
+        holds: ("Complete", "every server matches the manifest"),
         waits: ["Progressing", "Frozen"],
     }),
     ..row("rollout", Told::OfCluster)
 };
-/// Registers plugins and brings mounts to them. It has work to do also after the last one has left the document.
+/// Registers plugins and moves mounts to them. Also runs after the last plugin is removed from the manifest.
 pub static PLUGINS: Row = Row {
     quiet: true,
     condition: Some(Shown {
         kind: "PluginsRunning",
-        holds: ("AsDeclared", "catalog and mounts are as the document says"),
+        holds: ("AsDeclared", "the plugin catalog and mounts match the manifest"),
         waits: ["Progressing", "Failed"],
     }),
     ..row("plugins", Told::OfLeader)
 };
-/// Takes snapshots by schedule.
+/// Takes scheduled snapshots.
 pub static SNAPSHOTS: Row = Row {
     reported_as: "schedule",
     wanted: |cluster| cluster.snapshots.interval.is_some(),
     ..row("snapshots", Told::OfLeader)
 };
-/// Restores a snapshot into a temporary server by schedule.
+/// Runs scheduled restore tests on a temporary server.
 pub static RESTORE_TEST: Row = Row {
     wanted: |cluster| cluster.snapshots.restore_test.is_some(),
     condition: Some(Shown {
         kind: "SnapshotRestored",
-        holds: ("Proven", "a snapshot was restored, and the data read from it"),
+        holds: ("Proven", "a snapshot was restored and its data was read"),
         waits: ["NotProven"; 2],
     }),
     ..row("restore-test", Told::OfLeader)
 };
-/// Holds what runs against the policy for images, where the document has one.
+/// Checks running images against the image policy, if the manifest has one.
 pub static IMAGE_POLICY: Row = Row {
     wanted: |cluster| cluster.images.policy.is_some(),
     condition: Some(Shown {
         kind: "ImagesAllowed",
-        holds: ("Allowed", "the policy allows what runs"),
+        holds: ("Allowed", "the policy allows the running images"),
         waits: ["NotKnown", "Refused"],
     }),
     ..row("image-policy", Told::OfCluster)
 };
-/// Takes the snapshot that a change of version asks for, on Kubernetes.
+/// Takes the snapshot before a version change, on Kubernetes.
 pub static ASKED_SNAPSHOTS: Row =
     Row { reported_as: "snapshots", ..row("asked-snapshots", Told::Within) };
-/// Keeps the accounts by which an unsealer tries logins, on Kubernetes.
+/// Maintains the accounts that an unsealer uses to test logins, on Kubernetes.
 pub static OWN_LOGINS: Row = row("own-logins", Told::Within);
-/// Has a server that goes for good leave the others, on Kubernetes.
+/// Removes a departing server from raft, on Kubernetes.
 pub static DEPARTURES: Row = row("departures", Told::Within);
-/// Does what people ask for, on Kubernetes.
+/// Runs operations that users request, on Kubernetes.
 pub static OPERATIONS: Row = row("operations", Told::Within);
 
 const fn row(name: &'static str, told: Told) -> Row {

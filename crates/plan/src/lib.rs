@@ -1,22 +1,22 @@
-//! What to do next, and why. Pure: values in, values out; no clock, no I/O, no choice left to
-//! the caller. The same input always gives the same answer.
+//! Pure decision logic: determines the next action and the reason for it. There is no clock and no I/O, and no choice
+//! is left to the caller. The same input always gives the same result.
 //!
 //! | file | decides |
 //! |---|---|
-//! | [`restart`] | when a server whose process ended is started again |
-//! | [`life`] | which server is ended because it only looks alive |
-//! | [`history`] | what of the past the decisions need |
-//! | [`reached`] | whether its leader has reached a server since it came |
-//! | [`shortfall`] | what each server still lacks |
-//! | [`keepers`] | which keepers there are, and what is said of each |
-//! | [`status`] | phase, conditions and the sentence that explains them |
-//! | [`change`] | which changes of a document an existing cluster cannot follow |
-//! | [`production`] | what keeps a cluster from production |
-//! | [`proposal`] | what a changed document means for servers that run, before anything happens |
-//! | [`rollout`] | which server is replaced next, and what must hold before |
-//! | `scale` | which server comes or goes next where another number of them is wanted |
-//! | [`versions`] | which version may follow which, and what cannot be undone then |
-//! | [`shutdown`] | in which order servers are stopped |
+//! | [`restart`] | when to restart a server that exited |
+//! | [`life`] | which server to restart because it only appears healthy |
+//! | [`history`] | which past state the decisions need |
+//! | [`reached`] | whether the leader has reached a server since it was unsealed |
+//! | [`shortfall`] | each server's health issues |
+//! | [`keepers`] | which reconcilers exist, and how each is reported |
+//! | [`status`] | the phase, its reason and the conditions |
+//! | [`change`] | which manifest changes an existing cluster rejects |
+//! | [`production`] | why a cluster is not ready for production |
+//! | [`proposal`] | how a manifest change would affect running servers |
+//! | [`rollout`] | which server to replace next, and the preconditions |
+//! | `scale` | which server to add or remove next |
+//! | [`versions`] | which version changes are supported, and which are irreversible |
+//! | [`shutdown`] | the order in which servers are stopped |
 
 pub mod change;
 pub mod history;

@@ -32,7 +32,7 @@ const LEADERLESS_AT_MOST: Duration = Duration::from_secs(300);
 /// How many reads in a row must show a symptom.
 const READS: u32 = 3;
 
-/// A process to end. Its supervisor starts it again.
+/// A process to stop. Its supervisor restarts it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Remedy {
     /// The server.
@@ -62,18 +62,18 @@ impl fmt::Display for Ailment {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Wedged(time) => {
-                write!(f, "it leads, but has not answered a read for {}", Short(*time))
+                write!(f, "it is the leader, but has not answered a read for {}", Short(*time))
             }
-            Self::Failing(error) => write!(f, "it leads, but fails every request: {error}"),
-            Self::Silent(time) => write!(f, "it runs, but has not answered for {}", Short(*time)),
+            Self::Failing(error) => write!(f, "it is the leader, but fails every request: {error}"),
+            Self::Silent(time) => write!(f, "it is running, but has not responded for {}", Short(*time)),
             Self::Leaderless(time) => {
-                write!(f, "a quorum is unsealed, but nobody has led for {}", Short(*time))
+                write!(f, "a quorum is unsealed, but there has been no leader for {}", Short(*time))
             }
         }
     }
 }
 
-/// Returns the one process to end now, if any. `patience` is
+/// Returns the one process to stop now, if any. `patience` is
 /// [`Servers::patience`](vaultyard_model::cluster::Servers::patience).
 pub fn remedy(seen: &Observed, history: &History, patience: u8) -> Option<Remedy> {
     wedged(seen, history)
@@ -127,7 +127,7 @@ fn failing(seen: &Observed, history: &History) -> Option<Remedy> {
     Some(Remedy { server: leader.clone(), pid, signal: Signal::Terminate, why })
 }
 
-/// The probe may still be about a leader that was ended a moment ago.
+/// The probe may still refer to a leader that was just stopped.
 fn leader_pid(seen: &Observed, probed: &ServerName) -> Option<u32> {
     seen.servers.get(seen.leader().filter(|leader| *leader == probed)?)?.pid()
 }

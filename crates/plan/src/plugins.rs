@@ -1,12 +1,12 @@
-//! What is to be done until catalog and mounts are as `spec.servers.plugins` says.
+//! Plans the steps that make the plugin catalog and mounts match `spec.servers.plugins`.
 
 use vaultyard_model::cluster::{Plugin, PluginKind, Registered};
 use vaultyard_model::mount::Mount;
 
-/// Under this name a plugin is registered and mounted once, before any mount of others depends on it.
+/// The name under which a plugin is test-mounted before any real mount depends on it.
 pub const TRIAL: &str = "vaultyard-plugin-trial";
 
-/// What the leader says.
+/// The plugin state that the leader reports.
 #[derive(Debug, Clone, Default)]
 pub struct Seen {
     /// Its catalog.
@@ -15,52 +15,53 @@ pub struct Seen {
     pub mounts: Vec<Mount>,
 }
 
-/// One thing to do.
+/// One reconciliation step.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Step<'a> {
-    /// Remove what an interrupted trial has left.
+    /// Clean up after an interrupted test mount.
     EndTrial(&'a Registered),
-    /// Bring mounts to a plugin.
+    /// Move mounts to a plugin.
     Deliver(Delivery<'a>),
-    /// Take it out of the catalog.
+    /// Remove a plugin from the catalog.
     Remove(&'a Registered),
 }
 
-/// A plugin on its way.
+/// The rollout of one plugin.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Delivery<'a> {
-    /// Which.
+    /// The plugin.
     pub plugin: &'a Plugin,
-    /// Whether it is tried and registered first.
+    /// Whether it must be tested and registered first.
     pub register: bool,
     /// The mounts that are tuned and reloaded.
     pub mounts: Vec<&'a Mount>,
-    /// Its other versions in the catalog. They go last: as long as one is there, mounts may be at a version that was never seen to work.
+    /// Its other versions in the catalog. They are removed last: while one remains, mounts may be on an unverified
+    /// version.
     pub former: Vec<&'a Registered>,
 }
 
 impl Delivery<'_> {
-    /// The version that a mount goes back to when the plugin fails. Never the built-in one, though servers take it: with that in its
-    /// table the next leader copies the mounts of all namespaces into the first, and after it no server can lead (OpenBao 2.6.2,
-    /// `runCredentialUpdates` in vault/auth.go).
+    /// Returns the version to roll a mount back to if the plugin fails. Never the built-in version, although servers
+    /// accept it: the next leader would then copy the mounts of all namespaces into the first, after which no server
+    /// can become leader (OpenBao 2.6.2, `runCredentialUpdates` in vault/auth.go).
     pub fn way_back<'m>(&'m self, mount: &'m Mount) -> Option<&'m str> {
         let before = mount.running_version.as_str();
         let is_plugin = !before.is_empty() && !before.contains("+builtin");
         if is_plugin && before != self.plugin.tag() {
             return Some(before);
         }
-        // A rollout that was interrupted has moved it already.
+        // An interrupted rollout has already moved it.
         let former = self.former.last().filter(|_| mount.version == self.plugin.tag());
         former.map(|it| it.version.as_str())
     }
 }
 
 impl Seen {
-    /// All steps that can be done now. None depends on the success of another.
+    /// Returns all steps that can run now. They are independent of each other.
     pub fn steps<'a>(&'a self, declared: &'a [Plugin]) -> Vec<Step<'a>> {
         let trials = self.registered.iter().filter(|it| it.name == TRIAL).map(Step::EndTrial);
         let deliveries = declared.iter().filter_map(|it| self.delivery(it)).map(Step::Deliver);
-        // Which version a database's connection has stands in the data of its engine.
+        // The plugin version of a database connection is stored in the engine's data.
         let is_unused = |it: &&Registered| {
             it.kind != PluginKind::Database
                 && self.using(it).next().is_none()
@@ -80,7 +81,7 @@ impl Seen {
         (is_new || !mounts.is_empty()).then_some(Delivery { plugin, register, mounts, former })
     }
 
-    /// What an earlier document has brought into the catalog.
+    /// Returns the catalog entries left by an earlier manifest.
     fn undeclared<'a>(&'a self, declared: &'a [Plugin]) -> impl Iterator<Item = &'a Registered> {
         let is_declared =
             |entry: &Registered| declared.iter().any(|it| it.to_string() == entry.to_string());
@@ -91,22 +92,22 @@ impl Seen {
         self.mounts.iter().filter(|it| it.is_of(entry.kind, &entry.name))
     }
 
-    /// The mounts that need this entry, now or under the next leader.
+    /// Returns the mounts that need this entry, now or under the next leader.
     pub fn using<'a>(&'a self, entry: &Registered) -> impl Iterator<Item = &'a Mount> {
         self.of(entry)
             .filter(|it| it.version == entry.version || it.running_version == entry.version)
     }
 
-    /// The mounts whose work this very program does.
+    /// Returns the mounts that run exactly this binary.
     pub fn running<'a>(&'a self, entry: &Registered) -> impl Iterator<Item = &'a Mount> {
         self.of(entry).filter(|mount| runs(mount, entry))
     }
 
-    /// What `status` says when no step is left; `None` where there is no plugin.
+    /// Returns the `status` message for when no steps remain, or `None` if there are no plugins.
     pub fn summary(&self, declared: &[Plugin]) -> Option<String> {
         let said = |entry: &Registered| {
             let state = match (entry.kind, self.running(entry).count()) {
-                (PluginKind::Kms, _) => "is on the servers".to_owned(),
+                (PluginKind::Kms, _) => "is installed on the servers".to_owned(),
                 (_, 0) => "is registered".to_owned(),
                 (_, 1) => "runs 1 mount".to_owned(),
                 (_, mounts) => format!("runs {mounts} mounts"),
@@ -130,7 +131,7 @@ fn runs(mount: &Mount, entry: &Registered) -> bool {
     (&mount.running_version, &mount.running_checksum) == (&entry.version, &entry.checksum)
 }
 
-/// The lines of a plan for what changes between two documents.
+/// Returns the plan lines for the plugin changes between two manifests.
 pub fn changes(old: &[Plugin], new: &[Plugin]) -> Vec<String> {
     fn among<'a>(all: &'a [Plugin], one: &Plugin) -> Option<&'a Plugin> {
         all.iter().find(|it| (it.kind, &it.name) == (one.kind, &one.name))

@@ -1,4 +1,4 @@
-//! What keeps a cluster from production: each with the field that mends it.
+//! Production readiness checks. Each finding names the field that fixes it.
 
 use std::fmt;
 
@@ -8,14 +8,14 @@ use vaultyard_model::status::Condition;
 
 use crate::versions;
 
-/// One of these things.
+/// A reason why a cluster is not ready for production.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Gap {
-    /// In two or three words.
+    /// A label of two or three words.
     pub what: &'static str,
-    /// What may come of it.
+    /// The risk.
     pub why: &'static str,
-    /// The field of the document, or the command.
+    /// The manifest field or command that fixes it.
     pub mend: &'static str,
 }
 
@@ -25,18 +25,18 @@ impl fmt::Display for Gap {
     }
 }
 
-/// What the document does not say.
+/// Facts that are not in the manifest.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Known {
-    /// Whether all of it runs on one machine.
+    /// Whether the whole cluster runs on one machine.
     pub one_machine: bool,
-    /// In how many zones servers stand, when that is known.
+    /// The number of zones that have servers, if known.
     pub zones: Option<usize>,
-    /// Whether a snapshot has been proven, when that is known.
+    /// Whether a snapshot has passed a restore test, if known.
     pub proven: Option<bool>,
 }
 
-/// All of them, the gravest first.
+/// Returns all gaps, most severe first.
 pub fn gaps(cluster: &Cluster, known: Known) -> Vec<Gap> {
     let (keys, snapshots) = (&cluster.keys, &cluster.snapshots);
     let gap = |is_there: bool, what, why, mend| is_there.then_some(Gap { what, why, mend });
@@ -58,7 +58,7 @@ pub fn gaps(cluster: &Cluster, known: Known) -> Vec<Gap> {
         gap(
             cluster.servers.replicas.count() == 1,
             "one server",
-            "no request is answered while it restarts",
+            "the cluster is unavailable while the server restarts",
             "spec.servers.replicas",
         ),
         gap(
@@ -76,7 +76,7 @@ pub fn gaps(cluster: &Cluster, known: Known) -> Vec<Gap> {
         gap(
             snapshots.interval.is_none(),
             "no scheduled snapshots",
-            "lost or deleted data comes back only from the last snapshot taken by hand",
+            "data can be recovered only from the last manual snapshot",
             "spec.snapshots.interval",
         ),
         gap(
@@ -87,8 +87,8 @@ pub fn gaps(cluster: &Cluster, known: Known) -> Vec<Gap> {
         ),
         gap(
             known.proven == Some(false),
-            "no proven snapshot",
-            "no snapshot has been restored as a test yet",
+            "no verified snapshot",
+            "no snapshot has passed a restore test yet",
             "vaultyard snapshot verify --restore",
         ),
     ]
@@ -97,16 +97,16 @@ pub fn gaps(cluster: &Cluster, known: Known) -> Vec<Gap> {
     .collect()
 }
 
-/// The same as a condition of the cluster.
+/// Returns the `ProductionReady` condition for these gaps.
 pub(crate) fn condition(gaps: &[Gap]) -> Condition {
     let kind = "ProductionReady";
     if gaps.is_empty() {
-        let message = "nothing that is known keeps it from production".to_owned();
+        let message = "no known issue prevents production use".to_owned();
         return Condition { kind, holds: true, reason: "NothingLacks", message };
     }
     let gaps: Vec<_> = gaps.iter().map(Gap::to_string).collect();
     let message =
-        format!("for trials: {}; `vaultyard check --production` says why", gaps.join(", "));
+        format!("for trials: {}; run `vaultyard check --production` for details", gaps.join(", "));
     Condition { kind, holds: false, reason: "Lacks", message }
 }
 
@@ -165,6 +165,6 @@ mod tests {
             cluster.snapshots.store = Store::Directory { path: None };
         };
         check(beside, &["snapshots beside data"]);
-        check(|_, known| known.proven = Some(false), &["no proven snapshot"]);
+        check(|_, known| known.proven = Some(false), &["no verified snapshot"]);
     }
 }

@@ -1,4 +1,4 @@
-//! What a changed document means for servers that run, told before anything happens.
+//! Previews how a manifest change affects running servers.
 
 use std::fmt::{self, Display};
 use std::time::Duration;
@@ -10,19 +10,19 @@ use vaultyard_model::{Cluster, Version};
 use crate::plugins;
 use crate::versions::{self, Passage};
 
-/// What is kept of the data before another version comes.
+/// The backup taken before a version change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Before {
     /// A snapshot.
     Snapshot,
-    /// Nothing: a person wants none.
+    /// None: the user opted out.
     Nothing,
-    /// Nothing can be: all servers share a bucket, of which there are no snapshots.
+    /// None: the servers share a bucket, which does not support snapshots.
     Bucket,
 }
 
 impl Before {
-    /// What is kept of this cluster; a person may want no `snapshot`.
+    /// Returns the backup for this cluster. `snapshot` is false if the user opted out.
     pub fn of(cluster: &Cluster, snapshot: bool) -> Self {
         match (&cluster.servers.bucket, snapshot) {
             (Some(_), _) => Self::Bucket,
@@ -31,34 +31,33 @@ impl Before {
         }
     }
 
-    /// What is said of the snapshot; `taken` where there is one.
+    /// Returns the plan text for the snapshot: `taken` if there is one.
     pub fn said(self, taken: &'static str) -> &'static str {
         match self {
             Self::Snapshot => taken,
             Self::Nothing => "none is taken",
-            Self::Bucket => "none: there are no snapshots of data that lies in a bucket",
+            Self::Bucket => "none: bucket storage does not support snapshots",
         }
     }
 }
 
-/// In which order servers are replaced, and how long that takes, as far as it can be said before.
+/// The expected order and duration of a rollout.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Expected {
-    /// Their names. Whoever leads when all others are done is the last.
+    /// The server names. The server that is leader once all others are done goes last.
     pub order: Vec<String>,
-    /// As a rule; a server that has much to read when it starts takes longer.
+    /// The typical duration. Servers with a lot of data take longer to start.
     pub takes: Duration,
 }
 
 impl Expected {
-    /// How long it takes on one machine until a server that was replaced is as it should be: measured with little data, see
-    /// docs/benchmarks.md.
+    /// The time for a replaced local server to become healthy, measured with little data (see docs/benchmarks.md).
     pub const HERE: Duration = Duration::from_secs(1);
-    /// The same on Kubernetes, where a pod goes and another one comes within four seconds. The leader dials the address
-    /// of the one that went for ten seconds, though, before it asks for the new one.
+    /// The time on Kubernetes. A pod is replaced within four seconds, but the leader dials the old address for ten
+    /// seconds before it resolves the new one.
     pub const ON_KUBERNETES: Duration = Duration::from_secs(12);
 
-    /// Of servers in the order of their names, each with whether it leads now; one takes `each`.
+    /// Builds the estimate from `(name, is leader)` pairs sorted by name. Each server takes `each`.
     pub fn of<'a>(servers: impl Iterator<Item = (&'a str, bool)>, each: Duration) -> Self {
         let (leader, others): (Vec<_>, Vec<_>) = servers.partition(|(_, leads)| *leads);
         let order = others.into_iter().rev().chain(leader);
@@ -67,39 +66,38 @@ impl Expected {
         Self { takes: each.saturating_mul(servers), order }
     }
 
-    /// The order, for people.
+    /// Formats the order for display.
     pub fn order(&self) -> String {
         self.order.join(", ")
     }
 
-    /// The time, for people.
+    /// Formats the duration for display.
     pub fn time(&self) -> String {
-        format!("about {}; longer where servers have much data to read", Short(self.takes))
+        format!("about {}; longer if the servers have a lot of data", Short(self.takes))
     }
 }
 
-/// What would be done.
+/// The planned changes to the servers.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Proposal {
-    /// From which version to which, and whether there is a way back.
+    /// The old version, the new version, and whether the change is reversible.
     pub version: Option<(Version, Version, Passage)>,
-    /// How servers get another configuration.
+    /// How the new configuration is applied.
     pub configuration: ConfigurationChange,
-    /// What changes among the plugins, a line each.
+    /// The plugin changes, one per line.
     pub plugins: Vec<String>,
-    /// Whether the old version gets them before the new one comes.
+    /// Whether the plugins are rolled out on the old version first.
     pub plugins_first: bool,
-    /// How many servers there were, and are to be.
+    /// The current and desired number of servers.
     pub servers: (u8, u8),
-    /// What comes before another version.
+    /// The backup before a version change.
     pub kept: Before,
-    /// How servers are replaced; `None` while nobody has told how they are.
+    /// The rollout estimate; `None` until the servers' state is known.
     pub expected: Option<Expected>,
 }
 
 impl Proposal {
-    /// What it takes to get from one document to another, as far as servers go; `passage` is what it is to
-    /// come to another version.
+    /// Compares the server settings of two manifests. `passage` classifies the version change.
     pub fn between(old: &Cluster, new: &Cluster, passage: Passage) -> Self {
         let (before, after) = (&old.servers, &new.servers);
         let version = (before.version != after.version)
@@ -117,14 +115,14 @@ impl Proposal {
         Self { version, configuration, plugins, plugins_first, servers, kept, expected: None }
     }
 
-    /// Whether nothing would be done.
+    /// Returns whether there are no changes.
     pub fn is_empty(&self) -> bool {
         self.version.is_none()
             && self.configuration == ConfigurationChange::None
             && self.servers.0 == self.servers.1
     }
 
-    /// Whether servers are replaced.
+    /// Returns whether servers are replaced.
     pub fn replaces(&self) -> bool {
         self.version.is_some() || self.configuration == ConfigurationChange::Restart
     }
@@ -133,7 +131,7 @@ impl Proposal {
 impl Display for Proposal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.is_empty() {
-            return f.write_str("No changes: the servers are as the document says.");
+            return f.write_str("No changes: the servers match the manifest.");
         }
         if let Some((before, after, _)) = &self.version {
             writeln!(f, "~ spec.servers.version: {before} → {after}")?;
@@ -151,7 +149,7 @@ impl Display for Proposal {
             f.write_str(&fewer(before - after))?;
         }
         if self.replaces() {
-            // Those that come begin as what the others become.
+            // Added servers start with the new settings.
             let servers = before.min(after);
             let separator = if before > after { "\n      " } else { "" };
             let how = how_replaced(servers);
@@ -174,72 +172,70 @@ impl Display for Proposal {
         }
         let Some((before, after, passage)) = &self.version else { return Ok(()) };
         if self.plugins_first {
-            write!(f, "\n  plugins     {before} gets them first, so all this happens twice")?;
+            write!(f, "\n  plugins     installed on {before} first, so the rollout runs twice")?;
         }
         let snapshot = self.kept.said("one is taken first");
         let way_back = way_back(before, after, *passage, self.kept);
-        write!(f, "\n  snapshot    {snapshot}\n  way back    {way_back}")
+        write!(f, "\n  snapshot    {snapshot}\n  rollback    {way_back}")
     }
 }
 
-/// What is said of servers that are told of another configuration.
-const TAKEN_OVER: &str = "the running servers take over the new log level; none is restarted.";
+/// The plan text for a configuration reload.
+const TAKEN_OVER: &str = "the running servers reload the log level; none is restarted.";
 
-/// What is said of servers that go.
+/// Returns the plan text for removing servers.
 fn fewer(count: u8) -> String {
     let who = match count {
         1 => "the last server is".to_owned(),
-        some => format!("the last {some} servers are, one after another,"),
+        some => format!("the last {some} servers are, one at a time,"),
     };
     format!("{who} removed from raft and stopped; their data is deleted.")
 }
 
-/// What is said of servers that come.
+/// Returns the plan text for adding servers.
 fn more(count: u8) -> String {
     match count {
-        1 => "1 server is added; the rollout waits until it votes.".to_owned(),
+        1 => "1 server is added; the rollout waits until it is a voter.".to_owned(),
         some => {
-            format!("{some} servers are added one after another, each when the one before votes.")
+            format!("{some} servers are added one at a time, each once the previous one is a voter.")
         }
     }
 }
 
-/// What leads from the new version back to the old one, after this was kept before.
+/// Describes how to roll back to the old version, given the backup that was taken.
 pub fn way_back(before: &Version, after: &Version, passage: Passage, kept: Before) -> String {
     match (passage, kept) {
         (Passage::BothWays, Before::Snapshot | Before::Nothing) => {
-            format!("{after} and {before} each lead on what the other has written")
+            format!("{after} and {before} can each read the other's data")
         }
         (Passage::BothWays, Before::Bucket) => format!(
-            "{after} and {before} each lead on what the other has written; what was written is undone only by \
-             bringing back older versions of the bucket's objects, while every server is stopped"
+            "{after} and {before} can each read the other's data; writes can be undone only by restoring \
+             older versions of the bucket's objects while all servers are stopped"
         ),
         (Passage::OneWay, Before::Bucket) => format!(
-            "none but older versions of the bucket's objects, brought back while every server is stopped, once a \
-             server of {after} has led: what was written after them would be lost"
+            "once a {after} server has been leader, only by restoring older versions of the bucket's objects \
+             while all servers are stopped; later writes are lost"
         ),
         (Passage::OneWay, Before::Snapshot) => format!(
-            "none but that snapshot (`rollback --restore`), once a server of {after} has led: what was \
-             written after it would be lost"
+            "only from that snapshot (`rollback --restore`) once a {after} server has been leader; later \
+             writes are lost"
         ),
         (Passage::OneWay, Before::Nothing) => {
             format!(
-                "none, once a server of {after} has led: {before} is not known to read what that has written"
+                "none once a {after} server has been leader: {before} is not known to read its data"
             )
         }
     }
 }
 
-/// What so many servers are when another configuration or version is declared.
+/// Describes how this many servers are replaced. Completes the phrase "the servers are".
 pub fn how_replaced(servers: u8) -> &'static str {
     match servers {
         1 => {
-            "replaced; requests wait meanwhile, and those that wait too long fail: there is no other \
-             one"
+            "replaced; with no other server, requests wait and may time out"
         }
         _ => {
-            "replaced one after another, the leader last; requests wait for a moment while another \
-             one takes its place"
+            "replaced one at a time, the leader last; requests wait briefly during the leader change"
         }
     }
 }
@@ -266,7 +262,7 @@ mod tests {
 
     #[test]
     fn nothing_is_proposed_for_the_same_document() {
-        assert_eq!(proposal(3, "2.6.2", 1), "No changes: the servers are as the document says.");
+        assert_eq!(proposal(3, "2.6.2", 1), "No changes: the servers match the manifest.");
     }
 
     #[test]
@@ -282,13 +278,13 @@ mod tests {
         assert!(!reloads.is_empty() && !reloads.replaces());
         let expected = "\
 ~ the servers' configuration
-Plan: the running servers take over the new log level; none is restarted.";
+Plan: the running servers reload the log level; none is restarted.";
         assert_eq!(reloads.to_string(), expected);
         let grows = with(5, "log_level").to_string();
         assert!(
             grows.ends_with(
-                "none is restarted.\n      2 servers are added one after another, each when \
-                                 the one before votes."
+                "none is restarted.\n      2 servers are added one at a time, each once \
+                 the previous one is a voter."
             ),
             "{grows}"
         );
@@ -299,17 +295,17 @@ Plan: the running servers take over the new log level; none is restarted.";
     fn another_version_says_what_cannot_be_undone() {
         let expected = "\
 ~ spec.servers.version: 2.6.2 → 2.7.2
-Plan: 3 servers are replaced one after another, the leader last; requests wait for a moment while \
-another one takes its place.
+Plan: 3 servers are replaced one at a time, the leader last; requests wait briefly during the leader \
+change.
   snapshot    one is taken first
-  way back    none but that snapshot (`rollback --restore`), once a server of 2.7.2 has led: what was written after it would \
-be lost";
+  rollback    only from that snapshot (`rollback --restore`) once a 2.7.2 server has been leader; later writes \
+are lost";
         assert_eq!(proposal(3, "2.7.2", 1), expected);
         let old = Version::new("2.6.2").unwrap();
         let without =
             way_back(&old, &Version::new("2.7.2").unwrap(), Passage::OneWay, Before::Nothing);
-        assert!(without.starts_with("none, once a server of 2.7.2 has led"), "{without}");
-        assert!(proposal(3, "2.6.3", 1).contains("way back    none but that snapshot"));
+        assert!(without.starts_with("none once a 2.7.2 server has been leader"), "{without}");
+        assert!(proposal(3, "2.6.3", 1).contains("rollback    only from that snapshot"));
     }
 
     #[test]
@@ -324,8 +320,8 @@ be lost";
             ..Proposal::between(&old, new, Passage::BothWays)
         };
         let said = proposal(&new).to_string();
-        let told = "\n  order       vault-2, vault-0, vault-1\n  time        about 36s; longer where \
-                    servers have much data to read";
+        let told = "\n  order       vault-2, vault-0, vault-1\n  time        about 36s; longer if the \
+                    servers have a lot of data";
         assert!(said.ends_with(told), "{said}");
         assert!(!proposal(&old).to_string().contains("order"));
     }
@@ -337,8 +333,8 @@ be lost";
         let mut new = old.clone();
         new.servers.version = Version::new("2.7.3").unwrap();
         let said = Proposal::between(&old, &new, Passage::BothWays).to_string();
-        assert!(said.contains("snapshot    none: there are no snapshots"), "{said}");
-        assert!(said.ends_with("while every server is stopped"), "{said}");
+        assert!(said.contains("snapshot    none: bucket storage does not support snapshots"), "{said}");
+        assert!(said.ends_with("while all servers are stopped"), "{said}");
     }
 
     #[test]
@@ -351,14 +347,14 @@ be lost";
         };
         let expected = "\
 ~ spec.servers.replicas: 3 → 5
-Plan: 2 servers are added one after another, each when the one before votes.";
+Plan: 2 servers are added one at a time, each once the previous one is a voter.";
         assert_eq!(scaled(3, 5, 1), expected);
         let expected = "\
 ~ the servers' configuration
 ~ spec.servers.replicas: 5 → 3
-Plan: the last 2 servers are, one after another, removed from raft and stopped; their data is deleted.
-      3 servers are replaced one after another, the leader last; requests wait for a moment while another \
-one takes its place.";
+Plan: the last 2 servers are, one at a time, removed from raft and stopped; their data is deleted.
+      3 servers are replaced one at a time, the leader last; requests wait briefly during the leader \
+change.";
         assert_eq!(scaled(5, 3, 5), expected);
     }
 
@@ -366,8 +362,7 @@ one takes its place.";
     fn another_configuration_needs_no_snapshot_and_a_single_server_is_missed() {
         let expected = "\
 ~ the servers' configuration
-Plan: the server is replaced; requests wait meanwhile, and those that wait too long fail: there is no \
-other one.";
+Plan: the server is replaced; with no other server, requests wait and may time out.";
         assert_eq!(proposal(1, "2.6.2", 5), expected);
     }
 }

@@ -1,30 +1,30 @@
-//! Whether its leader has reached a server since it was unsealed.
+//! Tracks whether the leader has reached a server since it was unsealed.
 //!
-//! A server that comes back tells from its disk which leader it knows and what it has applied. One that
-//! no leader reaches tells the same: its address may have changed while the leader waits for an answer
-//! from the former one, ten seconds long (hashicorp/raft's time to connect). It follows once it has applied
-//! something that was committed after it came. Until then no other server may go.
+//! A restarted server reports its leader and applied index from disk, even if no leader can reach it. Its address may
+//! have changed while the leader still dials the old one for ten seconds (hashicorp/raft's connect timeout). A server
+//! counts as following once it has applied an entry committed after it was unsealed. Until then, no other server may
+//! be stopped.
 
 use std::collections::BTreeMap;
 
 use vaultyard_model::ServerName;
 use vaultyard_model::observed::{Observed, ServerSeen, State};
 
-/// What is known of each server whose process is here, over the rounds of observation.
+/// The state of each local server process across observation rounds.
 #[derive(Debug, Clone, Default)]
 pub struct Reached(BTreeMap<ServerName, Life>);
 
-/// One process, from when it was seen unsealed.
+/// One process, since it was first seen unsealed.
 #[derive(Debug, Clone, Copy, Default)]
 struct Life {
     pid: u32,
-    /// What the leader had committed when this one was first seen to follow it.
+    /// The leader's commit index when this process was first seen as a standby.
     floor: Option<u64>,
     reached: bool,
 }
 
 impl Reached {
-    /// Writes into one more round whom its leader has reached.
+    /// Marks the servers in `seen` that the leader has reached.
     pub fn note(&mut self, seen: &mut Observed) {
         let raft = |seen: &ServerSeen| seen.raft.as_ref().map(|raft| raft.committed);
         let committed = seen.leader().and_then(|leader| seen.servers.get(leader)).and_then(raft);
@@ -62,10 +62,10 @@ mod tests {
     use super::*;
     use crate::shortfall::tests::{healthy, name};
 
-    /// How a round finds the third server: its state, what it has applied, what the leader has committed.
+    /// One observation of the third server: its state, its applied index and the leader's commit index.
     type Found = (State, u64, u64);
 
-    /// Whether it was reached, after each round.
+    /// Returns whether it was reached after each round.
     fn rounds(found: &[Found]) -> Vec<bool> {
         let mut reached = Reached::default();
         let round = |(state, applied, committed): &Found| {
@@ -87,7 +87,7 @@ mod tests {
             rounds(&[standby(70, 70), standby(70, 75), standby(75, 75)]),
             [false, false, true]
         );
-        // It came behind, and has only caught up with what was there.
+        // It started behind and has only applied older entries.
         assert_eq!(
             rounds(&[standby(60, 70), standby(70, 70), standby(71, 71)]),
             [false, false, true]

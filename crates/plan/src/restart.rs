@@ -1,4 +1,4 @@
-//! When a server whose process ended is started again.
+//! Restart backoff for servers that exited.
 
 use std::time::Duration;
 
@@ -6,19 +6,18 @@ use vaultyard_model::observed::Exit;
 
 use crate::shortfall::LEAST_FREE_BYTES;
 
-/// A life this long wipes the record of earlier ends.
+/// The uptime after which the backoff resets.
 pub const STABLE_AFTER: Duration = Duration::from_secs(60);
 
 const FIRST: Duration = Duration::from_millis(500);
 const LONGEST: Duration = Duration::from_secs(30);
-/// A full disk is not emptied by starting again; each start writes, and panics once more.
+/// Restarting does not free a full disk: each start writes and panics again.
 const NO_SPACE: Duration = Duration::from_secs(60);
 
-/// How long to wait before a server is started again that ended for the `times`-th time in a row
-/// (counted from 1, see [`STABLE_AFTER`]).
+/// Returns the delay before restarting a server after `times` consecutive exits (counted from 1, see
+/// [`STABLE_AFTER`]).
 ///
-/// The first end of a healthy server is answered at once: a killed standby should be back before
-/// anybody misses it. From the second on the wait doubles up to half a minute.
+/// The first restart is immediate, so that a killed standby returns quickly. After that the delay doubles, up to 30 s.
 pub fn delay(exit: &Exit, times: u32) -> Duration {
     if exit.no_space {
         return NO_SPACE;
@@ -29,15 +28,14 @@ pub fn delay(exit: &Exit, times: u32) -> Duration {
     }
 }
 
-/// Whether a server that ended for want of room need not wait any longer: its disk was full then and
-/// has room now. Each is the room on it in bytes. Where there was room all along, another disk is full
-/// whose room nobody knows, and only time helps.
+/// Returns whether the disk was full when the server exited and has space now, so the delay can be skipped. Both
+/// arguments are free bytes. If there was space all along, an unmonitored disk is full and the delay applies.
 pub fn has_room_again(then: Option<u64>, now: Option<u64>) -> bool {
     let was_full = then.is_some_and(|free| free < LEAST_FREE_BYTES);
     was_full && now.is_some_and(|free| free >= LEAST_FREE_BYTES)
 }
 
-/// How often a process has now ended in a row, from the number before and how long it lived.
+/// Returns the number of consecutive exits, given the previous count and the process's uptime.
 pub fn times_in_a_row(before: u32, lived: Duration) -> u32 {
     if lived >= STABLE_AFTER { 1 } else { before.saturating_add(1) }
 }

@@ -1,9 +1,7 @@
-//! The next step of a rollout: which server is replaced by one that is as the document says, comes or goes,
-//! or what must hold before any is touched.
+//! Decides the next step of a rollout: which server to replace, add or remove, or what to wait for first.
 //!
-//! One server at a time, the leader last. Whoever asks has nothing to remember: what was done is seen
-//! in the servers themselves, so a rollout goes on where it was after any interruption, and a leader
-//! that moves by itself in the middle changes only who is the last.
+//! Servers are replaced one at a time, the leader last. The caller keeps no state: progress is read from the servers,
+//! so a rollout resumes after any interruption, and an unplanned leader change only affects which server goes last.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::{self, Display};
@@ -17,53 +15,53 @@ use crate::scale;
 use crate::shortfall::{self, Shortfall};
 use crate::shutdown::{self, HandOver};
 
-/// What is to be done now.
+/// The next rollout step.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Next<'a> {
-    /// Nothing: every server is as the document says.
+    /// Every server matches the manifest.
     Done,
-    /// Take a snapshot: a version that went forward goes back only through its data.
+    /// Take a snapshot: an upgrade can be rolled back only by restoring data.
     Snapshot,
-    /// End this server, so that one takes its place that is as the document says.
+    /// Replace this server with one that matches the manifest.
     Replace {
-        /// Which.
+        /// The server to replace.
         server: &'a ServerName,
-        /// Whether it leads: requests are held until another one does.
+        /// Whether it is the leader. Requests are held until there is a new one.
         leads: bool,
     },
-    /// Have this server stand too.
+    /// Add this server.
     Add {
-        /// Which.
+        /// The server to add.
         server: ServerName,
     },
-    /// Take this server, which does not lead, out of raft, and end it for good.
+    /// Remove this standby from raft and stop it permanently.
     Remove {
-        /// Which.
+        /// The server to remove.
         server: &'a ServerName,
     },
-    /// Wait: no server may be touched before this has changed.
+    /// Wait until this hold clears.
     Held(RolloutHold),
 }
 
-/// Why no server may be touched now.
+/// The reason a rollout must wait.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum RolloutHold {
-    /// One server is not as it should be: without another one there might be no majority.
+    /// A server is unhealthy, so stopping another could lose quorum.
     Lacks {
-        /// Which.
+        /// The unhealthy server.
         server: ServerName,
-        /// What it lacks.
+        /// Its health issue.
         shortfall: Shortfall,
     },
-    /// Nothing is read through the leader.
+    /// Reads through the leader fail.
     NotServed,
-    /// Two answer as the leader: which of them is one is known in a moment.
+    /// Two servers claim to be the leader. This resolves quickly.
     TwoLeaders,
-    /// The leader is the last, and cannot hand its leadership over, for this reason.
+    /// Only the leader remains, and it cannot hand over for this reason.
     NoSuccessor(&'static str),
-    /// With one less there might be no majority, or there is none to take it out of raft.
+    /// There is no quorum to remove a server from raft, or the removal could lose it.
     NoMajority,
-    /// No server may be ended now, for this reason.
+    /// No server may be stopped, for this reason.
     Hindered(String),
 }
 
@@ -71,42 +69,42 @@ impl Display for RolloutHold {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Lacks { server, shortfall } => write!(f, "{server}: {shortfall}"),
-            Self::NotServed => f.write_str("nothing can be read through the leader"),
-            Self::TwoLeaders => f.write_str("two servers answer as the leader"),
-            Self::NoSuccessor(why) => write!(f, "the leader cannot go: {why}"),
+            Self::NotServed => f.write_str("cannot read through the leader"),
+            Self::TwoLeaders => f.write_str("two servers claim to be the leader"),
+            Self::NoSuccessor(why) => write!(f, "cannot stop the leader: {why}"),
             Self::NoMajority => {
-                f.write_str("too few servers are as they should be for one to be taken out of raft")
+                f.write_str("too few servers are healthy to remove one from raft")
             }
             Self::Hindered(why) => f.write_str(why),
         }
     }
 }
 
-/// What a rollout is about.
+/// The desired state and constraints of a rollout.
 #[derive(Debug, Clone, Copy)]
 pub struct Wanted<'a> {
-    /// The version that the document says.
+    /// The version in the manifest.
     pub version: &'a Version,
-    /// The servers that it asks for.
+    /// The desired servers.
     pub servers: &'a BTreeSet<ServerName>,
-    /// Those that stand and are not as it says, and in what.
+    /// The existing servers that differ from the manifest, and how.
     pub stale: &'a BTreeMap<ServerName, Stale>,
-    /// Whether there is a snapshot from before this change of version, and none is asked for otherwise.
+    /// Whether the snapshot for this version change exists, or none is required.
     pub snapshot: bool,
-    /// Those that cannot lead on what a server of a later version has written.
+    /// The servers that cannot become leader on data written by a later version.
     pub unfit: &'a BTreeSet<ServerName>,
-    /// For how long none has led that can, since a server was last changed.
+    /// How long there has been no capable leader since a server was last changed.
     pub leaderless: Duration,
-    /// Why no server may be ended now, whatever else is true.
+    /// An overriding reason why no server may be stopped.
     pub hindrance: Option<&'a str>,
 }
 
-/// So long nobody leads when only servers are left that cannot: another one that was only started anew leads again before.
+/// The leaderless timeout when only unfit servers are unsealed. Long enough for a fit one to restart and be elected.
 const NONE_LEFT: Duration = Duration::from_secs(10);
-/// The same where another one is unsealed: it may win an election still, unless it lags or has no vote.
+/// The leaderless timeout when a fit server is unsealed. It may still be elected, unless it lags or is not a voter.
 const NOT_ELECTED: Duration = Duration::from_secs(60);
 
-/// What is to be done now.
+/// Returns the next rollout step.
 pub fn next<'a>(seen: &'a Observed, wanted: Wanted<'_>) -> Next<'a> {
     let changes_version = wanted.stale.values().any(|stale| *stale == Stale::Version);
     let next = scale::fewer(seen, wanted)
@@ -115,7 +113,7 @@ pub fn next<'a>(seen: &'a Observed, wanted: Wanted<'_>) -> Next<'a> {
         (Next::Replace { .. } | Next::Add { .. } | Next::Remove { .. }, Some(why)) => {
             Next::Held(RolloutHold::Hindered(why.to_owned()))
         }
-        // Only now, so that it is from just before the change.
+        // Taken as late as possible, right before the change.
         (Next::Replace { .. }, None) if changes_version && !wanted.snapshot && seen.serves() => {
             Next::Snapshot
         }
@@ -130,8 +128,8 @@ fn decide<'a>(seen: &'a Observed, wanted: Wanted<'_>) -> Next<'a> {
     }
     let lame = lame(seen, wanted);
     let majority = seen.can_serve(seen.servers.len() - lame.len(), seen.servers.len());
-    // Its end costs nothing, and what is declared anew may be what makes it run. Where one that got that
-    // already does not run either, no second one gets it, unless there is nothing left to lose.
+    // Replacing a dead server costs nothing, and the new settings may fix it. If an updated server is also down, do
+    // not update a second one, unless quorum is already lost.
     let spoilt = majority && lame.iter().any(|(server, _)| !stale.contains_key(*server));
     let dead = lame.iter().filter(|(server, lack)| stale.contains_key(*server) && cannot_run(lack));
     let mut dead = dead.map(|(server, _)| *server).filter(|_| !spoilt);
@@ -145,15 +143,15 @@ fn decide<'a>(seen: &'a Observed, wanted: Wanted<'_>) -> Next<'a> {
     if seen.servers.keys().filter(|server| leads(server)).count() > 1 {
         return Next::Held(RolloutHold::TwoLeaders);
     }
-    // All others can do without the one that is of no use, and what is declared may be what brings it back.
+    // The others do not need an unusable server, and the new settings may fix it.
     let useless = match &lame[..] {
         [(server, lack)] if stale.contains_key(*server) && !leads(server) && is_of_no_use(lack) => {
             Some(*server)
         }
         _ => None,
     };
-    // Of another version it may join only those that serve: alone it might lead, and then the others
-    // could not any more.
+    // A server with another version may join only a serving cluster. Otherwise it could become leader and make the
+    // others unfit.
     if let Some(server) = dead.next().or(useless).filter(|_| majority && seen.serves()) {
         return Next::Replace { server, leads: false };
     }
@@ -177,8 +175,8 @@ fn decide<'a>(seen: &'a Observed, wanted: Wanted<'_>) -> Next<'a> {
     }
 }
 
-/// The server that becomes a new one at once, where only such are left as cannot lead any more: else nobody ever would. Its end
-/// costs nothing. The others vote for no one that has less of the log than they.
+/// Returns the server to upgrade immediately when only unfit servers remain, since there would otherwise never be a
+/// leader. Picks the most up-to-date one, because the others do not vote for a shorter log.
 pub fn heir<'a>(seen: &'a Observed, wanted: Wanted<'_>) -> Option<&'a ServerName> {
     let is_unfit = |server: &ServerName| wanted.unfit.contains(server);
     let unsealed =
@@ -194,7 +192,7 @@ pub fn heir<'a>(seen: &'a Observed, wanted: Wanted<'_>) -> Option<&'a ServerName
     heir.map(|(server, _)| server).filter(|_| none_leads)
 }
 
-/// The servers that are not what they should be, but for what a rollout is about.
+/// Returns the servers with health issues, ignoring those that the rollout is about to fix.
 pub(crate) fn lame<'a>(seen: &'a Observed, wanted: Wanted<'_>) -> Vec<(&'a ServerName, Shortfall)> {
     let lacks = |server| {
         let lacks = shortfall::of(server, seen, wanted.version);
@@ -204,10 +202,10 @@ pub(crate) fn lame<'a>(seen: &'a Observed, wanted: Wanted<'_>) -> Vec<(&'a Serve
     seen.servers.keys().filter_map(lacks).collect()
 }
 
-/// Whether every server is what it should be of `version`, and serves: the end of a rollout.
+/// Checks that the rollout is complete: every server is healthy and runs `version`, and the cluster is serving.
 ///
 /// # Errors
-/// [`RolloutHold`] with what is missing.
+/// Returns the [`RolloutHold`] that still applies.
 pub fn settled(seen: &Observed, version: &Version) -> Result<(), RolloutHold> {
     let lame = seen.servers.keys().filter_map(|server| {
         Some((server, shortfall::of(server, seen, version).into_iter().next()?))
@@ -215,7 +213,7 @@ pub fn settled(seen: &Observed, version: &Version) -> Result<(), RolloutHold> {
     sound(seen, lame.collect())
 }
 
-/// Nothing is held by what servers lack when none of them does and reads through the leader work.
+/// Checks that no server has a health issue and reads through the leader succeed.
 pub(crate) fn sound(
     seen: &Observed,
     lame: Vec<(&ServerName, Shortfall)>,
@@ -227,13 +225,12 @@ pub(crate) fn sound(
     }
 }
 
-/// Whether a server that lacks this keeps others from being replaced. The version is what a rollout
-/// may be about, but not of a server that was replaced.
+/// Returns whether this issue blocks replacing other servers. A wrong version blocks only on a replaced server.
 fn bars(lack: &Shortfall, is_stale: bool) -> bool {
     !is_stale || !matches!(lack, Shortfall::WrongVersion { .. } | Shortfall::VersionUnknown)
 }
 
-/// Whether it has been tried, and does not run. One that ends once comes back as it was.
+/// Returns whether the server fails to start. After a single exit it is restarted unchanged.
 fn cannot_run(lack: &Shortfall) -> bool {
     match lack {
         Shortfall::Held(_) => true,
@@ -242,7 +239,7 @@ fn cannot_run(lack: &Shortfall) -> bool {
     }
 }
 
-/// Whether it runs and answers, and could not take the leader's place all the same.
+/// Returns whether the server responds but could not take over as leader.
 fn is_of_no_use(lack: &Shortfall) -> bool {
     matches!(
         lack,
@@ -286,7 +283,7 @@ mod tests {
         next(seen, wanted)
     }
 
-    /// The name of what is replaced next, with a star when it leads; else why nothing is.
+    /// Returns the next server to replace (starred if it is the leader), or why there is none.
     fn step(seen: &Observed, stale: &Of) -> String {
         match ask(seen, stale, &version()) {
             Next::Done => "done".to_owned(),
@@ -316,7 +313,7 @@ mod tests {
         assert!(!without(&seen, &configuration));
         seen.probe = Probe::NotTried;
         assert!(!without(&seen, &stale(&[2])), "nobody serves: there is nobody to take it from");
-        assert_eq!(step(&seen, &stale(&[2])), "nothing can be read through the leader");
+        assert_eq!(step(&seen, &stale(&[2])), "cannot read through the leader");
     }
 
     #[test]
@@ -336,7 +333,7 @@ mod tests {
         let other = Version::new("2.7.1").unwrap();
         seen.servers.get_mut(&name(2)).unwrap().health.as_mut().unwrap().version = Some(other);
         assert_eq!(step(&seen, &stale(&[1, 2])), "vault-2");
-        let held = "vault-2: it runs version 2.7.1, and the document says 2.7.2";
+        let held = "vault-2: it runs version 2.7.1, but the manifest specifies 2.7.2";
         assert_eq!(step(&seen, &stale(&[0, 1])), held);
         assert_eq!(settled(&seen, &version()).unwrap_err().to_string(), held);
         assert_eq!(settled(&healthy(), &version()), Ok(()));
@@ -349,14 +346,14 @@ mod tests {
         stuck(&mut seen, 3);
         let stale: Of = (0..4).map(|ordinal| (name(ordinal), Stale::Configuration)).collect();
         assert_eq!(step(&seen, &stale), "vault-3: its image cannot be pulled");
-        // One that has ended once is started again as it was.
+        // A server that exited once is restarted unchanged.
         let mut seen = healthy();
         let exit = Exit { code: None, signal: Some(9), reason: None, no_space: false };
         let at = seen.at;
         seen.servers.get_mut(&name(1)).unwrap().process =
             ProcessSeen::Ended { exit, at, again: at, times: 1 };
         let held = step(&seen, &[(name(1), Stale::Configuration)].into());
-        assert!(held.starts_with("vault-1: its process ended"), "{held}");
+        assert!(held.starts_with("vault-1: its process exited"), "{held}");
     }
 
     #[test]
@@ -372,7 +369,7 @@ mod tests {
         );
     }
 
-    /// Else there would be no way back from a version that serves but lags, or that nobody can unseal.
+    /// Otherwise a version that lags or cannot be unsealed could not be rolled back.
     #[test]
     fn a_server_that_is_of_no_use_is_replaced_before_all_others() {
         let mut seen = healthy();
@@ -417,10 +414,10 @@ mod tests {
     fn nothing_is_touched_that_is_not_known_to_serve() {
         let mut seen = healthy();
         seen.probe = Probe::Answered("permission denied".to_owned());
-        assert_eq!(step(&seen, &stale(&[2])), "nothing can be read through the leader");
+        assert_eq!(step(&seen, &stale(&[2])), "cannot read through the leader");
     }
 
-    /// 2.6 cannot lead on what 2.7 has written.
+    /// 2.6 cannot become leader on data written by 2.7.
     #[test]
     fn where_only_servers_are_left_that_cannot_lead_one_of_them_becomes_new() {
         let (version, stale) = (version(), stale(&[0, 1]));
@@ -455,7 +452,7 @@ mod tests {
         assert_eq!(step(&cluster(1), &stale(&[0])), "vault-0*");
     }
 
-    /// What may be the matter with a server.
+    /// Injects a fault into a server.
     fn trouble(seen: &mut Observed, ordinal: u8, kind: u8) {
         let server = seen.servers.get_mut(&name(ordinal)).unwrap();
         match kind {

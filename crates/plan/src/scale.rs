@@ -1,10 +1,8 @@
-//! More servers, or fewer: one at a time, so that there is a majority at each instant, and voters become more
-//! or fewer by one.
+//! Scaling. Servers are added or removed one at a time, so that quorum always holds.
 //!
-//! The ones to go are those that the document does not ask for, the highest first; they go before anything
-//! else changes, whatever has become of them. The ones to come do so when all that stand are what the document
-//! says: one that joins in a newer version than theirs could lead in it, and on Kubernetes pods of before may keep
-//! a zone for themselves.
+//! Surplus servers are removed before any other change, highest ordinal first, whatever their state. New servers are
+//! added only once all existing ones match the manifest: one that joins with a newer version could become leader, and
+//! on Kubernetes old pods may still claim a zone exclusively.
 
 use std::collections::BTreeSet;
 
@@ -14,12 +12,11 @@ use vaultyard_model::observed::{Observed, ServerSeen, State};
 use crate::rollout::{Next, RolloutHold, Wanted, lame, settled, sound};
 use crate::shutdown::{HandOver, hand_over};
 
-/// What must happen now because servers stand that are not wanted; `None` when there are none.
+/// Returns the next step for removing surplus servers, or `None` if there are none.
 pub(crate) fn fewer<'a>(seen: &'a Observed, wanted: Wanted<'_>) -> Option<Next<'a>> {
     let unwanted = |server: &&ServerName| !wanted.servers.contains(*server);
     let last = seen.servers.keys().rfind(unwanted);
-    // Somebody who is not there any more may be a member all the same: autopilot takes one back in that was taken
-    // out while it was about to get its vote.
+    // A deleted server may still be a raft member: autopilot re-adds one that was removed just before its promotion.
     let left_over = || {
         let members = seen.peers.iter().flatten().map(|peer| &peer.server);
         members.filter(unwanted).find(|server| !seen.servers.contains_key(*server))
@@ -38,7 +35,7 @@ pub(crate) fn fewer<'a>(seen: &'a Observed, wanted: Wanted<'_>) -> Option<Next<'
     if seen.servers.keys().filter(leads).count() > 1 {
         return Some(Next::Held(RolloutHold::TwoLeaders));
     }
-    // It begins anew and follows another one; then it can go.
+    // Restart it as a standby so that it can be removed.
     if let Some(server) = seen.servers.keys().filter(unwanted).find(leads) {
         return Some(match hand_over(seen, server, wanted.version) {
             HandOver::NotYet(why) => Next::Held(RolloutHold::NoSuccessor(why)),
@@ -53,7 +50,7 @@ pub(crate) fn fewer<'a>(seen: &'a Observed, wanted: Wanted<'_>) -> Option<Next<'
     Some(if enough { Next::Remove { server: last } } else { Next::Held(RolloutHold::NoMajority) })
 }
 
-/// The same as `next`, but for a server that is wanted and does not stand, when it is its turn.
+/// Returns `next`, or the step that adds a missing server once the rollout is otherwise done.
 pub(crate) fn more<'a>(seen: &'a Observed, wanted: Wanted<'_>, next: Next<'a>) -> Next<'a> {
     let Some(server) = missing(seen, wanted.servers) else { return next };
     match (settled(seen, wanted.version), next) {
@@ -63,7 +60,7 @@ pub(crate) fn more<'a>(seen: &'a Observed, wanted: Wanted<'_>, next: Next<'a>) -
     }
 }
 
-/// How many vote, or will: those that stand, and those that only raft still knows.
+/// Counts current and future voters: existing servers and those that remain only in raft.
 fn members(seen: &Observed) -> usize {
     let members = seen.peers.iter().flatten().map(|peer| &peer.server);
     seen.servers.len() + members.filter(|it| !seen.servers.contains_key(*it)).count()
@@ -103,7 +100,7 @@ mod tests {
         Wanted { version, servers, stale, snapshot, unfit, leaderless, hindrance }
     }
 
-    /// What comes next on the way to so many servers.
+    /// Returns the next step towards this number of servers.
     fn step(seen: &Observed, servers: u8, stale: &Of) -> String {
         let (version, servers) = (version(), names(servers));
         match next(seen, wanted(&version, &servers, stale)) {
@@ -150,7 +147,7 @@ mod tests {
         for stale in [Stale::Version, Stale::Configuration] {
             assert_eq!(step(&cluster(3), 5, &[(name(2), stale)].into()), "replace vault-2");
         }
-        // One that does not run is no reason to have more of them.
+        // No server is added while one is down.
         let mut seen = cluster(3);
         gone(&mut seen, 1);
         assert_eq!(step(&seen, 5, &Of::new()), "vault-1: its process has not been started yet");
@@ -189,7 +186,7 @@ mod tests {
         assert_eq!(step(&seen, 3, &none), "vault-1: its process has not been started yet");
         let mut seen = cluster(2);
         gone(&mut seen, 1);
-        let held = "too few servers are as they should be for one to be taken out of raft";
+        let held = "too few servers are healthy to remove one from raft";
         assert_eq!(step(&seen, 1, &none), held);
     }
 

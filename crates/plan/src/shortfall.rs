@@ -1,4 +1,4 @@
-//! What each server still lacks, as typed reasons: what `why` and `status` print.
+//! The health issues of each server, as printed by `why` and `status`.
 
 use std::fmt;
 use std::time::Duration;
@@ -8,73 +8,73 @@ use vaultyard_model::duration::Short;
 use vaultyard_model::observed::{Exit, LastEnd, Observed, Probe, ProcessSeen, ServerSeen, State};
 use vaultyard_model::{ServerName, Version};
 
-/// One reason why a server is not as it should be.
+/// One reason why a server is unhealthy.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Shortfall {
     /// Its process has not been started.
     NotStarted,
     /// Its process was stopped on request.
     Stopped,
-    /// Its process has not been started, and this is what it waits for.
+    /// Its process has not been started, for this reason.
     Held(String),
-    /// Its process ended; it is started again after a wait.
+    /// Its process exited and will be restarted after a delay.
     Ended {
-        /// How.
+        /// The exit status.
         exit: Exit,
-        /// How often in a row.
+        /// The number of consecutive exits.
         times: u32,
-        /// How long until it is started again.
+        /// The time until the restart.
         again: Duration,
     },
-    /// It does not answer though it runs, as far as can be seen; and how.
+    /// It appears to be running but does not respond. Holds the error.
     Silent(String),
     /// It does not answer, and its previous process failed a moment ago.
     Restarting(Exit),
-    /// It holds no cluster's data yet.
+    /// It has no cluster data yet.
     Uninitialised,
     /// It is sealed.
     Sealed,
-    /// It takes itself for removed from the cluster.
+    /// It reports that it was removed from the cluster.
     Removed,
-    /// It knows no leader.
+    /// It does not know of a leader.
     KnowsNoLeader,
-    /// Its log is behind: a restart of the leader now could lose the majority.
+    /// Its log is behind, so restarting the leader could lose quorum.
     Behind {
-        /// What it has applied.
+        /// Its applied index.
         applied: u64,
-        /// What the leader has committed.
+        /// The leader's commit index.
         committed: u64,
     },
-    /// Nothing shows yet that the leader reaches it: without another one there might be no majority.
+    /// The leader is not yet known to reach it, so stopping another server could lose quorum.
     Unreached,
-    /// The leader has not said what it has committed: nobody can tell whether this one is behind.
+    /// The leader's commit index is unknown, so this server may be behind.
     Ungated,
-    /// It is not in the raft configuration: it would answer, and never change again.
+    /// It is not in the raft configuration: it responds but receives no updates.
     NotMember,
-    /// The leader has not heard of it, and so would not hand it requests, or take its own from it.
+    /// The leader has had no contact with it, so requests cannot be forwarded between them.
     Unheard,
     /// It is in the raft configuration and has no vote yet.
     NotVoter,
-    /// The leader has not told the raft configuration.
+    /// The leader has not returned the raft configuration.
     VoteUnknown,
-    /// Its disk is nearly full: it cannot be counted on to keep another write.
+    /// Its disk is nearly full, so the next write may fail.
     DiskFull {
-        /// Room left, in bytes.
+        /// The free space in bytes.
         free: u64,
     },
-    /// It runs another version than the document says.
+    /// Its version differs from the manifest.
     WrongVersion {
-        /// What it runs.
+        /// The running version.
         is: Version,
-        /// What it should run.
+        /// The desired version.
         wanted: Version,
     },
-    /// It does not say which version it runs.
+    /// It does not report its version.
     VersionUnknown,
 }
 
 impl Shortfall {
-    /// Whether a server that lacks this cannot be counted on to take the leader's place now.
+    /// Returns whether this issue prevents the server from taking over as leader.
     pub fn bars_service(&self) -> bool {
         match self {
             Self::WrongVersion { .. } | Self::VersionUnknown | Self::DiskFull { .. } => false,
@@ -106,22 +106,22 @@ impl fmt::Display for Shortfall {
             Self::Stopped => f.write_str("its process was stopped"),
             Self::Held(why) => f.write_str(why),
             Self::Ended { exit, times, again } => {
-                write!(f, "its process ended ({})", ExitText(exit))?;
+                write!(f, "its process exited ({})", ExitText(exit))?;
                 if *times > 1 {
                     write!(f, ", {times} times in a row")?;
                 }
-                write!(f, "; it is started again in {}", Short(*again))
+                write!(f, "; restarting in {}", Short(*again))
             }
             Self::Silent(how) => write!(f, "it {how}"),
             Self::Restarting(exit) => {
-                write!(f, "its process ended ({}); the new one does not answer yet", ExitText(exit))
+                write!(f, "its process exited ({}); the new process is not responding yet", ExitText(exit))
             }
             Self::Uninitialised => f.write_str("it is not initialised: it has not joined yet"),
             Self::Sealed => f.write_str("it is sealed"),
             Self::Removed => f.write_str(
-                "it was removed from the cluster, and stays out until it starts again without its data",
+                "it was removed from the cluster, and cannot rejoin until it restarts without its data",
             ),
-            Self::KnowsNoLeader => f.write_str("it knows no leader yet"),
+            Self::KnowsNoLeader => f.write_str("it has not found the leader yet"),
             Self::Behind { applied, committed } => write!(
                 f,
                 "it has not caught up: it has applied {applied}, the leader has committed {committed}"
@@ -130,7 +130,7 @@ impl fmt::Display for Shortfall {
                 f.write_str("it has applied nothing new yet: the leader may not reach it")
             }
             Self::Ungated => {
-                f.write_str("it may be behind: the leader has not said what it has committed")
+                f.write_str("it may be behind: the leader has not reported its commit index")
             }
             Self::NotMember => f.write_str("it is not in the raft configuration"),
             Self::Unheard => f.write_str("the leader has no contact with it yet"),
@@ -139,17 +139,17 @@ impl fmt::Display for Shortfall {
                 f.write_str("it may not be a voter: the leader has not returned the raft configuration")
             }
             Self::DiskFull { free } => {
-                write!(f, "its disk is nearly full: {} MiB are left; make room", free >> 20)
+                write!(f, "its disk is nearly full: {} MiB left; free up space", free >> 20)
             }
             Self::WrongVersion { is, wanted } => {
-                write!(f, "it runs version {is}, and the document says {wanted}")
+                write!(f, "it runs version {is}, but the manifest specifies {wanted}")
             }
-            Self::VersionUnknown => f.write_str("it does not say which version it runs"),
+            Self::VersionUnknown => f.write_str("it does not report its version"),
         }
     }
 }
 
-/// How a process ended, in words.
+/// Displays how a process exited.
 pub struct ExitText<'a>(pub &'a Exit);
 
 impl fmt::Display for ExitText<'_> {
@@ -157,10 +157,10 @@ impl fmt::Display for ExitText<'_> {
         match (self.0.signal, self.0.code) {
             (Some(signal), _) => write!(f, "signal {signal}")?,
             (None, Some(code)) => write!(f, "exit code {code}")?,
-            (None, None) => f.write_str("it is not known how")?,
+            (None, None) => f.write_str("unknown exit status")?,
         }
         if self.0.no_space {
-            f.write_str(": no space left on its disk; make room, nothing is lost")
+            f.write_str(": no space left on its disk; free up space, no data is lost")
         } else if let Some(reason) = &self.0.reason {
             write!(f, ": {reason}")
         } else {
@@ -169,7 +169,7 @@ impl fmt::Display for ExitText<'_> {
     }
 }
 
-/// What `server` lacks, as far as it was seen; empty when it is as it should be.
+/// Returns the observed health issues of `server`; empty if it is healthy.
 pub fn of(server: &ServerName, seen: &Observed, wanted: &Version) -> Vec<Shortfall> {
     let Some(of_it) = seen.servers.get(server) else { return vec![Shortfall::NotStarted] };
     let mut all = Vec::new();
@@ -185,7 +185,7 @@ pub fn of(server: &ServerName, seen: &Observed, wanted: &Version) -> Vec<Shortfa
         }
         Err(error) => {
             all.push(Shortfall::Silent(match of_it.process {
-                ProcessSeen::Running { .. } => format!("runs but {error}"),
+                ProcessSeen::Running { .. } => format!("is running but {error}"),
                 _ => error.clone(),
             }));
             return all;
@@ -210,11 +210,10 @@ pub fn of(server: &ServerName, seen: &Observed, wanted: &Version) -> Vec<Shortfa
     all
 }
 
-/// Below this much room a server's disk counts as full: its storage grows by 16 MiB and more at a
-/// time.
+/// The free space below which a disk counts as full. Storage grows by 16 MiB or more at a time.
 pub const LEAST_FREE_BYTES: u64 = 64 << 20;
 
-/// The room that is left when it is too little.
+/// Returns the free space if it is too low.
 pub(crate) fn disk_full(of_it: &ServerSeen) -> Option<u64> {
     of_it.free_bytes.filter(|free| *free < LEAST_FREE_BYTES)
 }
@@ -234,7 +233,7 @@ fn of_process(of_it: &ServerSeen, now: Timestamp) -> Option<Shortfall> {
 /// Kubelet waits up to five minutes before it restarts a container.
 const RECENT: SignedDuration = SignedDuration::from_mins(6);
 
-/// Returns the last exit if the server failed with an error message: that says more than a refused connection.
+/// Returns the last exit if it has an error message, which is more useful than a refused connection.
 fn recent_failure(of_it: &ServerSeen, now: Timestamp) -> Option<&Exit> {
     let LastEnd { exit, at } = of_it.last_end.as_ref()?;
     let failed =
@@ -259,8 +258,7 @@ pub(crate) fn behind(of_it: &ServerSeen, seen: &Observed) -> Option<Shortfall> {
     let Some(committed) = leader.raft.as_ref().map(|raft| raft.committed) else {
         return Some(Shortfall::Ungated);
     };
-    // Both numbers were read at slightly different moments while writes go on: one that is behind
-    // by less than what a busy cluster commits in a round follows.
+    // The two indexes are read at slightly different times, so allow for what a busy cluster commits in one round.
     let follows = raft.applied.saturating_add(FOLLOWING) >= committed;
     match follows {
         false => Some(Shortfall::Behind { applied: raft.applied, committed }),
@@ -268,11 +266,11 @@ pub(crate) fn behind(of_it: &ServerSeen, seen: &Observed) -> Option<Shortfall> {
     }
 }
 
-/// How many log entries a server that follows may be behind at the moment it is asked.
+/// The number of log entries by which a healthy follower may lag.
 const FOLLOWING: u64 = 200;
 
-/// Whether it votes. That the configuration is not known counts once the login works with which it
-/// is asked for; before, the probe that cannot be read yet says more.
+/// Checks that the server is a voter. An unknown raft configuration counts only once login works; until then the
+/// failing probe is more informative.
 fn membership(server: &ServerName, seen: &Observed) -> Option<Shortfall> {
     let Some(peers) = &seen.peers else {
         return matches!(seen.probe, Probe::Read(_)).then_some(Shortfall::VoteUnknown);
@@ -299,17 +297,17 @@ pub(crate) mod tests {
         Version::new("2.7.2").unwrap()
     }
 
-    /// Three servers as they should be; the first leads.
+    /// Returns three healthy servers. The first is the leader.
     pub(crate) fn healthy() -> Observed {
         cluster(3)
     }
 
-    /// The same with another number of servers.
+    /// Returns a healthy cluster of this size.
     pub(crate) fn cluster(replicas: u8) -> Observed {
         sample::observed(replicas)
     }
 
-    /// Checks what the last server lacks after one change to a healthy cluster.
+    /// Checks the last server's issues after one change to a healthy cluster.
     fn check(change: impl FnOnce(&mut Observed), expected: &[&str]) {
         let mut seen = healthy();
         change(&mut seen);
@@ -338,13 +336,13 @@ pub(crate) mod tests {
         let killed = Exit { code: None, signal: Some(9), reason: None, no_space: false };
         check(
             |seen| last(seen).process = ended(killed.clone()),
-            &["its process ended (signal 9), 3 times in a row; it is started again in 4.0s"],
+            &["its process exited (signal 9), 3 times in a row; restarting in 4.0s"],
         );
         let full = Exit { code: Some(2), signal: None, no_space: true, ..killed };
         check(
             |seen| last(seen).process = ended(full),
-            &["its process ended (exit code 2: no space left on its disk; make room, nothing is \
-               lost), 3 times in a row; it is started again in 4.0s"],
+            &["its process exited (exit code 2: no space left on its disk; free up space, no data is \
+               lost), 3 times in a row; restarting in 4.0s"],
         );
     }
 
@@ -360,7 +358,7 @@ pub(crate) mod tests {
         check(
             |seen| failed(seen, SignedDuration::from_secs(1)),
             &[
-                "its process ended (exit code 1: cannot parse the configuration); the new one does not answer yet",
+                "its process exited (exit code 1: cannot parse the configuration); the new process is not responding yet",
             ],
         );
         check(|seen| failed(seen, RECENT), &["it refuses connections"]);
@@ -370,9 +368,9 @@ pub(crate) mod tests {
     fn a_standby_without_a_leader_does_not_pass_the_gate() {
         check(
             |seen| last(seen).raft.as_mut().unwrap().leader_address.clear(),
-            &["it knows no leader yet"],
+            &["it has not found the leader yet"],
         );
-        check(|seen| last(seen).raft = None, &["it knows no leader yet"]);
+        check(|seen| last(seen).raft = None, &["it has not found the leader yet"]);
     }
 
     #[test]
@@ -403,11 +401,11 @@ pub(crate) mod tests {
         );
         check(
             |seen| seen.servers.get_mut(&name(0)).unwrap().raft = None,
-            &["it may be behind: the leader has not said what it has committed"],
+            &["it may be behind: the leader has not reported its commit index"],
         );
         check(
             |seen| last(seen).health.as_mut().unwrap().version = None,
-            &["it does not say which version it runs"],
+            &["it does not report its version"],
         );
     }
 
@@ -425,7 +423,7 @@ pub(crate) mod tests {
     #[test]
     fn a_server_that_takes_itself_for_removed_is_told_from_a_silent_one() {
         let expected =
-            "it was removed from the cluster, and stays out until it starts again without its data";
+            "it was removed from the cluster, and cannot rejoin until it restarts without its data";
         check(|seen| last(seen).health.as_mut().unwrap().state = State::Removed, &[expected]);
     }
 
@@ -436,7 +434,7 @@ pub(crate) mod tests {
                 last(seen).free_bytes = Some(3 << 20);
                 last(seen).health.as_mut().unwrap().state = State::Sealed;
             },
-            &["its disk is nearly full: 3 MiB are left; make room", "it is sealed"],
+            &["its disk is nearly full: 3 MiB left; free up space", "it is sealed"],
         );
     }
 
@@ -445,7 +443,7 @@ pub(crate) mod tests {
         let old = Version::new("2.6.2").unwrap();
         check(
             |seen| last(seen).health.as_mut().unwrap().version = Some(old),
-            &["it runs version 2.6.2, and the document says 2.7.2"],
+            &["it runs version 2.6.2, but the manifest specifies 2.7.2"],
         );
     }
 }

@@ -1,4 +1,4 @@
-//! In which order servers are stopped, and how.
+//! The order and signals with which servers are stopped.
 
 use vaultyard_model::observed::{Observed, ServerSeen, State};
 use vaultyard_model::port::host::Signal;
@@ -9,14 +9,13 @@ use crate::shortfall;
 /// One server to stop.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Stop {
-    /// Which.
+    /// The server.
     pub server: ServerName,
-    /// How its process is ended.
+    /// The signal to send.
     pub signal: Signal,
 }
 
-/// Standbys first, the highest ordinal first; the leader last, so that leadership does not move
-/// on the way down.
+/// Returns the stop order: standbys from the highest ordinal down, then the leader, so that leadership does not move.
 pub fn order(seen: &Observed) -> Vec<Stop> {
     let leader = seen.leader();
     let mut servers: Vec<(&ServerName, &ServerSeen)> = seen.servers.iter().rev().collect();
@@ -28,31 +27,31 @@ pub fn order(seen: &Observed) -> Vec<Stop> {
     servers.into_iter().map(stop).collect()
 }
 
-/// Whether a server that is about to end has a leadership to hand over.
+/// Whether a server must hand over leadership before it stops.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum HandOver<'a> {
-    /// It does not lead: it may end at once.
+    /// It is not the leader and can stop immediately.
     Nothing,
-    /// This one can lead in its place at once.
+    /// This server can take over immediately.
     To(&'a ServerName),
-    /// It leads, and there is no other server: clients wait until it is back.
+    /// It is the only server: clients wait until it is back.
     Alone,
-    /// Not yet, and why: it must not end before there was another look.
+    /// It must not stop before the next observation, for this reason.
     NotYet(&'static str),
 }
 
-/// What `server` has to hand over, and to whom: an unsealed, caught-up voter. Without one, nobody leads
-/// for ten seconds after the leader's end, and perhaps never again.
+/// Decides whether `server` must hand over, and finds an unsealed, caught-up voter to take over. Without one, the
+/// cluster has no leader for ten seconds, or indefinitely.
 pub fn hand_over<'a>(seen: &'a Observed, server: &ServerName, wanted: &Version) -> HandOver<'a> {
     let own = seen.servers.get(server);
     match own.map(|own| (own.state(), own.pid())) {
         Some((Some(State::Active), _)) => {}
-        // On a busy machine a server that leads may answer late once.
-        Some((None, Some(_))) => return HandOver::NotYet("it does not say whether it leads"),
+        // On a busy machine, the leader may respond late once.
+        Some((None, Some(_))) => return HandOver::NotYet("it does not report whether it is the leader"),
         _ => return HandOver::Nothing,
     }
     if seen.leader() != Some(server) {
-        return HandOver::NotYet("another one answers as the leader too");
+        return HandOver::NotYet("another server also claims to be the leader");
     }
     if seen.servers.len() == 1 {
         return HandOver::Alone;
@@ -62,11 +61,10 @@ pub fn hand_over<'a>(seen: &'a Observed, server: &ServerName, wanted: &Version) 
         let lacks = shortfall::of(other, seen, wanted);
         seen.voter(other) == Some(true) && !lacks.iter().any(shortfall::Shortfall::bars_service)
     });
-    successor.map_or(HandOver::NotYet("no other server could lead at once"), HandOver::To)
+    successor.map_or(HandOver::NotYet("no other server is ready to take over"), HandOver::To)
 }
 
-/// A server that is not unsealed has nothing to hand over, and one that is joining may hang when it
-/// is asked to end.
+/// An unsealed server gets SIGTERM. Any other has nothing to hand over, and may hang on SIGTERM while joining.
 fn signal(seen: &ServerSeen) -> Signal {
     match seen.state() {
         Some(State::Uninitialised | State::Sealed | State::Removed) => Signal::Kill,
@@ -91,7 +89,7 @@ mod tests {
         assert_eq!(hand_over(&seen, &name(0), &version()), HandOver::To(&name(1)));
         seen.servers.get_mut(&name(1)).unwrap().health = Err("silent".to_owned());
         assert_eq!(hand_over(&seen, &name(0), &version()), HandOver::To(&name(2)));
-        let nobody = HandOver::NotYet("no other server could lead at once");
+        let nobody = HandOver::NotYet("no other server is ready to take over");
         seen.peers.as_mut().unwrap().iter_mut().for_each(|peer| peer.voter = false);
         assert_eq!(hand_over(&seen, &name(0), &version()), nobody);
         seen.peers = None;
@@ -110,7 +108,7 @@ mod tests {
         let mut seen = healthy();
         assert_eq!(hand_over(&seen, &name(1), &version()), HandOver::Nothing);
         seen.servers.get_mut(&name(0)).unwrap().health = Err("did not answer".to_owned());
-        let late = HandOver::NotYet("it does not say whether it leads");
+        let late = HandOver::NotYet("it does not report whether it is the leader");
         assert_eq!(hand_over(&seen, &name(0), &version()), late);
         seen.servers.get_mut(&name(0)).unwrap().process = ProcessSeen::NotStarted;
         assert_eq!(hand_over(&seen, &name(0), &version()), HandOver::Nothing);
@@ -145,7 +143,7 @@ mod tests {
         let elected = seen.servers.get_mut(&name(1)).unwrap();
         elected.health.as_mut().unwrap().state = State::Active;
         assert_eq!(names(&order(&seen)), [name(2), name(0), name(1)]);
-        let both = HandOver::NotYet("another one answers as the leader too");
+        let both = HandOver::NotYet("another server also claims to be the leader");
         assert_eq!(hand_over(&seen, &name(0), &version()), both);
     }
 }

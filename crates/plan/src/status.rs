@@ -1,4 +1,4 @@
-//! The phase of a cluster and the sentence that explains it.
+//! Computes a cluster's phase, the reason for it, and its conditions.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -20,9 +20,9 @@ use crate::production;
 use crate::shortfall::{self, ExitText, Shortfall};
 use crate::versions;
 
-/// Everything that a status is made of.
+/// The inputs to a status.
 pub struct Input<'a> {
-    /// What is wanted.
+    /// The desired state.
     pub cluster: &'a Cluster,
     /// `local` or `kubernetes`.
     pub target: &'static str,
@@ -30,29 +30,29 @@ pub struct Input<'a> {
     pub url: String,
     /// The servers, by ordinal.
     pub sites: &'a [Site],
-    /// What is.
+    /// The observed state.
     pub seen: &'a Observed,
-    /// What was.
+    /// State from earlier rounds.
     pub history: &'a History,
-    /// Whether a person wants it at rest.
+    /// Whether a user stopped the cluster.
     pub stopped: bool,
-    /// Why what keeps the cluster cannot do its work; `None` when it can.
+    /// The error that blocks reconciliation, if any.
     pub hindrance: Option<&'a str>,
-    /// What the keepers last reported.
+    /// The reconcilers' latest reports.
     pub keepers: &'a Reports,
-    /// What is known of a root token that was made from the shares and lives.
+    /// A description of the live root token generated from the shares, if any.
     pub root_token: Option<&'a str>,
     /// The certificates that were seen in handshakes.
     pub certificates: &'a BTreeMap<ServerName, CertificateStatus>,
-    /// Whether who copies the disk has both the keys and what opens them.
+    /// Whether a copy of the disk contains both the keys and their key-encryption key.
     pub key_beside_data: bool,
-    /// Why clients do not reach the leader; `None` when they do.
+    /// Why clients cannot reach the leader; `None` if they can.
     pub unreachable: Option<&'a str>,
-    /// The proxy as a line of `status`, where there is one.
+    /// The proxy's line in `status`, if there is a proxy.
     pub proxy: Option<ControllerStatus>,
 }
 
-/// The status, in the shape of `status --output json`.
+/// Builds the status, in the shape of `status --output json`.
 pub fn compose(input: Input<'_>) -> Status {
     let unsealers = input.keepers.waiting(&keepers::UNSEALER);
     let server = |site| server(site, &input, unsealers.get(&site.name));
@@ -80,7 +80,7 @@ fn server(site: &Site, input: &Input<'_>, unsealer: Option<&Waiting>) -> ServerS
     if let Probe::Failing { leader, error, .. } = &input.seen.probe
         && *leader == site.name
     {
-        why.push(format!("it leads, but fails every request: {error}"));
+        why.push(format!("it is the leader, but fails every request: {error}"));
     }
     why.extend(unsealer.map(|waiting| waiting.reason.clone()));
     ServerStatus {
@@ -106,10 +106,10 @@ fn server(site: &Site, input: &Input<'_>, unsealer: Option<&Waiting>) -> ServerS
     }
 }
 
-/// For so long a server that was killed for its memory is not well, though it is back: it goes again at the next load.
+/// How long a server counts as unhealthy after an OOM kill: the next load peak would kill it again.
 const STARVED: Duration = Duration::from_secs(300);
 
-/// That it was killed for its memory a moment ago, as kubelet says it.
+/// Describes a recent OOM kill reported by the kubelet.
 fn starved(seen: &ServerSeen, now: Timestamp) -> Option<String> {
     let end =
         seen.last_end.as_ref().filter(|end| end.exit.reason.as_deref() == Some("OOMKilled"))?;
@@ -129,7 +129,7 @@ fn phase(input: &Input<'_>, servers: &[ServerStatus]) -> (Phase, String) {
     }
     let lacking = servers.iter().find(|server| !server.why.is_empty());
     let lacking = lacking.map(|server| format!("{}: {}", server.name, server.why.join("; ")));
-    // What clients feel comes before what a single server lacks, unless that is why they feel it.
+    // Problems that affect clients come before a single server's issue, unless that issue causes them.
     let waits = |row| input.keepers.lacks(row).map(|waiting| waiting.reason);
     let led = input.history.in_service && input.seen.leader().is_some();
     let unreachable = input.unreachable.filter(|_| led);
@@ -147,7 +147,7 @@ fn phase(input: &Input<'_>, servers: &[ServerStatus]) -> (Phase, String) {
         .or_else(|| waits(&keepers::CERTIFICATES));
     let rollout = input.keepers.lacks(&keepers::ROLLOUT);
     let unready = match rollout {
-        // What is changed is not as it should be for a while, and that says less.
+        // Servers are expected to be unhealthy during a rollout, so report the rollout instead.
         Some(rollout) if !rollout.stuck && input.history.in_service => {
             return (Phase::Upgrading, rollout.reason);
         }
@@ -158,7 +158,7 @@ fn phase(input: &Input<'_>, servers: &[ServerStatus]) -> (Phase, String) {
         (None, Some(plugins)) if input.history.in_service && !plugins.stuck => {
             return (Phase::Upgrading, plugins.reason);
         }
-        // One plugin that fails keeps no cluster from coming into service.
+        // A failing plugin does not keep a new cluster from becoming ready.
         (None, Some(plugins)) if input.history.in_service || !plugins.stuck => Some(plugins.reason),
         (unready, _) => unready,
     };
@@ -171,19 +171,18 @@ fn phase(input: &Input<'_>, servers: &[ServerStatus]) -> (Phase, String) {
     }
 }
 
-/// What the declared plugins lack.
+/// Returns the outstanding problem with the declared plugins.
 fn plugins(input: &Input<'_>) -> Option<Waiting> {
     input.cluster.servers.plugins.first()?;
     let unseen = || {
-        Some(Waiting { reason: "the plugins have not been looked at yet".to_owned(), stuck: false })
+        Some(Waiting { reason: "the plugins have not been checked yet".to_owned(), stuck: false })
     };
     input.keepers.of(&keepers::PLUGINS).map_or_else(unseen, |report| report.waiting.clone())
 }
 
-/// Why a cluster that was never ready will not become it without a person. A server that is stuck
-/// is no such reason while the others can become a majority: they work without it, and may even
-/// be what it waits for. They cannot when none of them has a cluster to join and the one that
-/// is to make it is stuck.
+/// Returns why a new cluster cannot become ready without an operator. A stuck server does not count while the others
+/// can form a quorum: they work without it, and it may be waiting for them. They cannot if there is no cluster to
+/// join yet and the server that should initialise it is stuck.
 fn stuck(input: &Input<'_>) -> Option<String> {
     let servers = &input.seen.servers;
     let mut stuck = input.keepers.waiting(&keepers::UNSEALER);
@@ -201,18 +200,18 @@ fn at_rest(seen: &Observed) -> String {
     let runs = |seen: &&ServerSeen| seen.health.is_ok();
     match seen.servers.values().filter(runs).count() {
         0 => {
-            "it was stopped; data and keys are kept, and `vaultyard up` starts it again".to_owned()
+            "the cluster is stopped; data and keys are kept, and `vaultyard up` starts it again".to_owned()
         }
-        left => format!("it is being stopped: {left} of its servers still answer"),
+        left => format!("the cluster is stopping: {left} of its servers still respond"),
     }
 }
 
 fn ready_sentence(input: &Input<'_>) -> String {
-    let leader = input.seen.leader().map_or("nobody", ServerName::as_str);
+    let leader = input.seen.leader().map_or("no server", ServerName::as_str);
     let count = input.cluster.servers.replicas.count();
     match count {
-        1 => format!("1 server is unsealed; {leader} leads"),
-        _ => format!("{count} servers are unsealed, caught up and voting; {leader} leads"),
+        1 => format!("1 server is unsealed; {leader} is the leader"),
+        _ => format!("{count} servers are unsealed, caught up and voting; {leader} is the leader"),
     }
 }
 
@@ -233,14 +232,13 @@ fn unread(seen: &Observed, history: &History) -> Option<String> {
 }
 
 fn leaderless(seen: &Observed) -> Option<String> {
-    seen.leader().is_none().then(|| "nobody leads".to_owned())
+    seen.leader().is_none().then(|| "there is no leader".to_owned())
 }
 
-/// Why clients do not reach the leader: they do only when the proxy knows it. `taken` is whom the
-/// proxy takes for it.
+/// Returns why clients cannot reach the leader, if the proxy's view of the leader (`taken`) is wrong.
 pub fn proxy_errs(leader: Option<&ServerName>, taken: Option<&ServerName>) -> Option<String> {
     (taken != leader).then(|| match taken {
-        None => "the proxy knows no leader yet".to_owned(),
+        None => "the proxy has not found the leader yet".to_owned(),
         Some(other) => format!("the proxy still treats {other} as the leader"),
     })
 }
@@ -262,7 +260,7 @@ fn root_token_revoked(input: &Input<'_>) -> Condition {
             kind,
             holds: true,
             reason: "Revoked",
-            message: "logins work and no token has policy root".to_owned(),
+            message: "logins work and no token has the root policy".to_owned(),
         },
     }
 }
@@ -312,7 +310,7 @@ mod tests {
     use vaultyard_model::port::keeper::Report;
     use vaultyard_testkit::sample;
 
-    /// What the phase of a cluster depends on, as it is when all is well.
+    /// The inputs to the phase. They start out healthy.
     struct Scene {
         seen: Observed,
         history: History,
@@ -384,7 +382,7 @@ mod tests {
 
     #[test]
     fn a_healthy_cluster_is_ready() {
-        let sentence = "3 servers are unsealed, caught up and voting; vault-0 leads";
+        let sentence = "3 servers are unsealed, caught up and voting; vault-0 is the leader";
         check(|_| {}, Phase::Ready, sentence);
     }
 
@@ -402,7 +400,7 @@ mod tests {
         };
         let why = "vault-1: it was killed 20s ago because it exceeded its memory limit: raise spec.servers.resources.limits.memory";
         check(killed(20), Phase::Degraded, why);
-        let sentence = "3 servers are unsealed, caught up and voting; vault-0 leads";
+        let sentence = "3 servers are unsealed, caught up and voting; vault-0 is the leader";
         check(killed(301), Phase::Ready, sentence);
     }
 
@@ -486,7 +484,7 @@ mod tests {
                 scene.proxy_leader = None;
             },
             Phase::Initialising,
-            "nobody leads",
+            "there is no leader",
         );
     }
 
@@ -594,7 +592,7 @@ mod tests {
                 scene.seen.probe = Probe::NotTried;
             },
             Phase::Pending,
-            "vault-0: it runs but cannot be reached",
+            "vault-0: it is running but cannot be reached",
         );
     }
 }

@@ -1,7 +1,7 @@
-//! Which version of the servers may follow which, and what cannot be undone then.
+//! Decides which server version changes are supported, and which are irreversible.
 //!
-//! What is known is a [`table`] of data, in which each line names its source. What no line says is refused: where
-//! a server leads that cannot read what another has written, nobody leads any more.
+//! The facts are in a [`table`] whose rows cite their sources. Any change without a row is rejected: a leader that
+//! cannot read another version's data leaves the cluster without a leader.
 
 mod removed;
 pub mod table;
@@ -21,17 +21,17 @@ pub use self::vulnerable::{Vulnerable, outdated, vulnerable};
 const RESTORE: &str =
     "the only rollback is a snapshot from before the upgrade: `vaultyard rollback --restore`";
 
-/// What a change of version is.
+/// The reversibility of a version change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Passage {
-    /// Each of the two leads on what the other has written: the way back is the way there.
+    /// Each version can be leader on the other's data, so a rollback is an ordinary rollout.
     BothWays,
-    /// Once the newer one has led, the older one cannot lead any more, or was never seen to: the way back is a snapshot
-    /// from before the first change of leader.
+    /// Once the newer version has been leader, the older one cannot be, or is not known to. A rollback needs a
+    /// snapshot from before the first leader change.
     OneWay,
 }
 
-/// Why one version may not follow another.
+/// An unsupported version change.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Refused {
     from: Version,
@@ -44,18 +44,18 @@ pub struct Refused {
 enum Why {
     /// The newer minor writes what the older one cannot read.
     Older,
-    /// An earlier patch level, which was never seen to lead on what the later one writes.
+    /// An earlier patch release that is not known to read the later one's data.
     Unproven,
-    /// Servers of the two do not work side by side.
+    /// The two versions cannot run in one cluster.
     Broken(&'static Way),
-    /// No line says anything.
+    /// The table has no row for this change.
     Unknown,
 }
 
-/// What it is to go from one version to another of the same software.
+/// Classifies a change between two versions of the same software.
 ///
 /// # Errors
-/// [`Refused`], with the ways that are open instead.
+/// Returns [`Refused`], which lists the supported upgrades.
 pub fn passage(software: Software, from: &Version, to: &Version) -> Result<Passage, Refused> {
     let refused = |why, open| Refused { from: from.clone(), to: to.clone(), why, open };
     if from.minor() == to.minor() {
@@ -82,7 +82,7 @@ pub fn passage(software: Software, from: &Version, to: &Version) -> Result<Passa
     Err(refused(why, open))
 }
 
-/// Whether two patch levels of one minor were seen to lead on what the other has written.
+/// Returns whether two patch releases of one minor version are known to read each other's data.
 fn is_proven(software: Software, one: &Version, other: &Version) -> bool {
     let patches = (one.patch().min(other.patch()), one.patch().max(other.patch()));
     let is_pair = |pair: &table::Pair| {
@@ -91,15 +91,14 @@ fn is_proven(software: Software, one: &Version, other: &Version) -> bool {
     PAIRS.iter().any(is_pair)
 }
 
-/// Why no server may come to `to` while one of the version `led_by` leads: it could not read what that
-/// writes.
+/// Returns why no server may move to `to` while the leader runs `led_by`: it could not read the leader's data.
 pub fn barred(software: Software, led_by: &Version, to: &Version) -> Option<String> {
     let refused = passage(software, led_by, to).err()?;
-    Some(format!("a server of {led_by} leads: {refused}; declare {led_by} again"))
+    Some(format!("the leader runs {led_by}: {refused}; set the version back to {led_by}"))
 }
 
-/// Those of the `running` servers that cannot lead any more since the `last` change, which need not be the one that is declared
-/// now.
+/// Returns the `running` servers that cannot be leader since the `last` change, which may differ from the declared
+/// one.
 pub fn unfit<'a>(
     software: Software,
     last: Option<&VersionChange>,
@@ -109,40 +108,40 @@ pub fn unfit<'a>(
     running.filter(|(_, runs)| is_unfit(runs)).map(|(server, _)| server.clone()).collect()
 }
 
-/// Whether a later version has led, and has written what a server of this one cannot read. One that was only never seen to
-/// lead then may do so: it is not ended while it does.
+/// Returns whether a later version has been leader and written data that `version` cannot read. A version that is
+/// merely untested may be leader, and is not stopped for it.
 fn is_unfit(software: Software, change: &VersionChange, version: &Version) -> bool {
     let towards = &change.towards;
     let cannot = || passage(software, towards, version).is_err_and(|it| it.why != Why::Unproven);
     change.led && version < towards && cannot()
 }
 
-/// Why there is no way back by declaring the version of before.
+/// The reason why declaring the previous version cannot roll back.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum NoWayBack {
-    /// The version that is declared was not the end of a change.
+    /// The declared version is not the target of the last change.
     NotChanged {
-        /// What the last change was to.
+        /// The target of the last change.
         towards: Version,
-        /// What is declared.
+        /// The declared version.
         declared: Version,
     },
-    /// The version of before is a newer one: the last change was a way back itself.
+    /// The previous version is newer: the last change was itself a rollback.
     Forward {
-        /// What the change was to.
+        /// The target of the change.
         towards: Version,
-        /// What it was from.
+        /// The previous version.
         before: Version,
     },
-    /// The new version has written what the old one cannot read, or was never seen to.
+    /// The new version has written data that the old one cannot read, or is not known to.
     Passed {
-        /// What the change was to.
+        /// The target of the change.
         towards: Version,
-        /// Why what was before may not follow it.
+        /// Why the previous version cannot follow it.
         refused: Box<Refused>,
-        /// The snapshot that the change is bound to, if one was wanted.
+        /// The snapshot for the change, if one was requested.
         snapshot: Option<String>,
-        /// When that was taken, or would have been.
+        /// When the snapshot was taken, or would have been.
         taken: Timestamp,
     },
 }
@@ -151,30 +150,30 @@ impl Display for NoWayBack {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::NotChanged { towards, declared } => {
-                write!(f, "the last change of version was to {towards}, and {declared} is declared")
+                write!(f, "the last version change was to {towards}, but {declared} is declared")
             }
             Self::Forward { towards, before } => write!(
                 f,
-                "the last change of version was back from {before} to {towards}; `vaultyard upgrade --to {before}` \
-                 goes forward again"
+                "the last version change was a rollback from {before} to {towards}; run \
+                 `vaultyard upgrade --to {before}` to upgrade again"
             ),
             Self::Passed { towards, refused, snapshot, taken } => {
                 let to = &refused.to;
                 let why = if refused.why == Why::Unproven { "is not known to" } else { "cannot" };
-                write!(f, "cannot roll back: {towards} has led, and {to} {why} read its data. ")?;
+                write!(f, "cannot roll back: {towards} has been leader, and {to} {why} read its data. ")?;
                 match snapshot {
                     Some(snapshot) => write!(
                         f,
-                        "The old data is in the snapshot {snapshot} of {taken:.0}; restoring it loses everything that was written after it"
+                        "The old data is in snapshot {snapshot}, taken at {taken:.0}; restoring it loses all later writes"
                     ),
-                    None => write!(f, "No snapshot was taken before the upgrade of {taken:.0}"),
+                    None => write!(f, "No snapshot was taken before the upgrade at {taken:.0}"),
                 }
             }
         }
     }
 }
 
-/// The version to declare in place of `declared`, to undo this change.
+/// Returns the version to declare instead of `declared` to undo this change.
 ///
 /// # Errors
 /// [`NoWayBack`].
@@ -186,7 +185,7 @@ pub fn way_back(
     let VersionChange { from, towards, snapshot, taken, .. } = change;
     let not_changed =
         || NoWayBack::NotChanged { towards: towards.clone(), declared: declared.clone() };
-    // Of several, the newest is what an earlier change was on its way to.
+    // If there are several, the newest was the target of an earlier change.
     let before = from.last().filter(|_| towards == declared).ok_or_else(not_changed)?;
     if before > towards {
         return Err(NoWayBack::Forward { towards: towards.clone(), before: before.clone() });
@@ -227,15 +226,15 @@ impl Display for Refused {
             }
             Why::Broken(Way { goes, source, .. }) => {
                 let why = goes.err().unwrap_or_default();
-                write!(f, "{old} and {to} do not work side by side: {why} ({source})")?;
+                write!(f, "{old} and {to} cannot run in one cluster: {why} ({source})")?;
             }
-            Why::Unknown => write!(f, "no way from {old} to this version is known")?,
+            Why::Unknown => write!(f, "there is no known upgrade path from {old} to this version")?,
         }
         let open: Vec<_> = open.iter().map(Release::to_string).collect();
         if open.is_empty() {
-            write!(f, "; from {old} it is open to later releases of {old}")
+            write!(f, "; {old} can be upgraded to later releases of {old}")
         } else {
-            write!(f, "; from {old} it is open to {}", open.join(", "))
+            write!(f, "; {old} can be upgraded to {}", open.join(", "))
         }
     }
 }
@@ -256,8 +255,8 @@ mod tests {
         assert_eq!(barred("2.6.2", "2.7.2"), None);
         assert_eq!(barred("2.7.2", "2.7.1"), None);
         let why = barred("2.7.2", "2.6.2").unwrap();
-        assert!(why.starts_with("a server of 2.7.2 leads: 2.6 cannot read data"), "{why}");
-        assert!(why.ends_with("; declare 2.7.2 again"), "{why}");
+        assert!(why.starts_with("the leader runs 2.7.2: 2.6 cannot read data"), "{why}");
+        assert!(why.ends_with("; set the version back to 2.7.2"), "{why}");
     }
 
     #[test]
@@ -332,13 +331,13 @@ mod tests {
 
     #[test]
     fn what_is_refused_says_which_way_is_open() {
-        let broken = "2.5 and 2.6.2 do not work side by side: they forward requests to each other by \
-                      different names (openbao#3899); from 2.5 it is open to 2.6.3 or later, 2.7";
+        let broken = "2.5 and 2.6.2 cannot run in one cluster: they forward requests to each other by \
+                      different names (openbao#3899); 2.5 can be upgraded to 2.6.3 or later, 2.7";
         assert_eq!(bao("2.5.3", "2.6.2").unwrap_err(), broken);
         let unknown =
-            "no way from 2.5 to this version is known; from 2.5 it is open to 2.6.3 or later, 2.7";
+            "there is no known upgrade path from 2.5 to this version; 2.5 can be upgraded to 2.6.3 or later, 2.7";
         assert_eq!(bao("2.5.3", "2.8.0").unwrap_err(), unknown);
-        let nowhere = "no way from 2.7 to this version is known; from 2.7 it is open to later releases of 2.7";
+        let nowhere = "there is no known upgrade path from 2.7 to this version; 2.7 can be upgraded to later releases of 2.7";
         assert_eq!(bao("2.7.2", "2.8.0").unwrap_err(), nowhere);
         let older = format!("2.6 cannot read data that 2.7 has written; {RESTORE}");
         assert_eq!(bao("2.7.2", "2.6.2").unwrap_err(), older);

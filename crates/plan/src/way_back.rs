@@ -1,4 +1,4 @@
-//! What it takes to undo a change once it is complete.
+//! Classifies the rollback of a completed change.
 
 use std::fmt::{self, Display};
 
@@ -11,23 +11,23 @@ use crate::versions::{self, Passage};
 /// The class of a rollback.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum WayBack {
-    /// The servers go on running.
+    /// The servers keep running.
     Reload,
-    /// They are replaced once more.
+    /// The servers are replaced again.
     Restart,
     /// The old version cannot read what the new one writes.
     Restore {
-        /// The old and the new one.
+        /// The old and the new version.
         versions: [Version; 2],
-        /// What is kept of the data before.
+        /// The backup taken before the change.
         kept: Before,
     },
-    /// The old document would be refused.
+    /// The old manifest would be rejected.
     None(Box<Fault>),
 }
 
 impl WayBack {
-    /// From `new` back to `old`.
+    /// Classifies the rollback from `new` to `old`.
     pub fn between(old: &Cluster, new: &Cluster, other_images: bool) -> Self {
         let (before, after) = (&old.servers.version, &new.servers.version);
         if before != after && versions::passage(new.servers.software, after, before).is_err() {
@@ -47,12 +47,12 @@ impl WayBack {
         }
     }
 
-    /// Whether nothing is lost by it.
+    /// Returns whether the rollback loses no data.
     pub fn is_safe(&self) -> bool {
         matches!(self, Self::Reload | Self::Restart)
     }
 
-    /// In one word.
+    /// Returns the one-word name of the class.
     pub fn class(&self) -> &'static str {
         match self {
             Self::Reload => "reload",
@@ -68,16 +68,16 @@ impl Display for WayBack {
         match self {
             Self::Reload => f.write_str("no server is restarted, and nothing is lost"),
             Self::Restart => {
-                f.write_str("what has changed is replaced once more, and nothing is lost")
+                f.write_str("the changed components are replaced again, and nothing is lost")
             }
             Self::Restore { versions: [before, after], kept: Before::Snapshot } => write!(
                 f,
-                "{before} cannot follow {after}; `rollback --restore` restores the snapshot from before the change, and loses all that was written since"
+                "{after} cannot be downgraded to {before}; `rollback --restore` restores the snapshot from before the change and loses all later writes"
             ),
             Self::Restore { versions: [before, after], kept } => {
                 f.write_str(&proposal::way_back(before, after, Passage::OneWay, *kept))
             }
-            Self::None(fault) => write!(f, "it would be refused, since {fault}"),
+            Self::None(fault) => write!(f, "a rollback would be refused: {fault}"),
         }
     }
 }

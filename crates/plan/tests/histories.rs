@@ -1,5 +1,5 @@
-//! Plays hundreds of histories of a cluster that dies, lags, wedges and lies about time, and
-//! checks what must hold of every remedy.
+//! Simulates hundreds of cluster histories with crashes, lag, deadlocks and clock jumps, and checks the invariants of
+//! every remedy.
 
 #![allow(clippy::unwrap_used, reason = "names and versions written here are right")]
 
@@ -26,7 +26,7 @@ enum Life {
 }
 
 fn life() -> impl Strategy<Value = Life> {
-    // A state mostly lasts, so that waits come to their end now and then.
+    // States usually persist, so that timeouts sometimes expire.
     prop_oneof![
         4 => Just(Life::Answers(State::Standby)),
         2 => Just(Life::Answers(State::Active)),
@@ -71,10 +71,10 @@ fn server(life: Life, pid: u32, at: Timestamp) -> ServerSeen {
 #[derive(Debug, Clone)]
 struct Stretch {
     lives: [Life; 3],
-    /// The process ids: another one is a process that was started since.
+    /// The process ids. A different id means that the process was restarted.
     pids: [u32; 3],
     seconds: u64,
-    /// By how many seconds the clock is set when it begins.
+    /// The clock jump at its start, in seconds.
     clock_jumps: i64,
     wedged: bool,
 }
@@ -92,7 +92,7 @@ fn stretch() -> impl Strategy<Value = Stretch> {
         })
 }
 
-/// What a checker remembers on its own, apart from the planner's history.
+/// The checker's own state, independent of the planner's history.
 #[derive(Default)]
 struct Witness {
     leaderless: Option<Duration>,
@@ -132,7 +132,7 @@ impl Witness {
         }
     }
 
-    /// Panics when the remedy is not one that this witness would allow.
+    /// Panics if the remedy is not justified.
     fn judges(&self, seen: &Observed, remedy: &Remedy) {
         let lasted = |since: Duration| seen.uptime - since;
         let of_it = &seen.servers[&remedy.server];

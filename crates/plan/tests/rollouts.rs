@@ -1,5 +1,5 @@
-//! Plays hundreds of rollouts in clusters whose servers die, are sealed, lag, lie, lose their data and their vote, and
-//! whose leader moves by itself, and checks what must hold of every step; left alone, each comes to its end.
+//! Simulates hundreds of rollouts in which servers crash, seal, lag, misreport, lose data or votes, and leadership
+//! moves. Checks the invariants of every step, and that each rollout completes once the faults stop.
 
 #![allow(clippy::unwrap_used, reason = "names and versions written here are right")]
 
@@ -13,15 +13,15 @@ use vaultyard_model::{ClusterName, ServerName, Version};
 use vaultyard_plan::rollout::{Next, Wanted, next};
 use vaultyard_testkit::sample;
 
-/// So many rounds without another event are enough for any rollout of five servers.
+/// Enough fault-free rounds for any rollout of five servers.
 const CALM: usize = 120;
 
-/// How long one takes.
+/// The duration of one round.
 const ROUND: Duration = Duration::from_secs(2);
-/// So many are longer than whatever the planner waits for.
+/// A number of rounds that exceeds every planner timeout.
 const LONG: u32 = 40;
 
-/// What befalls a server in one round.
+/// An event that affects a server in one round.
 #[derive(Debug, Clone, Copy)]
 enum Event {
     Dies,
@@ -53,14 +53,14 @@ fn event() -> impl Strategy<Value = Option<(Event, usize)>> {
     prop::option::weighted(0.3, (prop::sample::select(all.to_vec()), 0..5_usize))
 }
 
-/// How a server really is.
+/// The true state of a server.
 #[derive(Debug, Clone, Copy)]
 struct Member {
     stale: Option<Stale>,
-    /// For how many rounds its process is away still, and how often it ended.
+    /// The remaining rounds of downtime, and the number of exits.
     away: (u8, u32),
     sealed: bool,
-    /// How much is committed that it has not applied.
+    /// The number of committed entries that it has not applied.
     behind: u64,
     votes: bool,
 }
@@ -71,13 +71,13 @@ impl Member {
         self.away.0 == 0 && !self.sealed && self.behind == 0 && self.votes
     }
 
-    /// One round later, when nothing befalls it: it is started, unsealed, catches up, and gets its vote. One
-    /// without a vote may have no data either, and has both of whoever leads.
+    /// Advances one fault-free round: the server starts, unseals, catches up, then becomes a voter. A non-voter may
+    /// also have no data, and needs a leader for both.
     fn heals(&mut self, is_led: bool) {
         if self.away.0 > 0 {
             self.away.0 -= 1;
         } else if !self.votes && !is_led {
-            // Nobody takes it in.
+            // There is no leader to join.
         } else if self.sealed {
             self.sealed = false;
         } else if self.behind > 0 {
@@ -95,18 +95,18 @@ impl Member {
 struct World {
     members: Vec<Member>,
     leader: Option<usize>,
-    /// Who says something else than is true, for one round.
+    /// The servers that misreport their state for one round.
     silent: Option<usize>,
     boasts: Option<usize>,
-    /// For how many rounds whoever leads cannot read the probe.
+    /// The remaining rounds in which the leader cannot read the probe.
     unread: u32,
     snapshot: bool,
-    /// Whether those of the old version cannot lead on what one of the new version has written, and whether one has.
+    /// Whether the upgrade is irreversible, and whether the new version has been leader.
     one_way: bool,
     new_led: bool,
-    /// For how many rounds nobody has led, since a server was replaced.
+    /// The rounds without a leader since a server was replaced.
     leaderless: u32,
-    /// How often leadership moved by itself, and how often because of a step.
+    /// The number of unplanned and planned leader changes.
     moved: usize,
     handed_over: usize,
 }
@@ -144,7 +144,7 @@ impl World {
             let whom = whom % self.members.len();
             let voters =
                 (0..).zip(&self.members).filter(|(it, member)| *it != whom && member.votes);
-            // What most of them have lost nobody brings back.
+            // Data that a majority has lost cannot be recovered.
             let others_suffice = voters.count() > self.members.len() / 2;
             let can_lead = self.can_lead(whom);
             let member = &mut self.members[whom];
@@ -158,7 +158,7 @@ impl World {
                     member.ends(1);
                     member.votes = false;
                 }
-                // Who leads would have to take its own.
+                // The leader would have to demote itself.
                 Event::LosesItsVote => member.votes &= !is_led || self.leader == Some(whom),
                 Event::SaysNothing => self.silent = Some(whom),
                 Event::SaysThatItLeads => self.boasts = Some(whom).filter(|_| member.is_well()),
@@ -172,7 +172,7 @@ impl World {
         self.elects();
     }
 
-    /// Whoever leads and is away or sealed leads no more; a majority elects another one in the next round.
+    /// A leader that is down or sealed loses leadership. A quorum elects another in the next round.
     fn elects(&mut self) {
         match self.leader {
             Some(leader) if self.members[leader].away.0 > 0 || self.members[leader].sealed => {
@@ -182,7 +182,7 @@ impl World {
             None if self.well().len() > self.members.len() / 2 => {
                 let mut able = self.well();
                 able.retain(|it| self.can_lead(*it));
-                // Nobody knows who is elected.
+                // The winner is arbitrary.
                 self.leader = able.get(self.moved % able.len().max(1)).copied();
             }
             None => {}
@@ -240,7 +240,7 @@ impl World {
         seen
     }
 
-    /// What the planner wants of what is seen, held against what is true, and done; whether nothing is left to do.
+    /// Checks the planner's next step against the true state and applies it. Returns whether the rollout is done.
     fn is_done(&mut self) -> bool {
         let (seen, version) = (self.seen(), Version::new("2.7.2").unwrap());
         let stale: BTreeMap<ServerName, Stale> = (0..)
@@ -289,7 +289,7 @@ impl World {
         assert!(self.snapshot || stale == Stale::Configuration, "no snapshot leads back");
         assert_eq!(leads, self.leader == Some(server), "it leads, or it does not");
         if member.away.0 > 0 || self.members.len() == 1 {
-            // Its end costs nothing, or there is no other way.
+            // Stopping it costs nothing, or there is no alternative.
             return;
         }
         if self.leader.is_none() {
@@ -312,7 +312,7 @@ fn name(ordinal: u8) -> ServerName {
 
 fn stale() -> impl Strategy<Value = Vec<Stale>> {
     let kind = prop_oneof![Just(Stale::Version), Just(Stale::Configuration)];
-    // One change is about all of them, as a rule.
+    // A change usually affects all servers.
     (prop_oneof![Just(1_usize), Just(3), Just(5)], kind)
         .prop_map(|(servers, kind)| vec![kind; servers])
 }

@@ -1,4 +1,4 @@
-//! What all keepers of a cluster last reported, and what is said of them by that.
+//! The latest reports of a cluster's reconcilers, and the status derived from them.
 
 use std::collections::BTreeMap;
 
@@ -8,12 +8,12 @@ use vaultyard_model::status::{Condition, ControllerStatus};
 
 use super::{ALL, Row, Told};
 
-/// One report of each keeper, or of each server's.
+/// One report per reconciler, or per reconciler and server.
 #[derive(Debug, Clone, Default)]
 pub struct Reports(BTreeMap<&'static str, Vec<(Option<ServerName>, Report)>>);
 
 impl Reports {
-    /// Adds what a keeper has reported; `server` is whose it is, where each has one.
+    /// Adds a report. `server` is set for reconcilers that run per server.
     pub fn add(&mut self, row: &'static Row, server: Option<ServerName>, report: Report) {
         if row.quiet && report.waiting.is_none() && report.found.is_none() {
             return;
@@ -21,20 +21,20 @@ impl Reports {
         self.0.entry(row.name).or_default().push((server, report));
     }
 
-    /// The report that speaks for all of this row: the first that lacks something. `None` where there is no such keeper.
+    /// Returns the first report with a problem, or else the latest successful one. `None` if the row has no reports.
     pub fn of(&self, row: &Row) -> Option<&Report> {
         let all = || self.0.get(row.name).into_iter().flatten().map(|(_, report)| report);
         let lacking = all().find(|report| report.lacks().is_some());
         lacking.or_else(|| all().max_by_key(|report| report.last_success))
     }
 
-    /// What is not as this keeper keeps it; `None` also where there is no such keeper.
+    /// Returns the reconciler's outstanding problem. `None` if it has none or does not run.
     pub fn lacks(&self, row: &Row) -> Option<Waiting> {
         let report = self.of(row)?;
         if row.trusted { report.waiting.clone() } else { report.lacks() }
     }
 
-    /// What the keeper of each server waits for.
+    /// Returns what each server's reconciler is waiting for.
     pub fn waiting(&self, row: &Row) -> BTreeMap<ServerName, Waiting> {
         let all = self.0.get(row.name).into_iter().flatten();
         let waits = |(server, report): &(Option<ServerName>, Report)| {
@@ -43,13 +43,13 @@ impl Reports {
         all.filter_map(waits).collect()
     }
 
-    /// The lines of `status`.
+    /// Returns the reconciler lines of `status`.
     pub fn controllers(&self) -> Vec<ControllerStatus> {
         let told = ALL.iter().filter(|row| row.told != Told::Within);
         told.filter_map(|row| Some(self.of(row)?.status(row.name))).collect()
     }
 
-    /// The conditions of all keepers that have one.
+    /// Returns the conditions of all reconcilers that have one.
     pub fn conditions(&self) -> Vec<Condition> {
         ALL.iter().filter_map(|row| self.condition(row)).collect()
     }

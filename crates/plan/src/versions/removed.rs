@@ -1,5 +1,5 @@
-//! What a later version does not have any more. Servers skip mounts of such a kind, with no more than a line in the log:
-//! whoever logs in there is locked out, and only a snapshot leads back.
+//! Auth methods and secrets engines that a later version removes. Servers skip such mounts with only a log line: their
+//! users are locked out, and rolling back requires a snapshot.
 
 use std::collections::BTreeSet;
 use std::fmt::{self, Display};
@@ -21,12 +21,12 @@ fn between(
         .filter(move |row| row.software == software && from < row.since && row.since <= to)
 }
 
-/// Whether it matters what is mounted when servers come from one version to another.
+/// Returns whether any built-in mount type is removed between the two versions.
 pub fn removes_any(software: Software, from: &Version, to: &Version) -> bool {
     between(software, from, to).next().is_some()
 }
 
-/// Whether the old version must get the plugins of the new document before the new version comes.
+/// Returns whether the new plugins must be rolled out on the old version before the upgrade.
 pub fn plugins_come_first(old: &Servers, new: &Servers) -> bool {
     removes_any(new.software, &old.version, &new.version) && coming(old, new).next().is_some()
 }
@@ -40,12 +40,12 @@ fn coming<'a>(old: &Servers, new: &'a Servers) -> impl Iterator<Item = &'a Plugi
 pub struct Lost {
     to: Version,
     mounts: Vec<Mount>,
-    /// What `spec.servers.plugins` lacks for them, a line each.
+    /// The entries to add to `spec.servers.plugins` for them, one per line.
     pub entries: BTreeSet<String>,
 }
 
-/// Those among `mounts`, if any. What a plugin does is not lost with the server's own, nor what one will do that
-/// [comes first](plugins_come_first).
+/// Returns the `mounts` that the new version would skip. Mounts that run a plugin, or will run one that is
+/// [rolled out first](plugins_come_first), are not affected.
 pub fn lost(old: &Servers, new: &Servers, mut mounts: Vec<Mount>) -> Option<Lost> {
     let (software, from, to) = (new.software, &old.version, &new.version);
     mounts.retain(|mount| !coming(old, new).any(|it| mount.is_of(it.kind, it.name.as_str())));

@@ -1,20 +1,20 @@
-//! What is known of the releases of the servers, as data. Each line names its source: what was read, or the try that has
-//! shown it. What no line says is not known, and is refused.
+//! Known facts about server releases. Each row cites its source: a document or a test. Version changes without a row
+//! are rejected.
 
 use jiff::civil::{Date, date};
 use vaultyard_model::{Minor, Software};
 
 use super::Passage;
 
-/// When these lines were last held against what the makers of the servers have published.
+/// The date when this table was last checked against upstream publications.
 pub const AS_OF: Date = date(2026, 12, 21);
 
-/// The releases of a minor from this patch level on.
+/// The releases of a minor version, starting at a patch level.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Release {
-    /// Which releases.
+    /// The minor version.
     pub minor: Minor,
-    /// The first of them.
+    /// The first patch level.
     pub patch: u64,
 }
 
@@ -22,29 +22,29 @@ const fn release(major: u64, minor: u64, patch: u64) -> Release {
     Release { minor: Minor::new(major, minor), patch }
 }
 
-/// What it is to go from one minor to another.
+/// An upgrade path between two minor versions.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Way {
-    /// Of which software.
+    /// The software.
     pub software: Software,
-    /// From every release of this one.
+    /// The starting minor version, at any patch level.
     pub from: Minor,
-    /// To these, where no line names later ones of the same minor.
+    /// The target releases, unless another row covers later patches of the same minor version.
     pub to: Release,
-    /// What it is, or why servers of the two do not work side by side.
+    /// The reversibility, or why the two versions cannot run in one cluster.
     pub goes: Result<Passage, &'static str>,
-    /// Where that is known from.
+    /// The source of this row.
     pub source: &'static str,
 }
 
-/// Between minors.
+/// The known paths between minor versions.
 pub const WAYS: [Way; 4] = [
     Way {
         software: Software::OpenBao,
         from: Minor::new(2, 6),
         to: release(2, 7, 0),
         goes: Ok(Passage::OneWay),
-        // Afterwards the older ones end their turn as leader with "failed to load response wrapping policy".
+        // Afterwards, older servers give up leadership with "failed to load response wrapping policy".
         source: "tried with 2.6.1, 2.6.2 and 2.7.2 while clients wrote",
     },
     Way {
@@ -70,57 +70,57 @@ pub const WAYS: [Way; 4] = [
     },
 ];
 
-/// Of which any later minor of the same major version may follow, and where that is known from.
+/// Software that can be upgraded to any later minor of the same major version, with the source.
 pub const LATER_MINORS: [(Software, &str); 1] = [(
     Software::Vault,
     "developer.hashicorp.com/vault/docs, \"Upgrading Vault\" and \"HA installations\"; tried with 1.21.0 and 1.21.1 alone",
 )];
 
-/// Two patch levels of one minor that each lead on what the other has written. A later one may always follow an earlier
-/// one; that the earlier one can come back is promised by nobody ("may not cleanly downgrade": OpenBao's documentation, "Run
-/// OpenBao on Kubernetes", upgrading).
+/// Two patch releases of one minor version that can each be leader on the other's data. Patch upgrades are always
+/// allowed, but downgrades are not guaranteed ("may not cleanly downgrade": OpenBao's documentation, "Run OpenBao on
+/// Kubernetes", upgrading).
 #[derive(Debug)]
 pub struct Pair {
-    /// Of which software.
+    /// The software.
     pub software: Software,
-    /// Of which minor.
+    /// The minor version.
     pub minor: Minor,
-    /// The two, the earlier one first.
+    /// The two patch levels, earlier first.
     pub patches: (u64, u64),
-    /// Where that is known from.
+    /// The source of this row.
     pub source: &'static str,
 }
 
-/// Every pair that was seen to go both ways.
+/// The pairs that were tested in both directions.
 pub const PAIRS: [Pair; 2] = [
     Pair {
         software: Software::OpenBao,
         minor: Minor::new(2, 7),
         patches: (1, 2),
-        source: "the end-to-end tests go there and back while clients write",
+        source: "the end-to-end tests upgrade and roll back while clients write",
     },
     Pair {
         software: Software::Vault,
         minor: Minor::new(1, 21),
         patches: (0, 1),
-        source: "the end-to-end tests go there and back while clients write",
+        source: "the end-to-end tests upgrade and roll back while clients write",
     },
 ];
 
-/// Releases that mend vulnerabilities.
+/// Releases that fix vulnerabilities.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Mended {
-    /// Of which software.
+    /// The software.
     pub software: Software,
-    /// The first release of each minor without them, the earlier minors first. Earlier minors that are not named have them.
+    /// The first fixed release of each minor version, in ascending order. Earlier minor versions are affected.
     pub since: &'static [Release],
-    /// Which.
+    /// The advisories.
     pub what: &'static str,
-    /// Where that is known from.
+    /// The source of this row.
     pub source: &'static str,
 }
 
-/// The newest first.
+/// The known security fixes, newest first.
 pub const MENDED: [Mended; 5] = [
     Mended {
         software: Software::OpenBao,
@@ -155,22 +155,22 @@ pub const MENDED: [Mended; 5] = [
     },
 ];
 
-/// What the servers' program does not have any more from a minor on.
+/// Built-in mount types that a minor version removes.
 #[derive(Debug)]
 pub struct Removed {
-    /// Of which software.
+    /// The software.
     pub software: Software,
-    /// The first minor without it.
+    /// The first minor version without them.
     pub since: Minor,
-    /// The kinds of login methods, as the server calls them.
+    /// The auth method types, as the server names them.
     pub logins: &'static [&'static str],
-    /// The kinds of secret engines.
+    /// The secrets engine types.
     pub engines: &'static [&'static str],
-    /// Where that is known from.
+    /// The source of this row.
     pub source: &'static str,
 }
 
-/// All of it.
+/// All known removals.
 pub const REMOVED: [Removed; 1] = [Removed {
     software: Software::OpenBao,
     since: Minor::new(2, 7),

@@ -1,5 +1,5 @@
-//! Which versions have known vulnerabilities, and which release mends them. A note, never a refusal: where a mended
-//! program is to be had from is not for the planner to know.
+//! Known vulnerabilities and the releases that fix them. They cause only a warning, because the planner cannot know
+//! whether a fixed binary is available to the user.
 
 use std::fmt::{self, Display};
 
@@ -9,7 +9,7 @@ use vaultyard_model::{Software, Version};
 
 use super::table::{AS_OF, MENDED, Mended, Release};
 
-/// For so many days the table is taken for complete.
+/// The number of days for which the table counts as current.
 const FRESH_DAYS: i64 = 180;
 
 /// A version with known vulnerabilities.
@@ -19,11 +19,11 @@ pub struct Vulnerable {
     version: Version,
     mended: Release,
     newest: &'static Mended,
-    /// Whether earlier releases have mended others.
+    /// Whether earlier releases fixed further vulnerabilities of this version.
     others: bool,
 }
 
-/// What is known against a version, if anything.
+/// Returns the known vulnerabilities of a version, if any.
 pub fn vulnerable(software: Software, version: &Version) -> Option<Vulnerable> {
     let of_software = MENDED.iter().filter(|row| row.software == software);
     let mut rows = of_software.filter_map(|row| Some((row, mended(row, version)?)));
@@ -32,7 +32,7 @@ pub fn vulnerable(software: Software, version: &Version) -> Option<Vulnerable> {
     Some(Vulnerable { software, version: version.clone(), mended, newest, others })
 }
 
-/// The release that mends it for whoever runs this version: of the same minor, else of the next one.
+/// Returns the release that fixes `row` for this version: in the same minor version, or else the next.
 fn mended(row: &Mended, version: &Version) -> Option<Release> {
     let has = Release { minor: version.minor(), patch: version.patch() };
     row.since.iter().copied().find(|since| since.minor >= has.minor).filter(|since| has < *since)
@@ -46,16 +46,16 @@ impl Display for Vulnerable {
             f,
             "{software} {minor}.{patch} is available and fixes vulnerabilities of {version}: {what}"
         )?;
-        if *others { f.write_str("; it has older ones too") } else { Ok(()) }
+        if *others { f.write_str("; it also has older vulnerabilities") } else { Ok(()) }
     }
 }
 
-/// What there is to say of the table itself at this date: that it is old.
+/// Returns a warning if the table is outdated on this date.
 pub fn outdated(today: Date) -> Option<String> {
     let is_old = AS_OF.saturating_add(FRESH_DAYS.days()) < today;
     is_old.then(|| {
         format!(
-            "the built-in list of versions and their vulnerabilities is of {AS_OF}; a later Vaultyard has a newer one"
+            "the built-in list of versions and vulnerabilities dates from {AS_OF}; upgrade Vaultyard for a newer one"
         )
     })
 }
@@ -79,7 +79,7 @@ mod tests {
         for (version, mended) in [("2.7.1", "2.7.3"), ("2.6.5", "2.6.6"), ("2.5.5", "2.6.6")] {
             let said = of(Software::OpenBao, version).unwrap();
             assert!(said.starts_with(&format!("openbao {mended} is available")), "{said}");
-            assert_eq!(said.ends_with("; it has older ones too"), version != "2.6.5", "{said}");
+            assert_eq!(said.ends_with("; it also has older vulnerabilities"), version != "2.6.5", "{said}");
         }
     }
 
