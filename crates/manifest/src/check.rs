@@ -1,5 +1,4 @@
-//! Whether a document has the shape it should have. Looks at every part, whatever is wrong with the
-//! others, and hands on the parts that are right.
+//! Structural validation of a document. Reports every error and passes on the valid parts.
 
 mod plain;
 
@@ -18,8 +17,8 @@ use crate::node::{Entry, Node, Scalar, Value, field, item};
 use crate::report::Report;
 use crate::shape::{Field, Integer, Kind, Object, Shape, Support, Text};
 
-/// What was written in a document of this kind. Fields that are wrong are left out, so that their
-/// defaults stand for them; required ones have their stand-in. `None` when nothing can be made of it.
+/// Returns the document's valid values. Invalid fields are omitted so that their defaults apply, or replaced by their
+/// placeholder if required. Returns `None` if the document is unusable.
 pub(crate) fn check(
     root: &Node,
     kind: DocumentKind,
@@ -29,7 +28,7 @@ pub(crate) fn check(
     Check { whole: kind.shape(), target, report }.read(kind.shape(), root, "")
 }
 
-/// The document with these values.
+/// Deserializes the values into the document type.
 pub(crate) fn typed<T: DeserializeOwned>(
     values: Json,
     root: &Node,
@@ -38,7 +37,7 @@ pub(crate) fn typed<T: DeserializeOwned>(
     match serde_json::from_value(values) {
         Ok(document) => Some(document),
         Err(error) => {
-            // The shape comes from the same types, so this is a fault of ours; still no panic.
+            // The shape is derived from the same types, so this is a bug. Report it instead of panicking.
             let finding = report.add(root.at, "", Problem::WrongValue);
             finding.found = Some("a document that cannot be read".to_owned());
             finding.hint = Some(error.to_string());
@@ -112,7 +111,7 @@ impl Check<'_, '_> {
         Some(Json::Object(values))
     }
 
-    /// The value of a field that exists.
+    /// Reads the value of a known field.
     fn field(&mut self, of: &Field, entry: &Entry, path: &str) -> Option<Json> {
         let path = field(path, &entry.key);
         if !self.is_supported(of.shape.support) {
@@ -126,7 +125,7 @@ impl Check<'_, '_> {
             let finding = self.report.add(entry.at, &path, Problem::WrongValue);
             finding.found = Some("nothing".to_owned());
             finding.allowed = Some(of.shape.allowed());
-            finding.hint = Some("write a value, or leave the key out".to_owned());
+            finding.hint = Some("set a value, or remove the key".to_owned());
             return None;
         }
         self.read(&of.shape, &entry.value, &path)
@@ -138,8 +137,7 @@ impl Check<'_, '_> {
         finding.allowed = Some(required.shape.allowed());
     }
 
-    /// Exactly one of the fields must be given. That none is, is said only when nothing else is wrong
-    /// with what was written.
+    /// Checks that exactly one field is set. An empty choice is reported only if the object has no other error.
     fn one_of(&mut self, shape: &Shape, node: &Node, known: &[&Entry], path: &str) {
         if let [first, others @ ..] = known {
             for other in others {
@@ -153,12 +151,12 @@ impl Check<'_, '_> {
             finding.allowed = Some(shape.allowed());
             let has_default = shape.default.is_some();
             let hint =
-                if has_default { "leave the field out to have its default" } else { "give one" };
+                if has_default { "omit the field to use its default" } else { "set one of them" };
             finding.hint = Some(hint.to_owned());
         }
     }
 
-    /// A field that does not exist. Tells which one was meant.
+    /// Reports an unknown field and returns the closest known name.
     fn unknown<'o>(&mut self, object: &'o Object, entry: &Entry, path: &str) -> Option<&'o str> {
         let meant = nearest(&entry.key, object.fields.iter().map(|field| field.name.as_str()));
         let elsewhere = || {
@@ -244,14 +242,14 @@ impl Check<'_, '_> {
                 let finding = self.report.add(node.at, path, problem);
                 finding.found = Some(written.to_owned());
                 finding.hint = meant_for(word.support);
-                // What is allowed here and what elsewhere would stand side by side.
+                // Omit the allowed values if the hint names another target: the two would conflict.
                 finding.allowed = finding.hint.is_none().then(|| shape.allowed());
                 return None;
             }
         } else if !text.words.is_empty() {
             let usable = text.words.iter().filter(|word| word.support != Support::Planned);
             let words: Vec<&str> = usable.map(|word| word.word.as_str()).collect();
-            // A single word stands in the message already.
+            // If only one value is allowed, the message already names it.
             let several = words.len() > 1;
             let hint = did_you_mean(written, words).filter(|_| several);
             self.wrong(shape, node, path).hint = hint;
@@ -286,7 +284,7 @@ impl Check<'_, '_> {
         }
     }
 
-    /// A value that is handed to the server: anything that JSON can hold.
+    /// Reads a value that is passed to the server: any JSON value.
     fn free(&mut self, node: &Node, path: &str) -> Option<Json> {
         if let Some(ambiguity) = ambiguity(node) {
             let finding = self.report.add(node.at, path, Problem::WrongValue);
@@ -334,7 +332,7 @@ impl Check<'_, '_> {
         Problem::NotSupported { target: self.target }
     }
 
-    /// A finding for a value that is not allowed.
+    /// Adds a finding for an invalid value.
     fn wrong(&mut self, shape: &Shape, node: &Node, path: &str) -> &mut crate::Finding {
         let finding = self.report.add(node.at, path, Problem::WrongValue);
         finding.found = Some(node.shown());
@@ -342,7 +340,7 @@ impl Check<'_, '_> {
         finding
     }
 
-    /// The same, when no more can be said.
+    /// Like `wrong`, when no specific hint is known. Always returns `None`.
     fn refuse(&mut self, shape: &Shape, node: &Node, path: &str) -> Option<Json> {
         let hint = match (&shape.kind, &node.value) {
             (Kind::List { .. }, Value::Plain(text) | Value::Quoted(text)) => {
@@ -355,7 +353,7 @@ impl Check<'_, '_> {
     }
 }
 
-/// Whether a text lies within the bounds of its field.
+/// Returns whether the value is within its field's bounds.
 fn within(text: &Text, written: &str) -> bool {
     let measure = |written: &str| text.format.and_then(|format| format.measure(written));
     let bound = |bound: &Option<String>| bound.as_deref().and_then(measure);
@@ -366,7 +364,7 @@ fn within(text: &Text, written: &str) -> bool {
         && bound(&text.most).is_none_or(|most| size <= most)
 }
 
-/// A scalar as JSON, when JSON can hold it.
+/// Converts a scalar to JSON, if JSON can represent it.
 fn json(scalar: Scalar<'_>) -> Option<Json> {
     match scalar {
         Scalar::Null => Some(Json::Null),
@@ -377,11 +375,11 @@ fn json(scalar: Scalar<'_>) -> Option<Json> {
     }
 }
 
-/// Where something is supported that is not everywhere.
+/// Returns the hint for a field or value that only one target supports.
 fn meant_for(support: Support) -> Option<String> {
     match support {
-        Support::LocalOnly => Some("it is for target local".to_owned()),
-        Support::KubernetesOnly => Some("it is for target kubernetes".to_owned()),
+        Support::LocalOnly => Some("it requires target local".to_owned()),
+        Support::KubernetesOnly => Some("it requires target kubernetes".to_owned()),
         Support::Everywhere | Support::Planned => None,
     }
 }

@@ -1,4 +1,4 @@
-//! A document that was found right, as the cluster that it declares.
+//! Converts a validated `VaultCluster` document to the model's `Cluster`.
 
 mod certificates;
 mod dns;
@@ -25,7 +25,7 @@ use crate::node::Node;
 use crate::report::Report;
 use crate::scalar::{Misread, Written};
 
-/// The cluster; `None` when something is wrong that the check did not report before.
+/// Converts the document. On failure, adds a finding unless one was already reported.
 pub(crate) fn settle(
     document: &VaultCluster,
     root: &Node,
@@ -34,7 +34,7 @@ pub(crate) fn settle(
     settled(cluster(document), root, report)
 }
 
-/// What was made of a document; `None` when something is wrong that the check did not report before.
+/// Unwraps a conversion result. On failure, adds a finding unless one was already reported.
 pub(crate) fn settled<T>(
     made: Result<T, Misread>,
     root: &Node,
@@ -82,7 +82,7 @@ fn servers(servers: &Servers) -> Result<cluster::Servers, Misread> {
         Software::Vault => vaultyard_model::Software::Vault,
     };
     let mut plugins = servers.plugins.iter().map(plugins::plugin).collect::<Result<Vec<_>, _>>()?;
-    // Another order restarts no server.
+    // Sorted so that reordering the list does not restart the servers.
     plugins.sort_by_cached_key(cluster::Plugin::file);
     Ok(cluster::Servers {
         software,
@@ -105,7 +105,7 @@ fn servers(servers: &Servers) -> Result<cluster::Servers, Misread> {
     })
 }
 
-/// What each server is given on Kubernetes.
+/// Converts the servers' resource requests and limits.
 pub(crate) fn resources(resources: &Resources) -> Result<cluster::Resources, Misread> {
     let Resources { requests, limits } = resources;
     Ok(cluster::Resources {
@@ -117,7 +117,7 @@ pub(crate) fn resources(resources: &Resources) -> Result<cluster::Resources, Mis
     })
 }
 
-/// Where the keys are kept, and where the snapshots are.
+/// Returns the key store and the snapshot store.
 pub(crate) fn stores(spec: &Spec, name: &ClusterName) -> Result<[cluster::Store; 2], Misread> {
     Ok([keys::keys(&spec.keys, name)?.store, snapshots(&spec.snapshots, name)?.store])
 }
@@ -140,7 +140,7 @@ fn optional<T: Readable>(written: &Option<Written<T>>) -> Result<Option<T>, Misr
     written.as_ref().map(Written::value).transpose()
 }
 
-/// A setting of the server. Numbers that are neither 64-bit integers nor finite do not get here.
+/// Converts a server setting. Validation has already rejected numbers that are neither `i64` nor finite.
 fn value(json: &Json) -> Value {
     match json {
         Json::Null => Value::Null,

@@ -1,4 +1,4 @@
-//! The documents of delivery that were found right, as the model has them.
+//! Converts validated `Pipeline` and `Verification` documents to the model.
 
 mod pipeline;
 mod verification;

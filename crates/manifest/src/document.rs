@@ -1,18 +1,18 @@
-//! The types of the documents. They are the one description of every field: its name, its type, its
-//! default, its bounds and its words (the doc comment, which `explain` and the schemas show).
+//! The document types: the single source of every field's name, type, default, bounds and description (its doc
+//! comment, which `explain` and the schemas show).
 //!
 //! Schema extensions that the shape understands:
 //!
-//! | extension | says |
+//! | extension | meaning |
 //! |---|---|
-//! | `x-vaultyard-support` | `planned`: known, refused on every target; `local`, `kubernetes`: refused elsewhere |
-//! | `x-vaultyard-format` | the form of a text |
-//! | `x-vaultyard-least`, `-most` | bounds of a duration or an amount |
-//! | `x-vaultyard-default` | a default that depends on other fields, in words |
-//! | `x-vaultyard-why` | why values out of bounds are refused |
-//! | `x-vaultyard-stand-in` | what a required field counts as while it is wrong |
-//! | `x-vaultyard-one-of` | exactly one of the fields is given |
-//! | `x-vaultyard-rules` | rules between fields for the API server: pairs of an expression and a text |
+//! | `x-vaultyard-support` | `planned`: rejected on every target; `local`, `kubernetes`: rejected on the other |
+//! | `x-vaultyard-format` | the format of a string |
+//! | `x-vaultyard-least`, `-most` | bounds of a duration or quantity |
+//! | `x-vaultyard-default` | a description of a default that depends on other fields |
+//! | `x-vaultyard-why` | the reason for the bounds |
+//! | `x-vaultyard-stand-in` | the placeholder for a required field that is missing or invalid |
+//! | `x-vaultyard-one-of` | exactly one of the fields must be set |
+//! | `x-vaultyard-rules` | cross-field rules for the API server: pairs of a CEL expression and a message |
 
 mod certificates;
 mod dns;
@@ -81,9 +81,8 @@ pub(crate) struct Metadata {
     /// cannot be changed later.
     #[schemars(extend("x-vaultyard-stand-in" = "vault"))]
     pub(crate) name: Written<ClusterName>,
-    /// The namespace on Kubernetes. The servers and proxies run there; the controllers run in a
-    /// second one, whose name ends in `-operations`. Default: the cluster's name. Ignored on
-    /// one machine.
+    /// The Kubernetes namespace of the servers and proxies. The controllers run in a second namespace with the suffix
+    /// `-operations`. Default: the cluster's name. Ignored on one machine.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) namespace: Option<Written<Namespace>>,
     /// Labels for your own use. Vaultyard ignores them.
@@ -98,10 +97,10 @@ pub(crate) struct Metadata {
 #[derive(Debug, Default, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 pub(crate) struct Spec {
-    /// The servers: software, version, number, zones and storage.
+    /// The servers: software, version, replicas, zones and storage.
     pub(crate) servers: Servers,
-    /// Auto-unseal: the seal that unseals the servers when they start. `spec.keys` then keeps
-    /// the recovery keys. They do not unseal servers; they are used to create root tokens.
+    /// Auto-unseal: the seal that unseals the servers when they start. `spec.keys` then applies to the recovery keys,
+    /// which generate root tokens but cannot unseal servers.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "none: Vaultyard unseals the servers"))]
     pub(crate) seal: Option<Seal>,
@@ -116,7 +115,7 @@ pub(crate) struct Spec {
     pub(crate) keys: Keys,
     /// Scheduled snapshots, and where snapshots are stored.
     pub(crate) snapshots: Snapshots,
-    /// Who issues the certificates.
+    /// The certificate issuers.
     pub(crate) certificates: Certificates,
     /// DNS names of the cluster.
     pub(crate) dns: Dns,
@@ -129,14 +128,13 @@ pub(crate) struct Spec {
     /// Settings for all objects and pods on Kubernetes, named as in a pod. Ignored on one
     /// machine.
     pub(crate) kubernetes: Kubernetes,
-    /// Files with `VaultSettings` documents (policies, auth methods, secret engines), relative
-    /// to this one.
+    /// Files with `VaultSettings` documents (policies, auth methods, secrets engines), relative to this file.
     pub(crate) settings: Vec<Planned>,
     /// Where images come from, and which checks they must pass.
     pub(crate) images: Images,
 }
 
-/// The value of a field that a later version implements. It is refused before it is read.
+/// The value of a field reserved for a later version. Validation rejects it before deserialization.
 #[derive(Debug, Deserialize, Serialize)]
 pub(crate) struct Planned;
 

@@ -1,4 +1,4 @@
-//! Changes one value of a document and nothing else: comments, order and layout are the person's.
+//! Edits a single value in a document, preserving comments, order and formatting.
 
 use vaultyard_model::{Cluster, Namespace, Version};
 
@@ -8,39 +8,38 @@ use crate::node::{Node, Value};
 use crate::source::Source;
 use crate::{Findings, Target, parse, stream, yaml};
 
-/// Where the version stands, or belongs.
+/// The path of the object that holds the version.
 const SERVERS: &str = "spec.servers";
 
-/// Why a document cannot be changed by us.
+/// An error from editing a document.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum EditError {
-    /// It was wrong before.
+    /// The document was already invalid.
     #[error(transparent)]
     Wrong(#[from] Findings),
-    /// Its layout leaves no place that is surely the right one.
-    #[error("there is no sure place for the {what} in {file}: write {path} yourself")]
+    /// The document's layout has no unambiguous place for the value.
+    #[error("cannot set the {what} in {file} automatically: set {path} manually")]
     NoPlace {
         /// The file.
         file: String,
-        /// What has none.
+        /// The name of the value.
         what: &'static str,
-        /// Where it belongs.
+        /// The path of the field.
         path: &'static str,
     },
-    /// It is of another namespace, and says so.
-    #[error("{file} names the namespace {written:?} in metadata.namespace, which is not {asked:?}")]
+    /// The document specifies a different namespace.
+    #[error("cannot use namespace {asked:?}: {file} sets metadata.namespace to {written:?}")]
     OtherNamespace {
         /// The file.
         file: String,
-        /// What stands in it.
+        /// The namespace in the document.
         written: String,
-        /// What was asked for.
+        /// The requested namespace.
         asked: String,
     },
 }
 
-/// The document with this version of the servers. What it declares is otherwise the same, which is
-/// seen by reading it again.
+/// Returns the document with the server version changed. Re-parses it to verify that nothing else changed.
 ///
 /// # Errors
 /// [`EditError`]
@@ -59,10 +58,10 @@ pub fn with_version(
     edited.ok_or_else(|| EditError::NoPlace { file: file.to_owned(), what, path })
 }
 
-/// The document in this namespace: as it is where it names that itself.
+/// Returns the document with this namespace, unchanged if it already specifies it.
 ///
 /// # Errors
-/// [`EditError`], also when it names another one.
+/// [`EditError`], including when it specifies a different namespace.
 pub fn with_namespace(
     file: &str,
     text: &str,
@@ -93,8 +92,8 @@ pub fn with_namespace(
     }
 }
 
-/// The document after a change, if that makes it declare just what is `wanted`. `edit` is told whether it is the only one of
-/// its file.
+/// Returns the edited document if it parses to exactly `wanted`. The second argument of `edit` is whether the file has
+/// only one document.
 fn edited(
     file: &str,
     text: &str,
@@ -111,13 +110,13 @@ fn edited(
     Ok(edited.filter(|text| parse(file, text, target).is_ok_and(|declared| declared == *wanted)))
 }
 
-/// What is written where.
+/// A text edit.
 enum Edit {
-    /// In place of what stands there.
+    /// Replaces the value at this position.
     Instead(At, String),
-    /// A value under these keys, before the entry that begins there: in the braces that it lies in, or on lines of its own.
+    /// Inserts a value under these keys, before the entry at this position: inline in a flow map, or on its own line.
     Before(At, &'static [&'static str], String),
-    /// At the end.
+    /// Appends to the end.
     Behind(String),
 }
 
@@ -131,7 +130,7 @@ fn edit(root: &Node, version: &Version) -> Option<Edit> {
     };
     let within_servers =
         first(SERVERS).map(|at| Edit::Before(at, &["version"], version.to_string()));
-    // What is written may lie in braces, where lines mean nothing.
+    // The existing entries may be in a flow map, where line breaks have no meaning.
     let within_spec =
         || first("spec").map(|at| Edit::Before(at, &["servers", "version"], version.to_string()));
     within_servers.or_else(|| match root.at_path(SERVERS) {
@@ -146,7 +145,7 @@ fn appended(root: &Node, version: &Version) -> Option<Edit> {
 }
 
 impl Edit {
-    /// The text after it.
+    /// Applies the edit to the text.
     fn made_in(self, text: &str) -> Option<String> {
         match self {
             Self::Instead(at, new) => {
@@ -183,7 +182,7 @@ impl Edit {
     }
 }
 
-/// Where a place is in the text, in bytes.
+/// Converts a position to a byte offset.
 fn offset(text: &str, at: At) -> Option<usize> {
     let line: usize = text.split_inclusive('\n').take(at.line.checked_sub(1)?).map(str::len).sum();
     let column = text[line..].char_indices().nth(at.column.checked_sub(1)?)?.0;
@@ -279,7 +278,7 @@ mod tests {
     fn what_leaves_no_sure_place_is_left_to_the_person() {
         for spec in ["spec: {}\n", "spec: {servers: {}}\n", "spec:\n"] {
             let refused = edited(spec).unwrap_err().to_string();
-            assert!(refused.contains("write spec.servers.version yourself"), "{spec:?} {refused}");
+            assert!(refused.contains("set spec.servers.version manually"), "{spec:?} {refused}");
         }
         assert!(matches!(edited("spec: {server: 1}\n"), Err(EditError::Wrong(_))));
     }

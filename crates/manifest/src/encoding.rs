@@ -1,32 +1,32 @@
-//! How the text of a file is written as bytes: UTF-8, or the UTF-16 of Windows' tools.
+//! File encodings: UTF-8, or the UTF-16 that Windows tools write.
 
 use std::borrow::Cow;
 
-/// What YAML allows (1.2, section 5.2), but for UTF-32, which no editor writes.
+/// An encoding allowed by YAML 1.2 (section 5.2), except UTF-32, which no editor writes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Encoding {
-    /// Of everybody else.
+    /// UTF-8.
     Utf8,
-    /// Of PowerShell's `>` and of Notepad's "Unicode".
+    /// UTF-16, as written by PowerShell's `>` and Notepad's "Unicode".
     Utf16 {
-        /// Whether the larger byte comes first.
+        /// Whether the most significant byte comes first.
         big_endian: bool,
         /// Whether a byte order mark comes before the text.
         mark: bool,
     },
 }
 
-/// A text, as far as it can be read.
+/// The decodable prefix of a file.
 pub(crate) struct Decoded<'a> {
-    /// In UTF-8, unless the file is said to be and is not.
+    /// The text in UTF-8. A UTF-8 file is passed through unvalidated.
     pub(crate) bytes: Cow<'a, [u8]>,
-    /// Whether UTF-16 that is none follows.
+    /// Whether invalid UTF-16 follows.
     pub(crate) broken: bool,
 }
 
 impl Encoding {
-    /// That of a file with these bytes: told by its mark, else by the zero that each ASCII character has in UTF-16, and a
-    /// document begins with one.
+    /// Detects the encoding from the byte order mark, or else from the zero byte that the document's first (ASCII)
+    /// character has in UTF-16.
     #[must_use]
     pub fn of(bytes: &[u8]) -> Self {
         let utf16 = |big_endian, mark| Self::Utf16 { big_endian, mark };
@@ -39,7 +39,7 @@ impl Encoding {
         }
     }
 
-    /// The text of these bytes; `None` when they are none in this encoding. A mark of UTF-8 stays in it.
+    /// Decodes the bytes, or returns `None` if they are invalid. A UTF-8 byte order mark is preserved.
     #[must_use]
     pub fn decode(self, bytes: &[u8]) -> Option<String> {
         let Decoded { bytes, broken } = self.read(bytes);
@@ -65,7 +65,7 @@ impl Encoding {
         Decoded { bytes: Cow::Owned(text.into_bytes()), broken }
     }
 
-    /// The bytes of a file with this text.
+    /// Encodes the text.
     #[must_use]
     pub fn encode(self, text: &str) -> Vec<u8> {
         let Self::Utf16 { big_endian, mark } = self else {
@@ -111,7 +111,7 @@ mod tests {
             bytes.extend(broken);
             assert_eq!(encoding.decode(&bytes), None);
             let said = parse("file", &bytes, Target::Local).unwrap_err().to_string();
-            assert!(said.starts_with("file:2:4: is UTF-16 text that is broken here"), "{said}");
+            assert!(said.starts_with("file:2:4: is not valid UTF-16"), "{said}");
         }
     }
 }

@@ -1,4 +1,4 @@
-//! What every field is for, for people at a terminal.
+//! Field documentation for `vaultyard explain`.
 
 use std::fmt;
 
@@ -12,7 +12,7 @@ use crate::shape::{self, Kind, Object, Shape, Support};
 /// The width of a line of text, in characters.
 const WIDTH: usize = 80;
 
-/// Everything there is to say about a field.
+/// The documentation of a field.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Explanation {
     /// The kind of the document.
@@ -21,56 +21,56 @@ pub struct Explanation {
     pub path: String,
     /// `integer`, `string`, `boolean`, `Object`, `[]string`, ...
     pub kind: String,
-    /// Whether it must be given.
+    /// Whether the field is required.
     pub required: bool,
-    /// What it is when it is not given.
+    /// The default value.
     pub default: Option<String>,
-    /// Which values are allowed, and why others are not.
+    /// The allowed values.
     pub allowed: Option<String>,
-    /// Why values out of bounds are refused.
+    /// The reason for the bounds.
     pub why: Option<String>,
-    /// Where it can be used, when that is not everywhere.
+    /// Where the field is supported, if not everywhere.
     pub support: Option<&'static str>,
     /// Paragraphs, separated by empty lines.
     pub description: String,
-    /// The fields or words within it.
+    /// The nested fields or enum values.
     pub fields: Vec<Field>,
 }
 
-/// A field of what is explained, or a word that may stand there.
+/// A nested field or enum value.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Field {
     /// Its name.
     pub name: String,
-    /// Its type; empty for a word.
+    /// Its type; empty for an enum value.
     pub kind: String,
-    /// Whether it must be given.
+    /// Whether it is required.
     pub required: bool,
-    /// Where it can be used, when that is not everywhere.
+    /// Where it is supported, if not everywhere.
     pub support: Option<&'static str>,
-    /// The first sentence about it.
+    /// The first sentence of its description.
     pub summary: String,
 }
 
-/// A path that leads nowhere.
+/// A path that matches no field.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("no field {path:?}: {parent} has no {name:?}")]
 pub struct UnknownPath {
     /// The path that was asked for.
     pub path: String,
-    /// How far it leads.
+    /// The longest prefix of the path that exists.
     pub parent: String,
-    /// The part that is not there.
+    /// The unknown path segment.
     pub name: String,
     /// What to do.
     pub hint: String,
 }
 
-/// Explains the field at `path`: `spec.keys`, `vaultcluster.spec.keys`, `pipeline.spec.environments`, or nothing for the
-/// document. Without the kind of a document it is a field of a `VaultCluster`.
+/// Explains the field at `path`: `spec.keys`, `vaultcluster.spec.keys`, `pipeline.spec.environments`, or empty for the
+/// whole document. A path without a document kind refers to `VaultCluster`.
 ///
 /// # Errors
-/// [`UnknownPath`] with the nearest right word.
+/// [`UnknownPath`] with the closest valid name.
 pub fn explain(path: &str) -> Result<Explanation, UnknownPath> {
     let FieldReached { document, path, shape, required } = FieldReached::at(path)?;
     let (default, allowed) = (default(shape), allowed(shape));
@@ -88,10 +88,10 @@ pub fn explain(path: &str) -> Result<Explanation, UnknownPath> {
     })
 }
 
-/// Every field at and below `path`, one a line, with its type and default.
+/// Lists every field at and below `path`, one per line, with its type and default.
 ///
 /// # Errors
-/// [`UnknownPath`] with the nearest right word.
+/// [`UnknownPath`] with the closest valid name.
 pub fn outline(path: &str) -> Result<String, UnknownPath> {
     let FieldReached { document, shape, .. } = FieldReached::at(path)?;
     let mut lines = Vec::new();
@@ -124,7 +124,7 @@ fn outline_of(
     }
 }
 
-/// What has the fields: of a list, each of its entries. Only the page about the `VaultCluster` does without those.
+/// Returns the shape whose fields to list: for a list, its entry, except in a `VaultCluster`.
 fn within(document: DocumentKind, shape: &Shape) -> &Shape {
     match &shape.kind {
         Kind::List { entry, .. } if document != DocumentKind::Cluster => entry,
@@ -132,7 +132,7 @@ fn within(document: DocumentKind, shape: &Shape) -> &Shape {
     }
 }
 
-/// How far a path was followed.
+/// The field reached while resolving a path.
 struct FieldReached {
     document: DocumentKind,
     path: String,
@@ -173,19 +173,19 @@ impl FieldReached {
     }
 }
 
-/// What to do about a name that is near none of the fields.
+/// Returns the hint for a name that resembles none of the fields.
 fn elsewhere(document: DocumentKind, name: &str, parent: &str, known: &[shape::Field]) -> String {
     match (document.shape().paths_to(name).first(), known) {
-        (Some(path), _) => format!("there is {path}"),
+        (Some(path), _) => format!("did you mean {path}?"),
         (None, []) => format!("{parent} has no fields"),
         (None, fields) => {
             let names: Vec<&str> = fields.iter().map(|field| field.name.as_str()).collect();
-            format!("it has {}", names.join(", "))
+            format!("valid fields: {}", names.join(", "))
         }
     }
 }
 
-/// The names in a path without brackets, and the kind of the document, which may stand at its head.
+/// Splits a path into the document kind, which is an optional prefix, and field names without indices.
 fn names(path: &str) -> (DocumentKind, Vec<&str>) {
     let without_brackets = |name: &str| name.find('[').unwrap_or(name.len());
     let names = path.split('.').map(move |name| &name[..without_brackets(name)]);
@@ -218,7 +218,7 @@ fn kind(shape: &Shape) -> String {
     }
 }
 
-/// The default as it would be written; of a choice of fields, the one that is taken.
+/// Formats the default value. For a one-of object, returns the name of the default field.
 fn default(shape: &Shape) -> Option<String> {
     if let Some(words) = &shape.default_in_words {
         return Some(words.clone());
@@ -321,8 +321,8 @@ impl fmt::Display for Field {
     }
 }
 
-/// The text in lines of at most [`WIDTH`] characters, the first behind `first`, the others behind
-/// `others`. A word that is longer has a line of its own.
+/// Wraps the text at [`WIDTH`] characters, prefixing the first line with `first` and the rest with `others`. A longer
+/// word gets its own line.
 fn wrapped(text: &str, first: &str, others: &str) -> String {
     let mut lines = vec![first.to_owned()];
     let mut begun = false;

@@ -1,4 +1,4 @@
-//! What is wrong with a document, where, and what would be right.
+//! Validation errors, with their position and a hint.
 
 use std::fmt;
 
@@ -15,7 +15,7 @@ const LONGEST_VALUE: usize = 60;
 /// How many findings are printed; the rest are counted.
 const MOST_PRINTED: usize = 30;
 
-/// A place in a file.
+/// A position in a file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct At {
     /// From 1.
@@ -33,7 +33,7 @@ impl At {
     }
 }
 
-/// One thing that is wrong with a document.
+/// A validation error in a document.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Finding {
     /// The name of the file as it was given.
@@ -42,23 +42,23 @@ pub struct Finding {
     pub line: usize,
     /// The column, from 1, in characters.
     pub column: usize,
-    /// Which document of the file, from 1; `None` when the file holds only one.
+    /// The 1-based document number; `None` if the file has only one document.
     pub document: Option<usize>,
     /// The field: `spec.keys.threshold`; empty when it is the file as a whole.
     pub path: String,
     /// What is wrong.
     pub problem: Problem,
-    /// What was found, as a person would write it.
+    /// The value found, formatted for display.
     pub found: Option<String>,
-    /// What is allowed there.
+    /// The allowed values.
     pub allowed: Option<String>,
-    /// What to do.
+    /// How to fix the error.
     pub hint: Option<String>,
     /// The line itself.
     pub excerpt: Option<Excerpt>,
 }
 
-/// The kinds of things that can be wrong.
+/// The kind of a validation error.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Problem {
     /// The file, or a part of it, cannot be read at all.
@@ -73,13 +73,13 @@ pub enum Problem {
         /// Where the first one begins.
         first: usize,
     },
-    /// The file declares nothing of the kind that was asked for.
+    /// The file has no document of the requested kind.
     #[error("declares no {kind}")]
     NoDocument {
         /// The kind.
         kind: &'static str,
     },
-    /// The file declares more than one of the kind that was asked for.
+    /// The file has more than one document of the requested kind.
     #[error("declares a second {kind} (the first begins on line {first})")]
     SecondDocument {
         /// The kind.
@@ -90,45 +90,45 @@ pub enum Problem {
     /// No field has this name.
     #[error("unknown field")]
     UnknownField,
-    /// The same key, or the same entry of a list, stands twice.
-    #[error("given twice; the first is on line {first}")]
+    /// A duplicate key or list entry.
+    #[error("is a duplicate; first specified on line {first}")]
     GivenTwice {
-        /// Where the first one stands.
+        /// The line of the first occurrence.
         first: usize,
     },
-    /// A field that is needed is not there.
+    /// A required field is missing.
     #[error("is missing")]
     Missing,
-    /// Of two or more fields that exclude each other more than one was given.
-    #[error("excludes {other:?}, which is given on line {line}")]
+    /// More than one of several mutually exclusive fields is set.
+    #[error("cannot be used with {other:?} (line {line})")]
     Excludes {
         /// The other field.
         other: String,
-        /// Where it stands.
+        /// The line of the other field.
         line: usize,
     },
-    /// Not the type, or not one of the values, that is allowed there.
-    #[error("wrong value")]
+    /// The value has the wrong type or is not allowed.
+    #[error("invalid value")]
     WrongValue,
-    /// A word that is known, for something that does not exist yet there.
+    /// A known field or value that the target does not support.
     #[error("not supported by this version on target {target}")]
     NotSupported {
-        /// Where the cluster was to run.
+        /// The deployment target.
         target: Target,
     },
     /// A server setting that Vaultyard sets itself.
     #[error("is set by Vaultyard")]
     SetByVaultyard,
-    /// Fields that do not go together.
+    /// A violated cross-field rule of a `VaultCluster`.
     #[error(transparent)]
     Rule(#[from] Rule),
-    /// The same, in the documents of delivery.
+    /// A violated cross-field rule of a `Pipeline` or `Verification`.
     #[error(transparent)]
     Delivery(#[from] DeliveryRule),
 }
 
 impl Problem {
-    /// The same, with the lines that it names counted from a later one.
+    /// Subtracts `lines` from the line numbers that the problem refers to.
     pub(crate) fn moved_up(self, lines: usize) -> Self {
         match self {
             Self::GivenTwice { first } => Self::GivenTwice { first: first.saturating_sub(lines) },
@@ -139,7 +139,7 @@ impl Problem {
         }
     }
 
-    /// One word for programs.
+    /// Returns the machine-readable code.
     pub fn as_str(&self) -> &'static str {
         match self {
             Self::Unreadable(_) => "unreadable",
@@ -160,8 +160,7 @@ impl Problem {
 }
 
 impl Finding {
-    /// The sentence without place and path: what is wrong, what was found, what is allowed, what
-    /// to do.
+    /// Returns the message without position and path: the problem, the value found, the allowed values and the hint.
     pub fn message(&self) -> String {
         let mut parts = match (&self.problem, &self.found) {
             (Problem::WrongValue, Some(found)) => vec![format!("found {found}")],
@@ -205,7 +204,7 @@ impl fmt::Display for Finding {
 /// The part of a line around a finding.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Excerpt {
-    /// The text; tabs are shown as one blank, so that what is marked stands where it should.
+    /// The text, with each tab shown as one space so that the marker lines up.
     pub text: String,
     /// Where the marked part begins, in characters from 0.
     pub start: usize,
@@ -214,8 +213,8 @@ pub struct Excerpt {
 }
 
 impl Excerpt {
-    /// At most [`WIDEST`] characters of the line, those before the place only as far as they fit.
-    /// `None` for a line that no person wrote.
+    /// Returns at most [`WIDEST`] characters of the line around the position, or `None` if the line is too long to be
+    /// hand-written.
     pub(crate) fn new(line: &str, at: At) -> Option<Self> {
         if line.len() > LONGEST_LINE {
             return None;
@@ -231,7 +230,7 @@ impl Excerpt {
     }
 }
 
-/// A character that takes one column and does nothing to a terminal.
+/// Replaces whitespace and control characters so that they cannot affect the terminal.
 fn printable(c: char) -> char {
     match c {
         c if c.is_whitespace() => ' ',
@@ -240,12 +239,12 @@ fn printable(c: char) -> char {
     }
 }
 
-/// Everything that is wrong with a file, in the order of its lines; never empty.
+/// All errors in a file, in line order. Never empty.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Findings(Vec<Finding>);
 
 impl Findings {
-    /// Sorts them by place.
+    /// Sorts the findings by position.
     pub(crate) fn new(mut findings: Vec<Finding>) -> Self {
         findings.sort_by(|one, other| {
             let place = |finding: &Finding| (finding.line, finding.column);
@@ -254,7 +253,7 @@ impl Findings {
         Self(findings)
     }
 
-    /// One after the other.
+    /// Iterates over the findings.
     pub fn iter(&self) -> std::slice::Iter<'_, Finding> {
         self.0.iter()
     }
@@ -284,12 +283,12 @@ impl fmt::Display for Findings {
 
 impl std::error::Error for Findings {}
 
-/// A value in quotes, cut where it is long.
+/// Quotes a value, truncating it if it is long.
 pub(crate) fn quoted(text: &str) -> String {
     format!("{:?}", shortened(text))
 }
 
-/// A text, cut where it is long.
+/// Truncates a long text.
 pub(crate) fn shortened(text: &str) -> String {
     match text.char_indices().nth(LONGEST_VALUE) {
         Some((end, _)) => format!("{}...", &text[..end]),
@@ -297,7 +296,7 @@ pub(crate) fn shortened(text: &str) -> String {
     }
 }
 
-/// `a, b or c`.
+/// Joins the words as `a, b or c`.
 pub(crate) fn alternatives(words: &[String]) -> String {
     match words {
         [] => String::new(),

@@ -1,4 +1,4 @@
-//! The forms of texts: how each is read, published as a pattern, and described.
+//! String formats: their parsers, schema patterns and descriptions.
 
 mod delivery;
 
@@ -17,14 +17,14 @@ pub(crate) use delivery::{File, Moment, Period, RequestPath, TimeOfDay};
 
 /// A value that is written as text.
 pub(crate) trait Readable: Sized {
-    /// Its form.
+    /// The value's format.
     const FORMAT: Format;
 
-    /// Reads it. The error says more than the form does, or nothing.
+    /// Parses the text. The error is an optional hint that adds to the format's description.
     fn read(text: &str) -> Result<Self, Option<String>>;
 }
 
-/// The forms.
+/// A string format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Format {
     ClusterName,
@@ -109,7 +109,7 @@ impl Format {
         Self::RequestPath,
     ];
 
-    /// The word in schemas.
+    /// Returns the name used in schemas.
     pub(crate) fn name(self) -> &'static str {
         match self {
             Self::ClusterName => "cluster-name",
@@ -153,12 +153,12 @@ impl Format {
         }
     }
 
-    /// The form with this word.
+    /// Returns the format with this name.
     pub(crate) fn named(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|format| format.name() == name)
     }
 
-    /// Which words there are, for a form that is a choice.
+    /// Returns the allowed values of an enumerated format.
     pub(crate) fn words(self) -> Vec<&'static str> {
         match self {
             Self::Guarded => Guarded::ALL.map(Guarded::as_str).to_vec(),
@@ -166,8 +166,8 @@ impl Format {
         }
     }
 
-    /// A pattern that every right text matches, for editors and API servers. It may let wrong ones
-    /// pass; the reader does not.
+    /// Returns a pattern for editors and API servers. It matches every valid value, and may also match values that the
+    /// parser rejects.
     pub(crate) fn pattern(self) -> Option<&'static str> {
         match self {
             Self::ClusterName | Self::Namespace | Self::Zone => {
@@ -214,7 +214,7 @@ impl Format {
         }
     }
 
-    /// How many characters there may be.
+    /// Returns the maximum length in characters.
     pub(crate) fn longest(self) -> Option<usize> {
         match self {
             Self::ClusterName => Some(ClusterName::LONGEST),
@@ -235,7 +235,7 @@ impl Format {
         }
     }
 
-    /// In words, for messages.
+    /// Returns a description for error messages.
     pub(crate) fn described(self) -> &'static str {
         match self {
             Self::ClusterName => "a name of at most 40 characters a-z, 0-9 and -",
@@ -244,26 +244,26 @@ impl Format {
             Self::DnsName => "a DNS name in lower case, such as vault.test",
             Self::Version => "a version of three numbers, such as \"2.7.2\"",
             Self::Duration => "a duration, such as 30s, 10m or 720h",
-            Self::Quantity => "an amount of bytes, such as 64Mi or 10Gi",
+            Self::Quantity => "a size in bytes, such as 64Mi or 10Gi",
             Self::Memory => "an amount of memory, such as 512Mi or 4Gi",
-            Self::Cpu => "an amount of processing, such as 500m or 2",
+            Self::Cpu => "a CPU quantity, such as 500m or 2",
             Self::Network => "a network or an address, such as 10.0.0.0/8 or ::1",
             Self::AbsolutePath => "a path that begins with /",
             Self::Guarded => "the name of a guarded operation",
-            Self::ObjectName => "the name of an object: a-z, 0-9, - and . in between",
-            Self::GoogleName => "a name at Google: at most 63 characters a-z, 0-9 and -",
-            Self::Bucket => "the name of a bucket: 3 to 222 characters a-z, 0-9, -, _ and .",
-            Self::Prefix => "a folder within the bucket, such as clusters/vault",
+            Self::ObjectName => "a Kubernetes object name: a-z and 0-9, with - and . in between",
+            Self::GoogleName => "a Google Cloud resource name: at most 63 characters a-z, 0-9 and -",
+            Self::Bucket => "a bucket name: 3 to 222 characters a-z, 0-9, -, _ and .",
+            Self::Prefix => "an object name prefix, such as clusters/vault",
             Self::GoogleKey => {
                 "the full name of a key, such as projects/p/locations/l/keyRings/r/cryptoKeys/k"
             }
             Self::GooglePart => "a name of at most 63 characters, such as vault",
-            Self::AwsKey => "the id, ARN or alias of a key, such as alias/vault",
+            Self::AwsKey => "the ID, ARN or alias of a key, such as alias/vault",
             Self::AwsRegion => "a region, such as eu-central-1",
             Self::AzurePart => "a name of letters, digits and -, such as vault",
-            Self::EnginePath => "a name on the server, without a slash at its ends",
+            Self::EnginePath => "a name or path without a leading or trailing slash",
             Self::Label => "a label of 1 to 255 characters",
-            Self::AgeRecipient => "a public key of age, which begins with age1",
+            Self::AgeRecipient => "an age public key, which begins with age1",
             Self::Web => {
                 "scheme, host and port, such as https://vault.example:8200; http is for this machine only"
             }
@@ -276,14 +276,14 @@ impl Format {
             Self::PluginName => "a name of at most 63 letters, digits, - and _",
             Self::Date => "a date, such as 2027-01-31",
             Self::Period => "a duration, such as 30s, 12h or 7d",
-            Self::File => "a file, as a path relative to this one",
-            Self::TimeOfDay => "a time of the day, such as \"09:00\"",
+            Self::File => "a file path, relative to this file",
+            Self::TimeOfDay => "a time of day, such as \"09:00\"",
             Self::Moment => "a date or a time, such as 2027-01-31 or 2027-01-31T18:00:00Z",
             Self::RequestPath => "a path after /v1/, such as sys/health",
         }
     }
 
-    /// A right text, for messages.
+    /// Returns a valid example for error messages.
     pub(crate) fn example(self) -> &'static str {
         match self {
             Self::ClusterName | Self::Namespace => "vault",
@@ -325,7 +325,7 @@ impl Format {
         }
     }
 
-    /// Whether the text has this form.
+    /// Checks that the text has this format.
     pub(crate) fn check(self, text: &str) -> Result<(), Option<String>> {
         match self {
             Self::ClusterName => ClusterName::read(text).map(drop),
@@ -369,13 +369,12 @@ impl Format {
         }
     }
 
-    /// Whether a whole number may be written without quotes, as in every other manifest of Kubernetes.
+    /// Returns whether an unquoted integer is accepted, as in other Kubernetes manifests.
     pub(crate) fn takes_whole_numbers(self) -> bool {
         matches!(self, Self::Memory | Self::Cpu)
     }
 
-    /// The size of what the text stands for, so that bounds can be compared: milliseconds, bytes or
-    /// thousandths of a processor.
+    /// Returns the value in milliseconds, bytes or millicores, for comparison with bounds.
     pub(crate) fn measure(self, text: &str) -> Option<u128> {
         match self {
             Self::Duration => Duration::read(text).ok().map(|duration| duration.as_millis()),
@@ -388,7 +387,7 @@ impl Format {
     }
 }
 
-/// An amount of bytes as Kubernetes writes quantities.
+/// A size in bytes, written as a Kubernetes quantity.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Bytes(pub(crate) u64);
 
@@ -424,7 +423,7 @@ impl Readable for DnsName {
     const FORMAT: Format = Format::DnsName;
 
     fn read(text: &str) -> Result<Self, Option<String>> {
-        Self::new(text).map_err(|error| Some(format!("a label of it {error}")))
+        Self::new(text).map_err(|error| Some(format!("one of its labels {error}")))
     }
 }
 
@@ -460,7 +459,7 @@ impl Readable for Guarded {
     }
 }
 
-/// Texts whose own check says all there is to say.
+/// Implements `Readable` for types whose parse errors need no hint.
 macro_rules! readable {
     ($($name:ident),+) => {
         $(impl Readable for $name {
@@ -499,9 +498,9 @@ readable!(
 impl Readable for Checksum {
     const FORMAT: Format = Format::Checksum;
 
-    /// PowerShell prints capitals.
+    /// Accepts uppercase, which PowerShell prints.
     fn read(text: &str) -> Result<Self, Option<String>> {
-        let digest = || text.starts_with("sha256:").then(|| "leave sha256: out".to_owned());
+        let digest = || text.starts_with("sha256:").then(|| "remove the sha256: prefix".to_owned());
         Self::new(&text.to_ascii_lowercase()).ok_or_else(digest)
     }
 }
@@ -521,14 +520,14 @@ impl Readable for PathBuf {
         if text.starts_with('/') && !text.contains('\0') {
             return Ok(Self::from(text));
         }
-        Err(text.starts_with('~').then(|| "~ is known to shells only".to_owned()))
+        Err(text.starts_with('~').then(|| "~ is not expanded".to_owned()))
     }
 }
 
 impl Readable for Bytes {
     const FORMAT: Format = Format::Quantity;
 
-    /// Kubernetes' quantities without exponents and without `m`. A part of a byte counts as one.
+    /// Parses a Kubernetes quantity, without exponents or `m`. Fractions of a byte are rounded up.
     fn read(text: &str) -> Result<Self, Option<String>> {
         let end = text.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(text.len());
         let (number, suffix) = text.split_at(end);
@@ -580,7 +579,7 @@ impl Bytes {
     }
 }
 
-/// The unit that was meant.
+/// Suggests the unit that was probably meant.
 fn unit_hint(suffix: &str) -> Option<String> {
     let meant = match suffix.to_ascii_lowercase().as_str() {
         "k" | "kb" | "kib" | "ki" => "Ki",

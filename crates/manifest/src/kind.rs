@@ -1,4 +1,4 @@
-//! The kinds of documents that are read.
+//! The supported document kinds.
 
 use crate::KIND;
 use crate::shape::{self, Shape};
@@ -8,7 +8,7 @@ pub const PIPELINE: &str = "Pipeline";
 /// The `kind` of the document with the checks that a release must pass.
 pub const VERIFICATION: &str = "Verification";
 
-/// One of them.
+/// A document kind.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum DocumentKind {
     Cluster,
@@ -19,7 +19,7 @@ pub(crate) enum DocumentKind {
 impl DocumentKind {
     pub(crate) const ALL: [Self; 3] = [Self::Cluster, Self::Pipeline, Self::Verification];
 
-    /// The word in the document.
+    /// Returns the value of the `kind` field.
     pub(crate) fn as_str(self) -> &'static str {
         match self {
             Self::Cluster => KIND,
@@ -28,12 +28,12 @@ impl DocumentKind {
         }
     }
 
-    /// The one with this word.
+    /// Returns the kind with this exact name.
     pub(crate) fn named(word: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|kind| kind.as_str() == word)
     }
 
-    /// What such a document looks like.
+    /// Returns the shape of documents of this kind.
     pub(crate) fn shape(self) -> &'static Shape {
         match self {
             Self::Cluster => shape::of_cluster(),
@@ -42,16 +42,16 @@ impl DocumentKind {
         }
     }
 
-    /// What takes it, for who gave it to something else.
+    /// Returns a hint on where to use this kind, for when it was passed to the wrong command.
     pub(crate) fn taken_by(self) -> &'static str {
         match self {
-            Self::Cluster => "`vaultyard up` takes it, and spec.base of a Pipeline names it",
-            Self::Pipeline => "`vaultyard deliver` takes it",
-            Self::Verification => "spec.verification of a Pipeline names it",
+            Self::Cluster => "pass it to `vaultyard up`, or reference it in spec.base of a Pipeline",
+            Self::Pipeline => "pass it to `vaultyard deliver`",
+            Self::Verification => "reference it in spec.verification of a Pipeline",
         }
     }
 
-    /// The one that a person calls so at a terminal.
+    /// Resolves a kind typed on the command line: case-insensitive, including plural and short names.
     pub(crate) fn called(word: &str) -> Option<Self> {
         let is_called = |name: &str| name.eq_ignore_ascii_case(word);
         let others = |kind: Self| match kind {

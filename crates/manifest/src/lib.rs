@@ -1,7 +1,7 @@
-//! The documents people write: read with every fault at once, published as schemas, explained.
+//! Parses and validates user-written documents, reporting all errors at once, and generates their schemas and help.
 //!
-//! The types in `document` are the one description of every field. Their JSON schema is distilled
-//! into a shape, and the shape drives everything else:
+//! The types in `document` are the single source for every field. Their JSON schema is distilled into a shape, which
+//! drives everything else:
 //!
 //! ```text
 //! bytes ──encoding, source──▶ text ──yaml──▶ nodes with positions ──stream──▶ the document
@@ -11,8 +11,8 @@
 //!        └──serde──▶ values ──rules (between fields)──▶ cluster ──▶ vaultyard_model::Cluster
 //! ```
 //!
-//! A `Pipeline` and a `Verification` (`kind`) go the same way; `delivery` makes the model's values of them. An
-//! overlay is merged into the nodes of a `VaultCluster` before they are checked (`overlay`).
+//! `Pipeline` and `Verification` documents (`kind`) take the same path, and `delivery` converts them to the model. An
+//! overlay is merged into the nodes of a `VaultCluster` before validation (`overlay`).
 //!
 //! Everything here is pure: text in, values or findings out.
 
@@ -68,7 +68,7 @@ pub use schema::{crd, pipeline_schema, schema, verification_schema};
 pub use source::LARGEST;
 pub use yaml::Unreadable;
 
-/// The number of bytes in an amount as Kubernetes writes it: `10Gi`. `None` of what is none.
+/// Parses a Kubernetes quantity such as `10Gi` into bytes. Returns `None` if it is invalid.
 #[must_use]
 pub fn bytes(text: &str) -> Option<u64> {
     Bytes::read(text).ok().map(|bytes| bytes.0)
@@ -78,7 +78,7 @@ pub fn bytes(text: &str) -> Option<u64> {
 pub const API_VERSION: &str = "vaultyard.dev/v1alpha1";
 /// The `kind` of the document that declares a cluster.
 pub const KIND: &str = "VaultCluster";
-/// What `vaultyard up` delivers when there is no file: the name only, every default.
+/// The document that `vaultyard up` uses when there is no file: only a name, with all defaults.
 pub const BUILT_IN: &str = include_str!("built-in.yaml");
 
 /// Where a cluster is to run. Some fields have a meaning on one target only.
@@ -91,7 +91,7 @@ pub enum Target {
 }
 
 impl Target {
-    /// The word of `--target`.
+    /// Returns the value of `--target`.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Local => "local",
@@ -106,11 +106,11 @@ impl fmt::Display for Target {
     }
 }
 
-/// Reads the one `VaultCluster` of a file. `file` is only the name that findings give.
+/// Parses the single `VaultCluster` in a file. `file` is used only to label findings.
 ///
 /// # Errors
-/// Everything that is wrong with it, in the order of its lines. What cannot be read as YAML, or has
-/// more than [`LARGEST`] bytes, is one finding.
+/// All errors in the document, in line order. Invalid YAML, or a file of more than [`LARGEST`] bytes, yields a single
+/// finding.
 pub fn parse(file: &str, content: impl AsRef<[u8]>, target: Target) -> Result<Cluster, Findings> {
     read(file, content.as_ref(), DocumentKind::Cluster, target, |root, report| {
         let values = check::check(root, DocumentKind::Cluster, target, report)?;
@@ -118,7 +118,7 @@ pub fn parse(file: &str, content: impl AsRef<[u8]>, target: Target) -> Result<Cl
     })
 }
 
-/// The cluster that these values declare. `root` is what they were read from.
+/// Validates the values and converts them to a cluster. `root` is the node they were read from.
 fn settled(
     values: serde_json::Value,
     root: &Node,
@@ -130,8 +130,8 @@ fn settled(
     cluster::settle(&document, root, report)
 }
 
-/// Reads the one `Pipeline` of a file: the environments of a cluster, each after those that it waits for. `file` is only
-/// the name that findings give. Paths stay as they are written: relative to this file.
+/// Parses the single `Pipeline` in a file, sorting its environments in dependency order. `file` is used only to label
+/// findings. Paths are not resolved: they remain relative to the file.
 ///
 /// # Errors
 /// As for [`parse`].
@@ -139,7 +139,7 @@ pub fn pipeline(file: &str, content: impl AsRef<[u8]>) -> Result<Pipeline, Findi
     written_pipeline(file, content).map(|(pipeline, _)| pipeline)
 }
 
-/// The same, and what was written: the same for files that differ only in their encoding, quotes, comments and order of fields.
+/// Like [`pipeline()`], but also returns the raw values, which ignore encoding, quoting, comments and field order.
 ///
 /// # Errors
 /// As for [`parse`].
@@ -156,7 +156,7 @@ pub fn written_pipeline(
     })
 }
 
-/// Reads the one `Verification` of a file: the checks that a release must pass. `file` is only the name that findings give.
+/// Parses the single `Verification` in a file. `file` is used only to label findings.
 ///
 /// # Errors
 /// As for [`parse`].
@@ -170,7 +170,7 @@ pub fn verification(file: &str, content: impl AsRef<[u8]>) -> Result<Verificatio
     })
 }
 
-/// Finds the document of this kind in a file. `make` looks at it and reports what is wrong.
+/// Finds the document of this kind in a file and passes it to `make` for validation and conversion.
 fn read<T>(
     file: &str,
     content: &[u8],
@@ -194,10 +194,10 @@ fn read<T>(
     }
 }
 
-/// The built-in cluster under another name. It is read by the same path as every document.
+/// Returns the built-in cluster under another name, validated like any other document.
 ///
 /// # Errors
-/// [`Findings`] when the name cannot be used: `active` and `standby` are names of roles.
+/// [`Findings`] if the name is reserved: `active` and `standby` are role names.
 pub fn built_in(name: &ClusterName, target: Target) -> Result<Cluster, Findings> {
     let text = BUILT_IN.replace("name: vault", &format!("name: {:?}", name.as_str()));
     parse("built-in", text, target)

@@ -1,11 +1,10 @@
-//! The right word that somebody meant.
+//! Spelling suggestions.
 
-/// Longer words are not looked at: no field has such a name, and distances cost time.
+/// Longer words are skipped: no field name is that long, and edit distances are expensive.
 const LONGEST: usize = 40;
 
-/// The word nearest to `written`, when it is near enough to be meant: for words of up to five
-/// letters one change (a letter added, left out, changed, or two exchanged), else up to a third of
-/// the letters. Upper case, `_` and `-` do not count.
+/// Returns the word closest to `written`, if it is close enough: one edit (insertion, deletion, substitution or
+/// transposition) for words of up to five letters, otherwise up to a third of the letters. Ignores case, `_` and `-`.
 pub(crate) fn nearest<'w>(
     written: &str,
     words: impl IntoIterator<Item = &'w str>,

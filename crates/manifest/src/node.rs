@@ -1,15 +1,15 @@
-//! A document as a tree in which every key and value knows its place.
+//! A document tree that records the position of every key and value.
 
 use crate::finding::{At, quoted, shortened};
 
-/// A value and its place.
+/// A value and its position.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Node {
     pub(crate) value: Value,
     pub(crate) at: At,
 }
 
-/// A value as it was written; what a plain one means is decided by [`Node::scalar`].
+/// A value as written. [`Node::scalar`] resolves the type of a plain scalar.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum Value {
     /// Without quotes.
@@ -20,7 +20,7 @@ pub(crate) enum Value {
     Map(Vec<Entry>),
 }
 
-/// A key and its value. No key stands twice in a map.
+/// A key and its value. Keys are unique within a map.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Entry {
     pub(crate) key: String,
@@ -28,7 +28,7 @@ pub(crate) struct Entry {
     pub(crate) value: Node,
 }
 
-/// What a scalar means by the core schema of YAML 1.2 (section 10.3.2).
+/// A scalar resolved by the YAML 1.2 core schema (section 10.3.2).
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(crate) enum Scalar<'a> {
     Null,
@@ -48,17 +48,17 @@ impl Node {
         }
     }
 
-    /// Whether nothing was written.
+    /// Returns whether the value is null.
     pub(crate) fn is_null(&self) -> bool {
         self.scalar() == Some(Scalar::Null)
     }
 
-    /// Whether there is only a key, without even a `null` behind it.
+    /// Returns whether the value is absent, as opposed to an explicit `null`.
     pub(crate) fn is_unwritten(&self) -> bool {
         matches!(&self.value, Value::Plain(text) if text.is_empty())
     }
 
-    /// Counts the lines of all places from an earlier one.
+    /// Adds `lines` to every line number in the tree.
     pub(crate) fn move_down(&mut self, lines: usize) {
         self.at.line += lines;
         match &mut self.value {
@@ -85,7 +85,7 @@ impl Node {
         self.entries()?.iter().find(|entry| entry.key == key)
     }
 
-    /// The entries of a list; none of anything else.
+    /// Returns the items of a list, or an empty slice for any other value.
     pub(crate) fn items(&self) -> &[Node] {
         match &self.value {
             Value::List(nodes) => nodes,
@@ -93,7 +93,7 @@ impl Node {
         }
     }
 
-    /// The node at a path of keys, each perhaps with the index of a list's entry behind it.
+    /// Returns the node at a dotted path of keys, each optionally followed by a list index.
     pub(crate) fn at_path(&self, path: &str) -> Option<&Node> {
         path.split('.').try_fold(self, Self::step)
     }
@@ -106,7 +106,7 @@ impl Node {
         self.entry(key)?.value.items().get(index.parse::<usize>().ok()?)
     }
 
-    /// The value as it would be written, for messages.
+    /// Formats the value for error messages.
     pub(crate) fn shown(&self) -> String {
         match (&self.value, self.scalar()) {
             (Value::List(_), _) => "a list".to_owned(),
@@ -117,7 +117,7 @@ impl Node {
         }
     }
 
-    /// The place of what lies at `path`; of the nearest part around it when it was not written.
+    /// Returns the position of the value at `path`, or of its closest ancestor if it is absent.
     pub(crate) fn place(&self, path: &str) -> At {
         let mut node = self;
         for key in path.split('.') {
@@ -130,7 +130,7 @@ impl Node {
     }
 }
 
-/// The meaning of a scalar without quotes.
+/// Resolves an unquoted scalar.
 fn resolve(text: &str) -> Scalar<'_> {
     match text {
         "" | "~" | "null" | "Null" | "NULL" => return Scalar::Null,
@@ -167,7 +167,7 @@ fn resolve(text: &str) -> Scalar<'_> {
     }
 }
 
-/// The path of a field of what lies at `path`.
+/// Appends a key to a path.
 pub(crate) fn field(path: &str, key: &str) -> String {
     let simple = |c: char| c.is_alphanumeric() || matches!(c, '_' | '-' | '/' | '<');
     if key.is_empty() || !key.chars().all(simple) {
@@ -177,7 +177,7 @@ pub(crate) fn field(path: &str, key: &str) -> String {
     if path.is_empty() { key } else { format!("{path}.{key}") }
 }
 
-/// The path of an entry of the list at `path`.
+/// Appends a list index to a path.
 pub(crate) fn item(path: &str, index: usize) -> String {
     format!("{path}[{index}]")
 }

@@ -1,10 +1,10 @@
-//! The order in which things come that wait for each other.
+//! Topological sorting.
 
-/// The indices so that each comes after those that it waits for, else as they are. `after` has for each
-/// what it waits for.
+/// Orders the indices so that each follows its dependencies, otherwise preserving their order. `after[i]` lists the
+/// dependencies of `i`.
 ///
 /// # Errors
-/// A circle: each waits for the next, and the last is the first again.
+/// A cycle: each index depends on the next, and the last equals the first.
 pub(crate) fn ordered(after: &[Vec<usize>]) -> Result<Vec<usize>, Vec<usize>> {
     let mut order: Vec<usize> = Vec::new();
     while order.len() < after.len() {

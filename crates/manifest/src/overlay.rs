@@ -1,4 +1,4 @@
-//! A base with what an overlay changes in it.
+//! Applies an overlay to a base `VaultCluster`.
 
 mod merge;
 mod text;
@@ -15,26 +15,24 @@ use crate::source::Source;
 use crate::yaml::{self, Read};
 use crate::{Cluster, Finding, Findings, Target, check, parse, settled, stream};
 
-/// What a base and an overlay declare together.
+/// The result of applying an overlay to a base.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Overlaid {
-    /// What was written, without defaults. It is the same for files that differ only in their encoding, quotes, comments and
-    /// order of fields.
+    /// The merged values, without defaults. Independent of encoding, quoting, comments and field order.
     pub document: Json,
-    /// The same as a file, which [`parse`] accepts.
+    /// The merged document as YAML that [`parse`] accepts.
     pub text: String,
-    /// What it declares.
+    /// The declared cluster.
     pub cluster: Cluster,
 }
 
-/// Reads a `VaultCluster` and what an overlay changes in it: each a name, which findings give, and the content.
+/// Parses a `VaultCluster` and applies an overlay. Each is given as a file name, used in findings, and its content.
 ///
-/// An overlay is a part of a `VaultCluster`, merged as by a JSON merge patch (RFC 7396): maps field by field, while a list or
-/// a plain value replaces that of the base, and `null` removes a field. Of fields that exclude each other, the one in the
-/// overlay replaces that of the base.
+/// An overlay is a partial `VaultCluster`, applied as a JSON merge patch (RFC 7396): maps are merged, lists and scalars
+/// are replaced, and `null` removes a field. Among mutually exclusive fields, the overlay's replaces the base's.
 ///
 /// # Errors
-/// Everything that is wrong with the two and with what they declare together, each at its own file, line and column.
+/// All errors in either file and in the merged result, each with its own file, line and column.
 pub fn overlaid(
     base: (&str, &[u8]),
     overlay: Option<(&str, &[u8])>,
@@ -74,12 +72,12 @@ pub fn overlaid(
     };
     document.sort_all_objects();
     let text = text::of(&document);
-    // It may be too large as a file of its own.
+    // The merged document may exceed the file size limit.
     parse(file, &text, target)?;
     Ok(Overlaid { document, text, cluster })
 }
 
-/// The one document of a file.
+/// Returns the single document in a file.
 fn document(
     source: &Source<'_>,
     is_overlay: bool,
@@ -90,7 +88,7 @@ fn document(
     findings.extend(found);
     if is_overlay && documents.is_empty() {
         let finding = source.finding(At::start(), "", DeliveryRule::EmptyOverlay.into());
-        let hint = "write {} if nothing differs, or take the overlay away".to_owned();
+        let hint = "write {} if nothing differs, or remove the overlay".to_owned();
         findings.push(Finding { hint: Some(hint), ..finding });
         return Ok(None);
     }

@@ -1,9 +1,9 @@
-//! What was found so far while a document is looked at.
+//! Collects findings during validation.
 
 use crate::finding::{At, Finding, Problem};
 use crate::source::Source;
 
-/// Gathers what is wrong with one document.
+/// The findings for one document.
 pub(crate) struct Report<'a> {
     source: &'a Source<'a>,
     document: Option<usize>,
@@ -11,7 +11,7 @@ pub(crate) struct Report<'a> {
 }
 
 impl<'a> Report<'a> {
-    /// Goes on after what was found so far.
+    /// Creates a report that starts with the given findings.
     pub(crate) fn new(
         source: &'a Source<'a>,
         document: Option<usize>,
@@ -29,8 +29,8 @@ impl<'a> Report<'a> {
         &mut self.findings[index]
     }
 
-    /// Whether the value at `path` may not be what the person meant: it, a part of it or what holds
-    /// it is wrong, or a field beside it has a name that nobody knows.
+    /// Returns whether the value at `path` is unreliable: it, a descendant or an ancestor is invalid, or a sibling
+    /// field is unknown.
     pub(crate) fn is_faulty(&self, path: &str) -> bool {
         self.findings.iter().any(|finding| match finding.problem {
             Problem::UnknownField => parent(&finding.path) == parent(path),
@@ -39,23 +39,23 @@ impl<'a> Report<'a> {
         })
     }
 
-    /// Whether a part of what lies at `path` is known to be wrong.
+    /// Returns whether there is a finding at or below `path`.
     pub(crate) fn is_faulty_within(&self, path: &str) -> bool {
         self.findings.iter().any(|finding| is_within(path, &finding.path))
     }
 
-    /// Whether nothing is wrong so far.
+    /// Returns whether there are no findings.
     pub(crate) fn is_empty(&self) -> bool {
         self.findings.is_empty()
     }
 
-    /// What was found.
+    /// Returns the findings.
     pub(crate) fn into_findings(self) -> Vec<Finding> {
         self.findings
     }
 }
 
-/// The path of what holds the field.
+/// Returns the path of the field's parent.
 fn parent(path: &str) -> &str {
     path.rsplit_once('.').map_or("", |(parent, _)| parent)
 }

@@ -1,4 +1,4 @@
-//! The rules between fields: each field alone may be right, and they still do not go together.
+//! Cross-field validation: rules that reject combinations of individually valid fields.
 
 mod certificates;
 mod delivery;
@@ -27,258 +27,258 @@ use crate::report::Report;
 pub use delivery::DeliveryRule;
 pub(crate) use delivery::{pipeline, verification};
 
-/// A rule that is broken.
+/// A violated cross-field rule.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Rule {
-    /// More shares would be needed than there are.
-    #[error("{threshold} shares cannot be required of {shares}")]
+    /// The threshold exceeds the number of shares.
+    #[error("threshold ({threshold}) must not exceed shares ({shares})")]
     ThresholdAboveShares {
         /// `spec.keys.threshold`
         threshold: u8,
         /// `spec.keys.shares`
         shares: u8,
     },
-    /// A single one of several shares would unseal.
-    #[error("a threshold of 1 of {shares} shares splits nothing: each share is the whole key")]
+    /// Any one of several shares would unseal a server.
+    #[error("threshold cannot be 1 with {shares} shares: each share would be the whole key")]
     ThresholdOfOne {
         /// `spec.keys.shares`
         shares: u8,
     },
-    /// Who may remove snapshots could remove keys.
-    #[error("who may remove snapshots in {snapshots} could remove the keys in {keys} too")]
+    /// Permission to delete snapshots would also cover the keys.
+    #[error("permission to delete snapshots in {snapshots} would also cover the keys in {keys}")]
     SnapshotsAmongKeys {
-        /// The folder of the snapshots.
+        /// The prefix of the snapshots.
         snapshots: String,
-        /// The folder of the keys.
+        /// The prefix of the keys.
         keys: String,
     },
-    /// Nobody could decrypt.
-    #[error("age encrypts to nobody: there are no recipients")]
+    /// The shares could not be decrypted.
+    #[error("age requires at least one recipient")]
     NoRecipients,
-    /// Data keys would travel in the clear.
-    #[error("the transit engine is spoken to over https only: data keys go there")]
+    /// Data keys would be sent unencrypted.
+    #[error("the transit address must use https: data keys are sent to it")]
     TransitInTheClear,
-    /// The program does not have it.
-    #[error("OpenBao {version} has the seal {seal} in a plugin only, and none is declared")]
+    /// The seal is not built into the server binary.
+    #[error("OpenBao {version} requires a plugin for the {seal} seal, but none is declared")]
     SealInPlugin {
         /// The seal.
         seal: &'static str,
         /// `spec.servers.version`
         version: String,
     },
-    /// These servers do not have it.
-    #[error("this needs OpenBao {since} or later")]
+    /// The declared servers do not support the feature.
+    #[error("requires OpenBao {since} or later")]
     NeedsOpenBao {
-        /// The first version that has it.
+        /// The first version that supports it.
         since: &'static str,
     },
-    /// It could not be delivered.
+    /// A plugin entry is invalid.
     #[error("a plugin {why}")]
     NoPlugin {
-        /// What is wrong with it.
+        /// The violated requirement.
         why: &'static str,
     },
-    /// Servers have one folder of plugins.
-    #[error("Vaultyard sets this itself for spec.servers.plugins")]
+    /// A server has only one plugin directory.
+    #[error("is set by Vaultyard when spec.servers.plugins is used")]
     SetForPlugins,
-    /// A Secret cannot hold it.
-    #[error("the file {name:?} cannot be the entry of a Secret")]
+    /// The file cannot be stored in a Secret.
+    #[error("the file name {name:?} is not a valid Secret key")]
     NotAnEntry {
-        /// The last part of its path.
+        /// The file name.
         name: String,
     },
-    /// Both would be the same entry of the Secret.
-    #[error("two files are called {name:?}, and come from one Secret")]
+    /// Two files would have the same key in the Secret.
+    #[error("two files in the same Secret are named {name:?}")]
     SameEntry {
-        /// The last part of their paths.
+        /// The file name.
         name: String,
     },
-    /// The default is a version of OpenBao.
-    #[error("which version of Vault runs is not said, and none is taken by default")]
+    /// The default version is an OpenBao version.
+    #[error("Vault has no default version")]
     NoVersionOfVault,
-    /// Servers know one seal at a time.
-    #[error("seal and formerSeal exclude each other")]
+    /// A server uses one seal at a time.
+    #[error("seal and formerSeal are mutually exclusive")]
     TwoSeals,
-    /// There is no such storage in the program.
-    #[error("OpenBao keeps no data in a bucket")]
+    /// OpenBao has no such storage backend.
+    #[error("OpenBao does not support bucket storage")]
     NoBucketOfOpenBao,
-    /// A snapshot is one of raft.
-    #[error("there are no snapshots of data that lies in a bucket")]
+    /// Snapshots require raft.
+    #[error("snapshots are not supported with bucket storage")]
     NoSnapshotsOfBucket,
-    /// Who empties or brings back the one would do so to the other.
-    #[error("the servers write all over the bucket {bucket}")]
+    /// Emptying or restoring the data bucket would also affect the keys.
+    #[error("the bucket {bucket} is reserved for the servers' data")]
     AmongData {
         /// `spec.servers.storage.googleStorage.bucket`
         bucket: String,
     },
-    /// No process could have it.
-    #[error("{name:?} cannot be the name of a variable of the environment")]
+    /// The variable name is invalid.
+    #[error("{name:?} is not a valid environment variable name")]
     NotAVariable {
-        /// What was written.
+        /// The variable name.
         name: String,
     },
-    /// The server would take it for a setting, or tell secrets.
-    #[error("{name} is not for a document to set")]
+    /// The variable would override a server setting or leak secrets.
+    #[error("{name} is reserved and cannot be set")]
     OwnedVariable {
-        /// What was written.
+        /// The variable name.
         name: String,
     },
-    /// The server takes it before what its configuration says.
-    #[error("{name} would overrule {field}")]
+    /// The variable takes precedence over the seal's configuration.
+    #[error("{name} would override {field}")]
     OverrulesSeal {
-        /// What was written.
+        /// The variable name.
         name: String,
-        /// The field that says the same.
+        /// The equivalent field.
         field: String,
     },
-    /// There would be no way back in.
+    /// Administrative access could not be recovered from the shares.
     #[error(
-        "Vault {version} makes root tokens from the shares only for who has a token, unless that is opened on \
-         every listener (enable_unauthenticated_access); Vaultyard supports no such version yet"
+        "Vault {version} is not supported yet: it requires a token to generate a root token from the shares, unless \
+ enable_unauthenticated_access lifts that on every listener"
     )]
     NoWayBackIn {
         /// `spec.servers.version`
         version: String,
     },
-    /// A zone would stay without a server.
-    #[error("{zones} zones for {replicas} servers leave a zone empty")]
+    /// A zone would have no server.
+    #[error("the number of zones ({zones}) must not exceed replicas ({replicas})")]
     MoreZonesThanServers {
         /// The number of `spec.servers.zones`.
         zones: usize,
         /// `spec.servers.replicas`
         replicas: u8,
     },
-    /// No pod could be made.
-    #[error("the request {request} is above the limit {limit}")]
+    /// The API server would reject the pods.
+    #[error("the request ({request}) must not exceed the limit ({limit})")]
     RequestAboveLimit {
-        /// What a node would keep.
+        /// The resource request.
         request: String,
-        /// What could be taken at most.
+        /// The resource limit.
         limit: String,
     },
-    /// The name that clients use would not be answered for.
-    #[error("{host} does not lie in the zone {zone}")]
+    /// The client-facing host name would not resolve.
+    #[error("{host} is not in the zone {zone}")]
     HostOutsideZone {
         /// `spec.dns.host`
         host: String,
         /// `spec.dns.zone`
         zone: String,
     },
-    /// The name that clients use is one that Vaultyard gives to something else.
-    #[error("{host} is the name of {owner}")]
+    /// The client-facing host name collides with a name that Vaultyard assigns.
+    #[error("{host} is reserved for {owner}")]
     HostTaken {
         /// `spec.dns.host`
         host: String,
-        /// What has this name.
+        /// The server or role that uses the name.
         owner: String,
     },
     /// The names in the zone would be longer than DNS allows.
     #[error(
-        "the zone leaves no room for the names of the cluster: a name has at most 253 characters"
+        "the zone is too long: the cluster's DNS names would exceed the limit of 253 characters"
     )]
     ZoneTooLong,
-    /// external-dns takes one of them.
-    #[error("prefix and suffix exclude each other")]
+    /// external-dns accepts only one of them.
+    #[error("prefix and suffix are mutually exclusive")]
     TwoAffixes,
-    /// Nobody would write the record.
-    #[error("dns-01 needs a provider that writes into your zone")]
+    /// The challenge record could not be created.
+    #[error("dns-01 requires an external DNS provider")]
     NobodyWritesProofs,
-    /// Vaultyard's own server answers for the cluster alone.
-    #[error("names of other applications are published at a DNS provider, and none is declared")]
+    /// The embedded DNS server serves only the cluster's own records.
+    #[error("publishing records for other applications requires an external DNS provider")]
     SourcesForNobody,
-    /// An authority that comes to port 80 finds no proxy there.
-    #[error("http-01 needs an Ingress or a Gateway that leads from port 80 to the proxies")]
+    /// The ACME server could not reach a proxy on port 80.
+    #[error("http-01 requires an Ingress or a Gateway that routes port 80 to the proxies")]
     NothingAtPort80,
-    /// The address of a Gateway is in its status, which a cluster's Roles do not reach elsewhere.
-    #[error("Vaultyard cannot learn the address of a Gateway that somebody else keeps")]
+    /// A Gateway's address is in its status, which the cluster's Roles cannot read in other namespaces.
+    #[error("cannot determine the address of a Gateway that Vaultyard does not manage")]
     UnknownAddress,
-    /// Clients would be shown another certificate.
-    #[error("nobody would see the certificate: spec.ingress.tls names another one")]
+    /// Clients would be served a different certificate.
+    #[error("the certificate would never be served: spec.ingress.tls specifies another one")]
     SeenByNobody,
-    /// Nobody's header would be believed.
-    #[error("proxyProtocol needs trustedProxies: without one, every connection would be refused")]
+    /// No peer would be trusted to send the PROXY header.
+    #[error("proxyProtocol requires trustedProxies: otherwise every connection is refused")]
     NobodyTrusted,
-    /// Two things would stand in front of the proxies under one name.
-    #[error("className and gatewayApi exclude each other")]
+    /// An Ingress and a Gateway would serve the same host name.
+    #[error("className and gatewayApi are mutually exclusive")]
     TwoFronts,
-    /// A setting of something that is not there.
-    #[error("only an Ingress or a Gateway has {field}, and none is declared")]
+    /// The field configures an Ingress or Gateway, but none is declared.
+    #[error("{field} requires an Ingress or a Gateway, but none is declared")]
     NothingInFront {
         /// The field.
         field: &'static str,
     },
-    /// Only Google's load balancer has it.
-    #[error("only a load balancer of Google has {field}, and {class} is none")]
+    /// The field applies only to Google Cloud load balancers.
+    #[error("{field} requires a Google Cloud load balancer, which {class} is not")]
     NotOfGoogle {
         /// The field.
         field: &'static str,
         /// The class that was given.
         class: String,
     },
-    /// Google's load balancer cannot do it.
-    #[error("{field} cannot be had with {class}")]
+    /// The Google Cloud load balancer does not support the field.
+    #[error("{field} cannot be used with {class}")]
     NotAtGoogle {
         /// The field.
         field: &'static str,
         /// The class that was given.
         class: String,
     },
-    /// A setting of a Gateway that is not Vaultyard's.
-    #[error("the Gateway is kept by somebody else, who sets {field} too")]
+    /// The field configures a Gateway that Vaultyard does not manage.
+    #[error("{field} cannot be set for a Gateway that Vaultyard does not manage")]
     OfTheGateway {
         /// The field.
         field: &'static str,
     },
-    /// An Ingress ends TLS.
-    #[error("an Ingress cannot pass TLS on")]
+    /// An Ingress always terminates TLS.
+    #[error("an Ingress does not support TLS passthrough")]
     PassthroughOfIngress,
     /// There would be no certificate at all.
-    #[error("there is no certificate in the list")]
+    #[error("at least one certificate is required")]
     NoCertificates,
     /// The API server would refuse it.
-    #[error("{name:?} cannot be the name of an annotation or label")]
+    #[error("{name:?} is not a valid annotation or label key")]
     NotAKey {
-        /// What was written.
+        /// The invalid key.
         name: String,
     },
     /// The API server would refuse it.
-    #[error("{value:?} cannot be the value of a label")]
+    #[error("{value:?} is not a valid label value")]
     NotALabel {
-        /// What was written.
+        /// The invalid value.
         value: String,
     },
     /// The API server would refuse the pods.
     #[error("a toleration {why}")]
     NoToleration {
-        /// What is wrong with it.
+        /// The violated requirement.
         why: &'static str,
     },
-    /// The API server would refuse the policy.
-    #[error("a way out {why}")]
+    /// The API server would refuse the NetworkPolicy.
+    #[error("an egress {why}")]
     NoWayOut {
-        /// What is wrong with it.
+        /// The violated requirement, starting with `peer` or `port`.
         why: &'static str,
     },
-    /// Two would collect the same metrics.
-    #[error("podMonitoring and podMonitor exclude each other")]
+    /// Two collectors would scrape the same metrics.
+    #[error("podMonitoring and podMonitor are mutually exclusive")]
     TwoCollectors,
-    /// A certificate would be over before pods have the next one.
-    #[error("on Kubernetes a certificate lives ten minutes at least: pods get the next one late")]
+    /// A certificate could expire before pods receive its replacement.
+    #[error("the lifetime must be at least 10m on Kubernetes: pods receive renewals with a delay")]
     OverBeforeItIsRenewed,
-    /// A running server would go on as before, and end when it is started again.
-    #[error("no server starts with {name} {value}")]
+    /// A running server would ignore the value, then fail at its next start.
+    #[error("the servers cannot start with {name} set to {value}")]
     NoLevel {
         /// The setting.
         name: &'static str,
-        /// What was written.
+        /// The invalid value.
         value: String,
     },
-    /// Nobody would read the rules.
-    #[error("alerts need somebody who collects metrics")]
+    /// The alert rules would never be evaluated.
+    #[error("alerts require a metrics collector")]
     AlertsForNobody,
 }
 
-/// Looks at the rules whose fields are right in themselves.
+/// Checks every rule whose fields are individually valid.
 pub(crate) fn check(document: &VaultCluster, root: &Node, target: Target, report: &mut Report<'_>) {
     let mut rules = Rules { root, report };
     rules.keys(&document.spec.keys);
@@ -304,8 +304,8 @@ pub(crate) fn check(document: &VaultCluster, root: &Node, target: Target, report
     rules.kubernetes(&document.spec.kubernetes);
 }
 
-/// The name that clients use: the one that was given, else the cluster's within the zone. `None`
-/// when there is no room for it.
+/// Returns the client-facing host name: `spec.dns.host`, or else the cluster name within the zone. Returns `None` if
+/// the name would be too long.
 pub(crate) fn host(dns: &Dns, name: &ClusterName, zone: &DnsName) -> Option<DnsName> {
     match &dns.host {
         Some(host) => host.value().ok(),
@@ -313,8 +313,8 @@ pub(crate) fn host(dns: &Dns, name: &ClusterName, zone: &DnsName) -> Option<DnsN
     }
 }
 
-/// The first version of Vault that makes root tokens for nobody without one (its documentation of 2.x, "Vault configuration
-/// parameters", `enable_unauthenticated_access`, which is no setting of a listener); its previews included.
+/// The first Vault version, including pre-releases, that requires a token to generate a root token. See "Vault
+/// configuration parameters" in the 2.x documentation: `enable_unauthenticated_access` is not a per-listener setting.
 const TAKES_A_TOKEN: &str = "2.0.0-0";
 
 struct Rules<'r, 's> {
@@ -323,8 +323,7 @@ struct Rules<'r, 's> {
 }
 
 impl Rules<'_, '_> {
-    /// Adds a finding unless one of the fields that take part is wrong in itself. It stands at the
-    /// first of them that was written.
+    /// Adds a finding at the first `involved` field that is set, unless one of them is itself invalid.
     fn broken(&mut self, rule: impl Into<Problem>, involved: &[&str], hint: &str) {
         if involved.iter().any(|path| self.report.is_faulty(path)) {
             return;
@@ -349,7 +348,7 @@ impl Rules<'_, '_> {
         };
         if matches!(servers.software, Software::Vault) && declared >= since {
             let rule = Rule::NoWayBackIn { version: declared.to_string() };
-            self.broken(rule, &[version, "spec.servers.software"], "take a version before 2.0");
+            self.broken(rule, &[version, "spec.servers.software"], "use a version before 2.0");
         }
     }
 
@@ -357,7 +356,7 @@ impl Rules<'_, '_> {
         let (zones, replicas) = (servers.zones.len(), servers.replicas);
         if zones > usize::from(replicas) {
             let involved = ["spec.servers.zones", "spec.servers.replicas"];
-            let hint = "name at most as many zones as there are servers";
+            let hint = "list fewer zones, or add replicas";
             self.broken(Rule::MoreZonesThanServers { zones, replicas }, &involved, hint);
         }
     }
@@ -369,11 +368,11 @@ impl Rules<'_, '_> {
             return;
         };
         let Some(host) = host(dns, &name, &zone) else {
-            let hint = "take a shorter zone or a shorter name";
+            let hint = "use a shorter zone or cluster name";
             return self.broken(Rule::ZoneTooLong, &involved[1..], hint);
         };
         if !host.is_in(&zone) {
-            let hint = format!("write a name that ends with .{zone}");
+            let hint = format!("use a name that ends with .{zone}");
             let (host, zone) = (host.to_string(), zone.to_string());
             return self.broken(Rule::HostOutsideZone { host, zone }, &involved[..2], &hint);
         }
@@ -381,12 +380,12 @@ impl Rules<'_, '_> {
             Some(names) => {
                 if let Some((_, owner)) = names.into_iter().find(|(taken, _)| *taken == host) {
                     let host = host.to_string();
-                    let hint = "take another name, or another spec.dns.host";
+                    let hint = "change metadata.name or spec.dns.host";
                     self.broken(Rule::HostTaken { host, owner }, &involved, hint);
                 }
             }
             None => {
-                let hint = "take a shorter zone or a shorter name";
+                let hint = "use a shorter zone or cluster name";
                 self.broken(Rule::ZoneTooLong, &involved[1..], hint);
             }
         }
@@ -407,8 +406,8 @@ impl Rules<'_, '_> {
         }
     }
 
-    /// Of a setting that servers take over while they run only their logs would tell that they did not, and that they
-    /// start with it no more.
+    /// Validates a reloadable setting. A running server would only log that it rejected the value, and would then fail
+    /// at its next start.
     fn level(&mut self, path: &str, entry: &Entry) {
         let Some(rule) = reloaded(&entry.key) else { return };
         let is_one = |text: &str| rule.values.iter().any(|it| it.eq_ignore_ascii_case(text.trim()));
@@ -416,13 +415,13 @@ impl Rules<'_, '_> {
             return;
         }
         let value = entry.value.shown();
-        let hint = format!("write one of {}", rule.values.join(", "));
+        let hint = format!("use one of {}", rule.values.join(", "));
         self.broken(Rule::NoLevel { name: rule.name, value }, &[path], &hint);
     }
 }
 
-/// The names in the zone that Vaultyard gives away, each with its owner; `None` when one does not
-/// fit. All possible servers are looked at, so that the cluster can grow.
+/// Returns the names that Vaultyard assigns in the zone, with their owners, or `None` if one is too long. Covers the
+/// maximum number of servers, so that the cluster can be scaled up.
 fn taken(name: &ClusterName, zone: &DnsName) -> Option<Vec<(DnsName, String)>> {
     let roles = ["active", "standby"].map(|role| (role.to_owned(), format!("the {role} servers")));
     let most = Replicas::ALLOWED.into_iter().max().unwrap_or_default();

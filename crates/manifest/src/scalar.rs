@@ -1,4 +1,4 @@
-//! A text of a document that stands for a value.
+//! Typed string values in a document.
 
 use std::borrow::Cow;
 use std::marker::PhantomData;
@@ -8,14 +8,14 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::format::Readable;
 
-/// A text that is checked against the form of `T` before anything is made of it.
+/// A string that is validated against the format of `T` before use.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Written<T> {
     text: String,
     form: PhantomData<T>,
 }
 
-/// A text that has not the form it should have.
+/// A string that does not match its format.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Misread {
     pub(crate) text: String,
@@ -23,12 +23,12 @@ pub(crate) struct Misread {
 }
 
 impl<T: Readable> Written<T> {
-    /// Takes the text as it is, for defaults.
+    /// Wraps the text without validation, for defaults.
     pub(crate) fn new(text: &str) -> Self {
         Self { text: text.to_owned(), form: PhantomData }
     }
 
-    /// What it stands for.
+    /// Parses the value.
     pub(crate) fn value(&self) -> Result<T, Misread> {
         let allowed = || T::FORMAT.described().to_owned();
         T::read(&self.text).map_err(|_| Misread { text: self.text.clone(), allowed: allowed() })

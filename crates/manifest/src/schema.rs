@@ -1,5 +1,4 @@
-//! The shape of the documents as others read it: editors a JSON schema, Kubernetes a custom
-//! resource definition.
+//! Generates the JSON schemas for editors and the CRD for Kubernetes.
 
 use serde_json::{Map, Value as Json, json};
 
@@ -8,13 +7,13 @@ use crate::kind::DocumentKind;
 use crate::shape::{Integer, Kind, Object, Shape, Support, Text, of_cluster};
 use crate::{API_VERSION, KIND};
 
-/// The rules that a schema must keep.
+/// A schema dialect.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Dialect {
     /// JSON Schema, draft 2020-12.
     JsonSchema,
     /// A structural schema of Kubernetes: no `additionalProperties: false` and no `uniqueItems`
-    /// beside named properties; what is unknown is refused by the API server's own validation.
+    /// next to named properties; the API server's own validation rejects unknown fields.
     Structural,
 }
 
@@ -43,8 +42,8 @@ fn schema_of(kind: DocumentKind) -> String {
 
 /// The custom resource definition of a `VaultCluster`, as YAML.
 ///
-/// It has the fields that Kubernetes can use, and no defaults: an object stays what its author wrote, and Vaultyard fills in the same
-/// defaults on every target.
+/// It has the fields that apply on Kubernetes and no defaults, so that objects are stored as written and Vaultyard
+/// applies the same defaults on every target.
 pub fn crd() -> String {
     let (group, version) = API_VERSION.split_once('/').unwrap_or((API_VERSION, ""));
     let plural = format!("{}s", KIND.to_lowercase());
@@ -53,10 +52,9 @@ pub fn crd() -> String {
         "kind": "CustomResourceDefinition",
         "metadata": {
             "name": format!("{plural}.{group}"),
-            // By this `up` knows that it may bring the definition up to date.
+            // `up` updates the CRD only if it has this label.
             "labels": {"app.kubernetes.io/managed-by": "vaultyard"},
-            // With it go the `VaultCluster`s of everybody, so no tool takes it away because a file of it has gone: Helm, Argo
-            // CD and Flux read these.
+            // Deleting the CRD deletes every `VaultCluster`, so stop Helm, Argo CD and Flux from pruning it.
             "annotations": {
                 "argocd.argoproj.io/sync-options": "Prune=false,Delete=false",
                 "helm.sh/resource-policy": "keep",
@@ -83,7 +81,7 @@ pub fn crd() -> String {
                     column("Phase", "string", 0, ".status.phase"),
                     column("Ready", "string", 0, r#".status.conditions[?(@.type=="Ready")].status"#),
                     column("Leader", "string", 0, r#".status.servers[?(@.role=="leader")].name"#),
-                    // What runs, not what is asked for: a document need not name a version.
+                    // The running version, because a document need not specify one.
                     column("Version", "string", 0, r#".status.servers[?(@.role=="leader")].version"#),
                     column("Age", "date", 0, ".metadata.creationTimestamp"),
                     column("Reason", "string", 1, ".status.reason"),
@@ -93,12 +91,12 @@ pub fn crd() -> String {
         },
     });
     let head = "# Generated from the types of crates/manifest; a test compares it.\n";
-    // A JSON document is a YAML document, should the writer ever refuse one.
+    // Fall back to JSON, which is valid YAML.
     let yaml = serde_saphyr::to_string(&definition).unwrap_or_else(|_| format!("{definition:#}\n"));
     format!("{head}{yaml}")
 }
 
-/// A column of `kubectl get`; one of another priority than 0 is shown by `-o wide` only.
+/// Returns a `kubectl get` column. Columns with a nonzero priority are shown only with `-o wide`.
 fn column(name: &str, kind: &str, priority: u8, path: &str) -> Json {
     let mut column = json!({"name": name, "type": kind, "jsonPath": path});
     if priority > 0 {
@@ -107,7 +105,7 @@ fn column(name: &str, kind: &str, priority: u8, path: &str) -> Json {
     column
 }
 
-/// The root of a structural schema: the head of an object belongs to the API server.
+/// Returns the root of the structural schema. The API server owns `apiVersion`, `kind` and `metadata`.
 fn root(shape: &Shape) -> Json {
     let mut root = published(shape, Dialect::Structural);
     if let Some(Json::Object(properties)) = root.get_mut("properties") {
@@ -127,7 +125,7 @@ fn root(shape: &Shape) -> Json {
     Json::Object(root)
 }
 
-/// A field in a dialect.
+/// Returns the schema of a field in the given dialect.
 fn published(shape: &Shape, dialect: Dialect) -> Map<String, Json> {
     let mut schema = Map::new();
     if !shape.about.is_empty() {
@@ -154,7 +152,7 @@ fn published(shape: &Shape, dialect: Dialect) -> Map<String, Json> {
     schema
 }
 
-/// What it is for, with what a schema cannot say.
+/// Returns the field's description, plus the default and bounds that a schema cannot express.
 fn description(shape: &Shape) -> String {
     let mut paragraphs = vec![shape.about.clone()];
     if let Some(default) = &shape.default_in_words {
@@ -217,7 +215,7 @@ fn list(entry: &Shape, unique: bool, dialect: Dialect) -> Map<String, Json> {
     schema
 }
 
-/// The type of a scalar and what bounds it.
+/// Returns the type and constraints of a scalar.
 fn form(shape: &Shape, dialect: Dialect) -> Map<String, Json> {
     match &shape.kind {
         Kind::Text(text) => form_of_text(text, dialect),
@@ -236,7 +234,7 @@ fn form(shape: &Shape, dialect: Dialect) -> Map<String, Json> {
 fn form_of_text(text: &Text, dialect: Dialect) -> Map<String, Json> {
     let whole_numbers = text.format.is_some_and(Format::takes_whole_numbers);
     let mut schema = match dialect {
-        // The pattern bounds texts alone; numbers are looked at by Vaultyard.
+        // The pattern applies only to strings; Vaultyard validates numbers.
         Dialect::JsonSchema if whole_numbers => entries([("type", json!(["string", "integer"]))]),
         Dialect::Structural if whole_numbers => {
             entries([("x-kubernetes-int-or-string", true.into())])

@@ -1,5 +1,5 @@
-//! The shape of a document: what its types say, in the form that checking, publishing and explaining
-//! need. Distilled from the JSON schema of the types, so that nothing is described twice.
+//! The shape of a document: the field metadata that validation, schemas and `explain` need. It is derived from the
+//! JSON schema of the document types, so that nothing is described twice.
 
 mod distil;
 
@@ -17,40 +17,39 @@ use crate::format::Format;
 /// A field, or an entry of a list.
 #[derive(Debug, Clone)]
 pub(crate) struct Shape {
-    /// What it is for: paragraphs, separated by empty lines.
+    /// The description: paragraphs, separated by empty lines.
     pub(crate) about: String,
-    /// What it is when nothing is given.
+    /// The default value.
     pub(crate) default: Option<Json>,
-    /// The same in words, where it depends on other fields.
+    /// A description of the default, if it depends on other fields.
     pub(crate) default_in_words: Option<String>,
-    /// Why values out of bounds are refused.
+    /// The reason for the bounds.
     pub(crate) why: Option<String>,
-    /// What it counts as while it is missing or wrong, so that the rules between fields can be
-    /// looked at all the same.
+    /// The placeholder for a missing or invalid value, so that cross-field rules can still be checked.
     pub(crate) stand_in: Option<Json>,
-    /// Where it can be used.
+    /// The targets that support it.
     pub(crate) support: Support,
-    /// What it holds.
+    /// The type of its value.
     pub(crate) kind: Kind,
 }
 
-/// Where a field or a word can be used.
+/// The targets that support a field or enum value.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Support {
     Everywhere,
     LocalOnly,
     KubernetesOnly,
-    /// Nowhere yet.
+    /// Reserved for a later version.
     Planned,
 }
 
-/// What a field holds.
+/// The type of a field's value.
 #[derive(Debug, Clone)]
 pub(crate) enum Kind {
     Object(Object),
-    /// Free names, each with a value of one shape.
+    /// Arbitrary keys with values of one shape.
     Map(Box<Shape>),
-    /// What only the server understands.
+    /// Free-form data that is passed to the server.
     Free,
     List {
         entry: Box<Shape>,
@@ -75,7 +74,7 @@ pub(crate) struct Object {
 #[derive(Debug, Clone)]
 pub(crate) struct ServerRule {
     pub(crate) expression: String,
-    /// What is said when it does not hold.
+    /// The message reported when the rule fails.
     pub(crate) message: String,
 }
 
@@ -87,18 +86,18 @@ pub(crate) struct Field {
     pub(crate) shape: Shape,
 }
 
-/// A text.
+/// A string.
 #[derive(Debug, Clone)]
 pub(crate) struct Text {
-    /// The words that are allowed; empty when other texts are.
+    /// The allowed values; empty if the string is not an enum.
     pub(crate) words: Vec<Word>,
     pub(crate) format: Option<Format>,
-    /// Bounds of what the text stands for, inclusive.
+    /// Inclusive bounds of the parsed value.
     pub(crate) least: Option<String>,
     pub(crate) most: Option<String>,
 }
 
-/// A word of a choice.
+/// An enum value.
 #[derive(Debug, Clone)]
 pub(crate) struct Word {
     pub(crate) word: String,
@@ -111,7 +110,7 @@ pub(crate) struct Word {
 pub(crate) struct Integer {
     pub(crate) least: i64,
     pub(crate) most: i64,
-    /// When only some numbers are allowed.
+    /// The allowed values; empty if the whole range is allowed.
     pub(crate) among: Vec<i64>,
 }
 
@@ -168,12 +167,12 @@ impl Shape {
         }
     }
 
-    /// Whether `nothing` stands for an empty one: `keys:` is the same as `keys: {}`.
+    /// Returns whether null means an empty value: `keys:` is the same as `keys: {}`.
     pub(crate) fn may_be_empty(&self) -> bool {
         matches!(self.kind, Kind::Object(_) | Kind::Map(_) | Kind::Free | Kind::List { .. })
     }
 
-    /// What is allowed, in words.
+    /// Describes the allowed values.
     pub(crate) fn allowed(&self) -> String {
         match &self.kind {
             Kind::Object(object) if object.fields.is_empty() => "{}".to_owned(),
@@ -182,7 +181,7 @@ impl Shape {
                 usable => format!("a map with exactly one of the keys {}", alternatives(usable)),
             },
             Kind::Object(object) => format!("a map with the keys {}", object.usable().join(", ")),
-            Kind::Map(_) => "a map of names to texts".to_owned(),
+            Kind::Map(_) => "a map of strings".to_owned(),
             Kind::Free => "a map of settings".to_owned(),
             Kind::List { entry, .. } => format!("a list, each entry {}", entry.allowed()),
             Kind::Text(text) => text.allowed(),
@@ -194,7 +193,7 @@ impl Shape {
         }
     }
 
-    /// Every path to a field with this name, for one that was written in the wrong place.
+    /// Returns every path to a field with this name, to suggest where a misplaced field belongs.
     pub(crate) fn paths_to(&self, name: &str) -> Vec<String> {
         let fields = self.object().map_or(&[][..], |object| &object.fields);
         let mut paths = Vec::new();
@@ -245,7 +244,7 @@ mod tests {
         found
     }
 
-    /// Whether somebody must write the field, or chooses it among others.
+    /// Returns whether the field is required or is one of several alternatives.
     fn is_given(path: &str) -> bool {
         let mut shape = of_cluster();
         let mut given = false;

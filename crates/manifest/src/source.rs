@@ -11,17 +11,17 @@ pub(crate) struct Source<'a> {
     file: &'a str,
     text: &'a str,
     lines: Vec<&'a str>,
-    /// A file whose lines are counted behind those of this one.
+    /// A second file, whose line numbers continue after this one's.
     next: Option<Box<Source<'a>>>,
 }
 
 impl<'a> Source<'a> {
-    /// Refuses what is no text.
+    /// Validates that the bytes are text.
     pub(crate) fn new(file: &'a str, bytes: &'a [u8]) -> Result<Self, Findings> {
         Self::decoded(file, bytes, false)
     }
 
-    /// The same; UTF-16 that was `broken` after these bytes is refused there.
+    /// Like `new`. If `broken` is set, reports invalid UTF-16 at the end of the bytes.
     pub(crate) fn decoded(file: &'a str, bytes: &'a [u8], broken: bool) -> Result<Self, Findings> {
         if bytes.len() > LARGEST {
             let too_large = Unreadable::TooLarge { found: bytes.len() };
@@ -56,17 +56,17 @@ impl<'a> Source<'a> {
         self.text
     }
 
-    /// How many lines there are.
+    /// Returns the number of lines.
     pub(crate) fn length(&self) -> usize {
         self.lines.len()
     }
 
-    /// Places behind the last line of this file are those of another, so that one tree can hold parts of both.
+    /// Appends another file's lines to this one's numbering, so that one tree can hold nodes of both.
     pub(crate) fn followed_by(self, next: Source<'a>) -> Self {
         Self { next: Some(Box::new(next)), ..self }
     }
 
-    /// A finding at a place of this file, or of the one that follows.
+    /// Creates a finding at a position in this file or the appended one.
     pub(crate) fn finding(&self, at: At, path: &str, problem: Problem) -> Finding {
         if let Some(next) = self.next.as_ref().filter(|_| at.line > self.length()) {
             let at = At { line: at.line - self.length(), ..at };
@@ -89,7 +89,7 @@ impl<'a> Source<'a> {
         }
     }
 
-    /// The one finding of a file that cannot be read further.
+    /// Returns the single finding for a file that cannot be read any further.
     pub(crate) fn refuse(&self, at: At, why: Unreadable) -> Findings {
         let hint = why.hint();
         let mut finding = self.finding(at, "", Problem::Unreadable(why));
@@ -105,7 +105,7 @@ impl<'a> Source<'a> {
     }
 }
 
-/// The lines as YAML counts them: each of LF, CR LF and CR ends one.
+/// Splits the text into lines as YAML does, at LF, CR LF and CR.
 fn lines(text: &str) -> Vec<&str> {
     let mut lines = Vec::new();
     let mut rest = text;
@@ -118,7 +118,7 @@ fn lines(text: &str) -> Vec<&str> {
     lines
 }
 
-/// What YAML 1.2 (section 5.1) does not allow in a file, apart from what is no character at all.
+/// Returns whether this is a control character that YAML 1.2 (section 5.1) forbids.
 fn is_forbidden(c: char) -> bool {
     c.is_control() && !matches!(c, '\t' | '\n' | '\r' | '\u{85}')
 }

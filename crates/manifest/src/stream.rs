@@ -1,4 +1,4 @@
-//! Which document of a stream is the one that was asked for.
+//! Selects the requested document from a YAML stream.
 
 use crate::Target;
 use crate::finding::{At, Finding, Problem, quoted};
@@ -7,10 +7,10 @@ use crate::nearest::nearest;
 use crate::node::{Node, Scalar};
 use crate::source::Source;
 
-/// What a file with a cluster may not hold yet.
+/// Kinds that a later version will allow in the same file as a cluster.
 const LATER: [&str; 1] = ["VaultSettings"];
 
-/// A document that is to be checked as one of the kind that was asked for.
+/// The document to validate as the requested kind.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Chosen<'a> {
     pub(crate) root: &'a Node,
@@ -18,9 +18,9 @@ pub(crate) struct Chosen<'a> {
     pub(crate) number: Option<usize>,
 }
 
-/// What a document says that it is.
+/// A document's classification by its `kind`.
 enum Class<'a> {
-    /// Of the wanted kind, or what can only be meant so: the check says what is wrong with its head.
+    /// The requested kind, or a missing or misspelt one, which validation reports.
     Wanted,
     /// A kind of a later version.
     Later(&'a Node),
@@ -30,7 +30,7 @@ enum Class<'a> {
 
 /// The one document of the `wanted` kind.
 ///
-/// Other documents, and a second one, are findings: a file that is read is read as a whole.
+/// Any other document, including a second one of this kind, is a finding: no part of a file is ignored.
 pub(crate) fn document<'a>(
     source: &Source<'_>,
     documents: &'a [Node],
@@ -64,7 +64,7 @@ pub(crate) fn document<'a>(
     chosen
 }
 
-/// That there is another one.
+/// Returns the problem for a second document of the requested kind.
 fn second(wanted: DocumentKind, first: usize) -> Problem {
     match wanted {
         DocumentKind::Cluster => Problem::SecondCluster { first },
@@ -72,15 +72,15 @@ fn second(wanted: DocumentKind, first: usize) -> Problem {
     }
 }
 
-/// That there is none, and where to read what one looks like.
+/// Returns the problem and hint for a file without the requested kind.
 fn none(wanted: DocumentKind) -> (Problem, String) {
     let kind = wanted.as_str();
     match wanted {
         DocumentKind::Cluster => {
-            (Problem::NoCluster, "`vaultyard explain` shows what a document holds".to_owned())
+            (Problem::NoCluster, "run `vaultyard explain` to see the fields".to_owned())
         }
         _ => {
-            let hint = format!("`vaultyard explain {}` shows what one holds", kind.to_lowercase());
+            let hint = format!("run `vaultyard explain {}` to see the fields", kind.to_lowercase());
             (Problem::NoDocument { kind }, hint)
         }
     }
@@ -103,7 +103,7 @@ fn class(root: &Node, wanted: DocumentKind) -> Class<'_> {
     }
 }
 
-/// A finding about a document of another kind, which tells what takes that one.
+/// Returns the finding for a document of another kind, with a hint on where to use it.
 fn wrong_kind(source: &Source<'_>, kind: &Node, wanted: DocumentKind, problem: Problem) -> Finding {
     let other = match kind.scalar() {
         Some(Scalar::Text(word)) if problem == Problem::WrongValue => DocumentKind::named(word),

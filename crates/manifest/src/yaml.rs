@@ -1,4 +1,4 @@
-//! YAML as a tree in which every key and value knows its place.
+//! Parses YAML into a tree that records the position of every key and value.
 //!
 //! The events come from the parser; what is built from them is bounded in depth and size, so that
 //! neither nesting nor aliases can exhaust memory or stack.
@@ -11,62 +11,61 @@ use crate::finding::{At, Finding, Findings, Problem};
 use crate::node::{Entry, Node, Value, field, item};
 use crate::source::Source;
 
-/// How deep values may lie within each other, aliases resolved.
+/// The maximum nesting depth, with aliases resolved.
 pub(crate) const DEEPEST: usize = 64;
-/// How much a stream may hold, aliases resolved: the sum of all texts plus [`NODE_WEIGHT`] for each
-/// value.
+/// The maximum size of a stream, with aliases resolved: the length of all strings plus [`NODE_WEIGHT`] per value.
 const HEAVIEST: usize = 8 * 1024 * 1024;
-/// What a value counts besides its text.
+/// The fixed cost of a value, in addition to its text.
 const NODE_WEIGHT: usize = 64;
 
 /// Why a file, or a part of it, cannot be read.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Unreadable {
-    /// More bytes than are looked at.
-    #[error("has {found} bytes; at most {} are read", crate::source::LARGEST)]
+    /// The file exceeds the size limit.
+    #[error("has {found} bytes; the limit is {}", crate::source::LARGEST)]
     TooLarge {
-        /// How many bytes there are.
+        /// The file size.
         found: usize,
     },
     /// Not UTF-8.
     #[error("is not UTF-8 text")]
     NotUtf8,
-    /// A half of a character.
-    #[error("is UTF-16 text that is broken here")]
+    /// An unpaired surrogate or a truncated code unit.
+    #[error("is not valid UTF-16")]
     BrokenUtf16,
     /// A character that YAML does not allow.
-    #[error("holds the control character {0:?}")]
+    #[error("contains the control character {0:?}")]
     ControlCharacter(char),
     /// Not YAML.
     #[error("is not valid YAML: {detail}")]
     Syntax {
-        /// What the parser says.
+        /// The parser's message.
         detail: String,
-        /// What usually causes it.
+        /// The usual cause.
         hint: Option<&'static str>,
     },
-    /// Values within values within values.
+    /// The nesting exceeds the depth limit.
     #[error("is nested more than {DEEPEST} levels deep")]
     TooDeep,
-    /// More values than a document can need, or aliases that grow beyond all bounds.
-    #[error("holds too many values; an alias counts as everything it stands for")]
+    /// Too many values, possibly through alias expansion.
+    #[error("contains too many values, with aliases expanded")]
     TooMuch,
-    /// An alias within what it stands for.
-    #[error("holds an alias of itself")]
+    /// An alias inside its own anchor.
+    #[error("contains a recursive alias")]
     SelfReference,
     /// A tag that changes what a value means.
-    #[error("has the tag {0:?}; only !!str is read")]
+    #[error("has the tag {0:?}; only !!str is supported")]
     Tag(String),
     /// A key that is a list or a map.
-    #[error("has a key that is not text")]
+    #[error("has a key that is not a string")]
     KeyNotText,
     /// `<<`, which YAML 1.2 does not have.
-    #[error("is a merge key, which is not read")]
+    #[error("is a merge key, which is not supported")]
     MergeKey,
 }
 
 impl Unreadable {
-    /// What to do about it, where that is not plain from the error.
+    /// Returns a hint, unless the fix is obvious from the error.
     pub(crate) fn hint(&self) -> Option<&'static str> {
         match self {
             Self::TooLarge { .. } => Some("is this the right file?"),
@@ -80,11 +79,11 @@ impl Unreadable {
     }
 }
 
-/// The documents of a stream, and what is wrong with them as YAML.
+/// The documents of a stream and their YAML-level errors.
 pub(crate) struct Read {
     /// Empty ones are left out.
     pub(crate) documents: Vec<Node>,
-    /// Keys that stand twice, tags, merge keys: the rest can still be looked at.
+    /// Recoverable errors: duplicate keys, tags and merge keys.
     pub(crate) findings: Vec<Finding>,
 }
 
@@ -116,7 +115,7 @@ pub(crate) fn read(source: &Source<'_>) -> Result<Read, Findings> {
     Ok(Read { documents, findings })
 }
 
-/// Line and column from 1; the width is known for what stands on one line.
+/// Converts a span to a 1-based position. The width is known only for single-line spans.
 fn place(span: &Span) -> At {
     let (start, end) = (span.start, span.end);
     let one_line = start.line() == end.line();
@@ -124,7 +123,7 @@ fn place(span: &Span) -> At {
     At { line: start.line().max(1), column: start.col() + 1, width }
 }
 
-/// What an error of the parser means.
+/// Converts a parser error.
 fn syntax(kind: &ErrorKind) -> Unreadable {
     match kind {
         ErrorKind::RecursionLimitExceeded => Unreadable::TooDeep,
@@ -132,22 +131,22 @@ fn syntax(kind: &ErrorKind) -> Unreadable {
     }
 }
 
-/// What usually causes an error of the parser.
+/// Returns a hint about the usual cause of a parser error.
 fn syntax_hint(kind: &ErrorKind) -> Option<&'static str> {
     match kind {
         ErrorKind::TabNotAllowed
         | ErrorKind::TabInBlockIndentation
         | ErrorKind::TabInIndentation
         | ErrorKind::TabAtBlockScalarStart
-        | ErrorKind::TabInPlainScalar => Some("indent with blanks"),
+        | ErrorKind::TabInPlainScalar => Some("indent with spaces"),
         ErrorKind::InvalidIndentation
         | ErrorKind::ExpectedBlockMappingKey
         | ErrorKind::ExpectedBlockSequenceEntry => {
             Some("is this line indented as far as those above it?")
         }
-        ErrorKind::SimpleKeyExpected => Some("is a colon with a blank behind it missing?"),
+        ErrorKind::SimpleKeyExpected => Some("is a colon followed by a space missing?"),
         ErrorKind::MappingValueNotAllowed => {
-            Some("a value that holds a colon and a blank needs quotes")
+            Some("a value that contains a colon followed by a space needs quotes")
         }
         ErrorKind::UnknownAnchor => Some("a value that begins with * needs quotes"),
         ErrorKind::UnexpectedCharacter { .. } => {
@@ -157,13 +156,13 @@ fn syntax_hint(kind: &ErrorKind) -> Option<&'static str> {
     }
 }
 
-/// A list or map whose end has not come yet.
+/// A list or map that has not been closed yet.
 struct Open {
     at: At,
     anchor: usize,
     content: Content,
     weight: usize,
-    /// How many levels lie within it.
+    /// The nesting depth of its content.
     height: usize,
 }
 
@@ -172,7 +171,7 @@ enum Content {
     Map { entries: Vec<Entry>, lines: HashMap<String, usize>, key: Option<(String, At)> },
 }
 
-/// A finished value with its measures.
+/// A completed value with its weight and height.
 #[derive(Clone)]
 struct Built {
     node: Node,
@@ -201,7 +200,7 @@ impl<'a> Builder<'a> {
         }
     }
 
-    /// The parser gives `~` for a value that is not there; here that is no text at all. A key stays as it is.
+    /// Replaces the `~` that the parser emits for an absent value with an empty string. Keys are unchanged.
     fn unwritten<'e>(&self, event: Event<'e>) -> Event<'e> {
         let is_key =
             matches!(self.open.last(), Some(Open { content: Content::Map { key: None, .. }, .. }));
@@ -249,7 +248,7 @@ impl<'a> Builder<'a> {
         }
     }
 
-    /// Whether the tag says that a scalar is text; every other tag is a finding.
+    /// Returns whether the tag is `!!str`. Reports any other tag.
     fn is_marked_as_text(&mut self, tag: Option<&Tag>, at: At) -> bool {
         let Some(tag) = tag else { return false };
         if tag.core_suffix() == Some("str") {
@@ -277,12 +276,12 @@ impl<'a> Builder<'a> {
             Content::List(items) => Value::List(items),
             Content::Map { entries, .. } => Value::Map(entries),
         };
-        // The weight of what lies within was counted when it was finished.
+        // The children's weight was counted when they were completed.
         self.weight = self.weight.saturating_sub(weight - NODE_WEIGHT);
         self.finish(Built { node: Node { value, at }, weight, height: height + 1 }, anchor)
     }
 
-    /// Hands a finished value to what holds it.
+    /// Adds a completed value to its parent.
     fn finish(&mut self, built: Built, anchor: usize) -> Result<(), Unreadable> {
         self.weight += built.weight;
         if self.weight > HEAVIEST {
@@ -314,7 +313,7 @@ impl<'a> Builder<'a> {
         Ok(())
     }
 
-    /// Puts a value behind the key that waits for it.
+    /// Pairs a value with the pending key.
     fn finish_entry(&mut self, value: Node) {
         let Some(Open { content: Content::Map { entries, lines, key }, .. }) = self.open.last_mut()
         else {

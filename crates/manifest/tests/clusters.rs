@@ -1,4 +1,4 @@
-//! What documents come out as.
+//! Tests the conversion of documents to clusters.
 
 #![allow(clippy::unwrap_used, reason = "helpers of tests are not marked as tests")]
 
@@ -50,7 +50,7 @@ fn every_default_is_what_the_documentation_says() {
     }
 }
 
-/// A load balancer of Google with nothing said about it.
+/// Returns a Google Cloud load balancer with default settings.
 fn plain() -> GoogleLoadBalancer {
     GoogleLoadBalancer {
         static_address: None,

@@ -1,7 +1,7 @@
-//! Documents good and bad, each with what a person is told about it.
+//! Tests valid and invalid `VaultCluster` documents.
 //!
-//! `tests/bad/NAME.yaml` is refused with the text of `tests/bad/NAME.stderr`; `tests/good/NAME.yaml`
-//! is a cluster. `UPDATE_GOLDEN=1` writes the expected texts anew.
+//! `tests/bad/NAME.yaml` must be rejected with the text of `tests/bad/NAME.stderr`; `tests/good/NAME.yaml` must parse.
+//! `UPDATE_GOLDEN=1` regenerates the expected output.
 
 #![allow(clippy::unwrap_used, reason = "helpers of tests are not marked as tests")]
 #![allow(clippy::disallowed_methods, reason = "expected texts are files, and written on demand")]

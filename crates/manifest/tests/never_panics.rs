@@ -1,11 +1,11 @@
-//! Whatever bytes a file holds, the answer is a cluster or findings at places that exist.
+//! Property tests: any input yields either a cluster or findings at valid positions.
 
 use proptest::prelude::*;
 use vaultyard_manifest::{Cluster, Findings, Target, parse};
 
 const VALID: &str = include_str!("good/everything.yaml");
 
-/// Parses, and checks what holds for every answer.
+/// Parses the content and checks the invariants of the result.
 fn check(content: &[u8]) -> Result<Cluster, Findings> {
     let answer = parse("any.yaml", content, Target::Local);
     let text = String::from_utf8_lossy(content);
@@ -16,7 +16,7 @@ fn check(content: &[u8]) -> Result<Cluster, Findings> {
             assert!(finding.line >= 1 && finding.line <= lines, "{finding}");
             assert!(finding.column >= 1, "{finding}");
             assert!(finding.to_string().len() < 4_000, "{finding}");
-            // What the shape lets pass, the types can hold.
+            // Values that pass validation must deserialize.
             assert_ne!(
                 finding.found.as_deref(),
                 Some("a document that cannot be read"),

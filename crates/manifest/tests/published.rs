@@ -1,5 +1,5 @@
-//! What is published about the document stands in files, compared with what is generated now.
-//! `UPDATE_GOLDEN=1` writes them anew.
+//! Compares the committed schemas, CRD and reference pages with freshly generated ones. `UPDATE_GOLDEN=1` regenerates
+//! them.
 
 #![allow(clippy::unwrap_used, reason = "helpers of tests are not marked as tests")]
 #![allow(clippy::disallowed_methods, reason = "expected texts are files, and written on demand")]
@@ -16,7 +16,7 @@ fn check(file: &str, generated: &str) {
         fs::write(&path, generated).unwrap();
     }
     let written = fs::read_to_string(&path).unwrap_or_default();
-    assert!(written == generated, "{file} is stale; UPDATE_GOLDEN=1 cargo test writes it anew");
+    assert!(written == generated, "{file} is stale; regenerate it with UPDATE_GOLDEN=1 cargo test");
 }
 
 #[test]
@@ -33,8 +33,8 @@ fn the_resource_definition_in_the_repository_is_fresh() {
 
 #[test]
 fn the_page_about_the_document_is_fresh() {
-    let mut page = "# The document\n\nEvery field of a `VaultCluster`, with its default. `vaultyard explain FIELD` says more about one. `schema/` has the JSON schema \
-                    and the definition for Kubernetes, made from the same source. This page is generated.\n"
+    let mut page = "# The document\n\nEvery field of a `VaultCluster`, with its default. Run `vaultyard explain FIELD` for details. `schema/` has the JSON schema \
+                and the CRD, generated from the same source. This page is generated.\n"
         .to_owned();
     let spec = explain("spec").unwrap();
     for part in spec.fields {
@@ -57,9 +57,9 @@ fn the_page_about_the_document_is_fresh() {
     check("../../docs/document.md", &page);
 }
 
-/// A row for each field below `path`, which the page calls `shown`.
+/// Adds a row for each field below `path`, labelled with the prefix `shown`.
 fn add_rows(path: &str, shown: &str, rows: &mut String) {
-    // What has no type is a word that may stand there.
+    // Entries without a type are enum values.
     for field in explain(path).unwrap().fields.iter().filter(|field| !field.kind.is_empty()) {
         let (path, shown) = (format!("{path}.{}", field.name), format!("{shown}{}", field.name));
         let default = match explain(&path).unwrap().default {
@@ -74,7 +74,7 @@ fn add_rows(path: &str, shown: &str, rows: &mut String) {
     }
 }
 
-/// The rules for structural schemas that a mistake here could break.
+/// Checks the rules for structural schemas that the generator could violate.
 #[test]
 fn the_resource_definition_is_structural() {
     let definition: serde_json::Value = serde_saphyr::from_str(&crd()).unwrap();
@@ -167,9 +167,9 @@ fn a_path_may_begin_with_the_kind_and_may_hold_indices() {
 fn a_wrong_path_is_answered_with_the_right_one() {
     for (path, hint) in [
         ("spec.keys.treshold", "did you mean \"threshold\"?"),
-        ("spec.replicas", "there is spec.servers.replicas"),
+        ("spec.replicas", "did you mean spec.servers.replicas?"),
         ("spec.keys.shares.many", "spec.keys.shares has no fields"),
-        ("spec.ingress.colour", "it has proxy, className, gatewayApi, tls, gce, annotations"),
+        ("spec.ingress.colour", "valid fields: proxy, className, gatewayApi, tls, gce, annotations"),
     ] {
         assert_eq!(explain(path).unwrap_err().hint, hint);
         assert_eq!(outline(path).unwrap_err().hint, hint);

@@ -1,11 +1,11 @@
-//! What plain scalars mean to YAML and to `kubectl`, where that is not what a person means.
+//! Hints for unquoted scalars that YAML or `kubectl` interpret unexpectedly.
 
 use crate::finding::{quoted, shortened};
 use crate::format::Format;
 use crate::node::{Node, Scalar, Value};
 use crate::shape::{Kind, Text};
 
-/// What to do about a number or a truth value where a text is wanted.
+/// Returns the hint for a number or boolean where a string is expected.
 pub(super) fn quotes_hint(text: &Text, scalar: Scalar<'_>, plain: &str) -> Option<String> {
     if !text.words.is_empty() {
         return None;
@@ -15,7 +15,7 @@ pub(super) fn quotes_hint(text: &Text, scalar: Scalar<'_>, plain: &str) -> Optio
         Scalar::Integer(number) if number.to_string() != plain => format!("the number {number}"),
         Scalar::Float(number) if number.to_string() != plain => format!("the number {number}"),
         Scalar::Integer(_) | Scalar::Float(_) => "a number".to_owned(),
-        Scalar::Bool(_) => "a truth value".to_owned(),
+        Scalar::Bool(_) => "a boolean".to_owned(),
         Scalar::Null | Scalar::Text(_) => return None,
     };
     let right = match text.format {
@@ -29,17 +29,16 @@ pub(super) fn quotes_hint(text: &Text, scalar: Scalar<'_>, plain: &str) -> Optio
     Some(format!("YAML reads {shown} as {}; {right}", shortened(&meaning)))
 }
 
-/// A plain scalar that readers of YAML 1.1, `kubectl` among them, take for something else than
-/// readers of YAML 1.2.
+/// A plain scalar that YAML 1.1 parsers, such as `kubectl`, interpret differently from YAML 1.2 parsers.
 pub(super) struct Ambiguity {
-    /// As it was written.
+    /// The scalar as written.
     pub(super) text: String,
-    /// What it is to readers of YAML 1.1.
+    /// Its meaning in YAML 1.1.
     meaning: &'static str,
 }
 
 impl Ambiguity {
-    /// What to write where `wanted` is expected.
+    /// Returns the hint for a field of kind `wanted`.
     pub(super) fn advice(&self, wanted: &Kind) -> String {
         let Self { text, meaning } = self;
         let octal = *meaning == OCTAL;

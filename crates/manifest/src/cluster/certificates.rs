@@ -1,4 +1,4 @@
-//! `spec.certificates`.
+//! Converts `spec.certificates` to the model.
 
 use vaultyard_model::cluster::{self, ExternalAccount};
 
@@ -42,7 +42,7 @@ fn issuer(issuer: &Issuer) -> Result<cluster::Issuer, Misread> {
     }
 }
 
-/// What the check of the shape has refused already.
+/// Returns the error for an empty choice, which validation has already reported.
 fn nothing() -> Misread {
     Misread { text: String::new(), allowed: "files or a Secret".to_owned() }
 }

@@ -1,4 +1,4 @@
-//! `spec.dns`.
+//! Converts `spec.dns` to the model.
 
 use vaultyard_model::ClusterName;
 use vaultyard_model::cluster::{self, DnsProvider, Rfc2136};

@@ -1,4 +1,4 @@
-//! `spec.kubernetes.egress`.
+//! Converts `spec.kubernetes.egress` to the model.
 
 use vaultyard_model::cluster;
 

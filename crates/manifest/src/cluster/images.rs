@@ -1,4 +1,4 @@
-//! `spec.images`.
+//! Converts `spec.images` to the model.
 
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
@@ -37,7 +37,7 @@ fn policy(policy: &Policy) -> Result<ImagePolicy, Misread> {
 
 fn allowed(allowed: &Allowed) -> Result<AllowedVulnerability, Misread> {
     let day = allowed.expires.value()?;
-    // The day counts as a whole.
+    // The expiry date is inclusive.
     let end = day.tomorrow().and_then(|next| TimeZone::UTC.to_timestamp(next.at(0, 0, 0, 0)));
     Ok(AllowedVulnerability {
         id: allowed.id.value()?.to_string(),

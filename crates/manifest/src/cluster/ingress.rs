@@ -1,4 +1,4 @@
-//! `spec.ingress` and `spec.monitoring`.
+//! Converts `spec.ingress` and `spec.monitoring` to the model.
 
 use vaultyard_model::cluster::{
     self, Collector, Front, GoogleLoadBalancer, GoogleName, Guarded, Network, Way,
@@ -24,7 +24,7 @@ pub(super) fn ingress(ingress: &Ingress) -> Result<cluster::Ingress, Misread> {
     })
 }
 
-/// What traffic comes in by, if anything.
+/// Returns the Ingress or Gateway in front of the proxies, if any.
 pub(crate) fn way(ingress: &Ingress) -> Result<Option<Way>, Misread> {
     if let Some(class) = &ingress.class_name {
         return Ok(Some(Way::Ingress { class: class.value()? }));
@@ -45,7 +45,7 @@ pub(crate) fn way(ingress: &Ingress) -> Result<Option<Way>, Misread> {
     gateway_api.gateway.as_ref().map(shared).transpose()
 }
 
-/// With which certificate clients are answered.
+/// Returns the source of the certificate served to clients.
 pub(crate) fn front_tls(tls: &FrontTls) -> Result<cluster::FrontTls, Misread> {
     Ok(if let Some(name) = &tls.secret_name {
         cluster::FrontTls::Secret(name.value()?)

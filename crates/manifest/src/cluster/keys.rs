@@ -1,4 +1,4 @@
-//! `spec.keys` as the model has it.
+//! Converts `spec.keys` to the model.
 
 use std::path::PathBuf;
 
@@ -20,7 +20,7 @@ pub(super) fn keys(keys: &Keys, name: &ClusterName) -> Result<cluster::Keys, Mis
     })
 }
 
-/// The one that is given. That it is exactly one was checked before.
+/// Converts the selected encryption. Validation has ensured that exactly one is set.
 pub(crate) fn encryption(encryption: &document::Encryption) -> Result<Encryption, Misread> {
     if let Some(document::GoogleKms { key }) = &encryption.google_kms {
         return Ok(Encryption::GoogleKms { key: key.value()? });
@@ -72,7 +72,7 @@ fn transit(transit: &document::Transit) -> Result<cluster::Transit, Misread> {
     })
 }
 
-/// The bucket that is given, if one is; `own` is the folder there when none is named.
+/// Returns the configured bucket, if any. `own` is the default prefix.
 pub(crate) fn bucket(
     google: Option<&document::GoogleStorage>,
     s3: Option<&document::S3>,

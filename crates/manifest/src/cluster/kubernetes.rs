@@ -1,4 +1,4 @@
-//! `spec.kubernetes`.
+//! Converts `spec.kubernetes` to the model.
 
 use vaultyard_model::cluster;
 

@@ -1,4 +1,4 @@
-//! `spec.servers.plugins` as the model has it.
+//! Converts `spec.servers.plugins` to the model.
 
 use vaultyard_model::cluster::{Plugin, PluginKind, PluginSource};
 
@@ -6,7 +6,7 @@ use super::optional;
 use crate::document::plugins::{self as document, PluginType};
 use crate::scalar::Misread;
 
-/// That it has exactly one source was checked before.
+/// Converts a plugin. Validation has ensured that it has exactly one source.
 pub(super) fn plugin(plugin: &document::Plugin) -> Result<Plugin, Misread> {
     let file = optional(&plugin.binary_name)?.map(|name| name.to_string());
     Ok(Plugin {

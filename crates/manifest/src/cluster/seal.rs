@@ -1,4 +1,4 @@
-//! `spec.seal` as the model has it.
+//! Converts `spec.seal` to the model.
 
 use vaultyard_model::cluster::{
     AwsSeal, AzureSeal, GoogleSeal, KmipSeal, Pkcs11Seal, Seal, StaticKey, StaticSeal, TransitSeal,
@@ -8,7 +8,7 @@ use super::optional;
 use crate::document::seal as document;
 use crate::scalar::Misread;
 
-/// The one that is given. That it is exactly one was checked before.
+/// Converts the selected seal. Validation has ensured that exactly one is set.
 pub(crate) fn seal(seal: &document::Seal) -> Result<Option<Seal>, Misread> {
     if let Some(transit) = &seal.transit {
         return Ok(Some(Seal::Transit(TransitSeal {

@@ -1,4 +1,4 @@
-//! A `Pipeline` as the model has it.
+//! Converts a `Pipeline` to the model.
 
 use std::time::Duration;
 
@@ -16,7 +16,7 @@ use crate::format::{File, Period};
 use crate::order::ordered;
 use crate::scalar::{Misread, Written};
 
-/// How long a rehearsal may take when nothing is said.
+/// The default time limit of a rehearsal.
 const TIME_LIMIT: Duration = Duration::from_secs(3_600);
 const WEEK: [Day; 7] = [
     Day::Monday,
@@ -28,7 +28,7 @@ const WEEK: [Day; 7] = [
     Day::Sunday,
 ];
 
-/// The pipeline, its environments in the order in which they can get a release.
+/// Converts the pipeline, sorting its environments in deployment order.
 pub(crate) fn pipeline(document: &document::Pipeline) -> Result<Pipeline, Misread> {
     let spec = &document.spec;
     let environments = spec.environments.iter().map(environment);
@@ -54,7 +54,7 @@ pub(crate) fn pipeline(document: &document::Pipeline) -> Result<Pipeline, Misrea
     })
 }
 
-/// A circle was reported before; with one, they stay as they are.
+/// Sorts the environments topologically. A cycle has already been reported and leaves the order unchanged.
 fn in_order(environments: Vec<Environment>) -> Vec<Environment> {
     let find = |name: &ClusterName| environments.iter().position(|other| other.name == *name);
     let after = |environment: &Environment| environment.after.iter().filter_map(find).collect();

@@ -1,4 +1,4 @@
-//! A `Verification` as the model has it.
+//! Converts a `Verification` to the model.
 
 use serde_json::Value as Json;
 use vaultyard_model::verification::{
@@ -9,7 +9,7 @@ use super::optional;
 use crate::document::verification::{self as document, Login, Method, Request};
 use crate::scalar::{Misread, Written};
 
-/// The checks in their order.
+/// Converts the checks, preserving their order.
 pub(crate) fn verification(document: &document::Verification) -> Result<Verification, Misread> {
     let checks = document.spec.checks.iter().map(check).collect::<Result<_, _>>()?;
     Ok(Verification { checks })
@@ -25,7 +25,7 @@ fn check(written: &document::Check) -> Result<Check, Misread> {
     })
 }
 
-/// The one that is given. That it is exactly one was checked before.
+/// Converts the selected login. Validation has ensured that exactly one is set.
 fn login(login: &Login) -> Result<CheckLogin, Misread> {
     if let Some(file) = &login.token_file {
         return Ok(CheckLogin::Token { file: file.value()? });
@@ -92,7 +92,7 @@ fn request(request: &Request) -> Result<ExpectedAnswer, Misread> {
 }
 
 impl Method {
-    /// The word in the request.
+    /// Returns the HTTP method name.
     pub(crate) fn as_str(self) -> &'static str {
         match self {
             Self::Get => "GET",

@@ -1,4 +1,4 @@
-//! `spec.certificates`.
+//! Document types for `spec.certificates`.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -9,26 +9,26 @@ use vaultyard_model::cluster::{ObjectName, Page};
 
 use crate::scalar::Written;
 
-/// Who issues the certificates.
+/// The certificate issuers.
 #[derive(Debug, Default, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 pub(crate) struct Certificates {
     /// Certificates used between servers, proxy and controllers.
     pub(crate) servers: OwnIssuer,
-    /// The certificate that clients see when they come by `spec.dns.host`.
+    /// The certificate served to clients that connect to `spec.dns.host`.
     pub(crate) public: Issuer,
 }
 
-/// The issuer of certificates that only the cluster itself must believe.
+/// The issuer of certificates that only the cluster's components need to trust.
 #[derive(Debug, Default, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 pub(crate) struct OwnIssuer {
     /// The cluster's own certificate authority.
     pub(crate) private_ca: PrivateCa,
-    /// A certificate authority of yours, to stand above the cluster's own. It must be allowed to sign other certificate authorities.
-    /// Its files are read when the cluster is made and by `vaultyard certificates rotate-ca`.
+    /// An existing CA that signs the cluster's own CA. It must be allowed to sign other CAs. Its files are read when
+    /// the cluster is created and by `vaultyard certificates rotate-ca`.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-vaultyard-default" = "a root that Vaultyard makes"))]
+    #[schemars(extend("x-vaultyard-default" = "a root CA that Vaultyard generates"))]
     pub(crate) existing_ca: Option<CertificateFiles>,
 }
 
@@ -41,24 +41,24 @@ pub(crate) struct Issuer {
     /// env` sets that up.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) private_ca: Option<PrivateCa>,
-    /// An authority that speaks ACME (RFC 8555), such as Let's Encrypt.
+    /// An ACME server (RFC 8555), such as Let's Encrypt.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) acme: Option<Acme>,
-    /// Certificates that somebody else renews.
+    /// A certificate that is issued and renewed outside Vaultyard.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) existing: Option<Existing>,
 }
 
-/// A certificate that somebody else renews, and its key. Vaultyard serves it, and every new one, without a restart.
+/// An externally renewed certificate and its key. Vaultyard picks up renewals without a restart.
 #[derive(Debug, Default, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 #[schemars(extend("x-vaultyard-one-of" = true))]
 pub(crate) struct Existing {
-    /// Two files.
+    /// A certificate file and a key file.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-support" = "local"))]
     pub(crate) files: Option<CertificateFiles>,
-    /// A Secret of the type `kubernetes.io/tls` beside the servers, such as cert-manager writes.
+    /// A `kubernetes.io/tls` Secret in the servers' namespace, for example from cert-manager.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-support" = "kubernetes"))]
     pub(crate) secret_name: Option<Written<ObjectName>>,
@@ -68,10 +68,10 @@ pub(crate) struct Existing {
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct CertificateFiles {
-    /// The certificate (PEM), and those of its issuers after it.
+    /// A file with the certificate, followed by its issuer chain (PEM).
     #[schemars(extend("x-vaultyard-stand-in" = "/tls.crt"))]
     pub(crate) certificate: Written<PathBuf>,
-    /// The key (PEM).
+    /// A file with the private key (PEM).
     #[schemars(extend("x-vaultyard-stand-in" = "/tls.key"))]
     pub(crate) key: Written<PathBuf>,
 }
@@ -82,39 +82,38 @@ impl Default for Issuer {
     }
 }
 
-/// An authority that speaks ACME, and how it is asked.
+/// ACME client settings.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 pub(crate) struct Acme {
-    /// The URL of its directory.
+    /// The ACME directory URL.
     pub(crate) directory: Written<Page>,
-    /// Your address, for messages about certificates that are about to expire.
+    /// The contact address for certificate expiry notices.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "none"))]
     pub(crate) email: Option<String>,
-    /// How you prove that the name is yours.
+    /// The challenge type that validates control of the domain.
     pub(crate) challenge: Challenge,
-    /// The port on which `http-01` is answered while a certificate is ordered. The authority comes to port
-    /// 80; choose another one if something forwards it here.
+    /// The port that serves `http-01` challenges during an order. The ACME server connects to port 80; change this
+    /// only if port 80 is forwarded to another port.
     #[schemars(range(min = 1, max = 65_535))]
     pub(crate) http_port: u16,
-    /// A file with the certificates (PEM) by which the directory itself is trusted, in addition to
-    /// those of the system: for an authority within your company.
+    /// A file with CA certificates (PEM) to trust for the directory URL, in addition to the system's. Use it for an
+    /// internal ACME server.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "none"))]
     pub(crate) authority_file: Option<Written<PathBuf>>,
-    /// The account that you have with the authority already, where it asks for one (external account
-    /// binding).
+    /// External account binding (EAB) credentials, if the ACME server requires them.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "none"))]
     pub(crate) external_account: Option<ExternalAccount>,
-    /// The profile to ask for, for example `shortlived`.
+    /// The certificate profile to request, for example `shortlived`.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-vaultyard-default" = "the authority's own"))]
+    #[schemars(extend("x-vaultyard-default" = "the ACME server's default"))]
     pub(crate) profile: Option<String>,
-    /// The common name of the root that the certificate's chain is to lead to, if the authority offers several chains.
+    /// The common name of the preferred root CA, if the ACME server offers several chains.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-vaultyard-default" = "the authority's first chain"))]
+    #[schemars(extend("x-vaultyard-default" = "the first chain offered"))]
     pub(crate) preferred_chain: Option<String>,
 }
 
@@ -133,28 +132,28 @@ impl Default for Acme {
     }
 }
 
-/// How you prove that a name is yours.
+/// An ACME challenge type.
 #[derive(Debug, Clone, Copy, Deserialize, Serialize, JsonSchema)]
 pub(crate) enum Challenge {
-    /// Port 80 of the name answers. The authority must reach it.
+    /// An HTTP response on port 80, which the ACME server must be able to reach.
     #[serde(rename = "http-01")]
     Http01,
-    /// A TXT record in the zone, which `spec.dns.provider` writes.
+    /// A TXT record, created through `spec.dns.provider`.
     #[serde(rename = "dns-01")]
     Dns01,
-    /// A TXT record that you write into the zone once, for all renewals. Vaultyard needs no access to the zone; the condition
-    /// `PublicCertificate` shows the record.
+    /// A TXT record that you create once for all renewals. Vaultyard needs no access to the zone; the
+    /// `PublicCertificate` condition shows the record.
     #[serde(rename = "dns-persist-01")]
     DnsPersist01,
 }
 
-/// An account with the authority.
+/// External account binding (EAB) credentials.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct ExternalAccount {
-    /// The id of its key.
+    /// The key ID.
     pub(crate) key_id: String,
-    /// A file with the key (HMAC, base64url), as the authority gives it.
+    /// A file with the HMAC key (base64url), as provided by the CA.
     pub(crate) key_file: Written<PathBuf>,
 }
 

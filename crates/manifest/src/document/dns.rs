@@ -1,4 +1,4 @@
-//! `spec.dns`.
+//! Document types for `spec.dns`.
 
 use std::path::PathBuf;
 
@@ -14,56 +14,55 @@ use crate::scalar::Written;
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 #[schemars(extend("x-vaultyard-rules" = RULES))]
 pub(crate) struct Dns {
-    /// The zone that holds the names of the cluster.
+    /// The DNS zone of the cluster's records.
     pub(crate) zone: Written<DnsName>,
-    /// The name that clients use. It must be in `zone`.
+    /// The host name that clients use. It must be in `zone`.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-vaultyard-default" = "the name of the cluster, then the zone"))]
+    #[schemars(extend("x-vaultyard-default" = "the cluster name, followed by the zone"))]
     pub(crate) host: Option<Written<DnsName>>,
-    /// Who answers for the zone.
+    /// The DNS provider that hosts the zone.
     pub(crate) provider: Provider,
-    /// Which DNS changes are made without asking you.
+    /// Which DNS changes are applied automatically.
     pub(crate) policy: DnsPolicy,
-    /// How records at a provider are marked as the cluster's own. The marks are those of external-dns
-    /// (its TXT registry): to take over from it, write what it was started with.
+    /// The TXT records that mark DNS records as owned by this cluster. The format is that of the external-dns TXT
+    /// registry: to take over from external-dns, use the values of its flags.
     pub(crate) ownership: Ownership,
-    /// Objects of other applications whose names are published too, as external-dns does it.
+    /// Other applications' objects to publish DNS records for, as external-dns does.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-vaultyard-default" = "none", "x-vaultyard-support" = "kubernetes"))]
     pub(crate) sources: Vec<Source>,
 }
 
-/// Objects that ask for names.
+/// A set of objects to publish DNS records for.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct Source {
-    /// Their kind.
+    /// The kind of the objects.
     pub(crate) kind: SourceKind,
-    /// The namespaces in which they are.
+    /// The namespaces of the objects.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-vaultyard-default" = "all"))]
     pub(crate) namespaces: Vec<Written<ObjectName>>,
 }
 
-/// A kind of object that asks for names.
+/// A kind of object to publish DNS records for.
 #[derive(Debug, Clone, Copy, Deserialize, Serialize, JsonSchema)]
 pub(crate) enum SourceKind {
-    /// The hosts of its rules, and of the annotation `external-dns.kubernetes.io/hostname`.
+    /// The hosts in its rules and in the annotation `external-dns.kubernetes.io/hostname`.
     Ingress,
     /// The names in the annotation `external-dns.kubernetes.io/hostname`.
     Service,
-    /// Its hostnames, at the address of its Gateway.
+    /// Its hostnames, pointing to the address of its Gateway.
     #[serde(rename = "HTTPRoute")]
     HttpRoute,
 }
 
-/// The rule between fields in the language of the API server; see `rules.rs`. Names that end in a dot,
-/// as names may, are left to that.
+/// CEL rule for the API server; see `rules.rs`. Names with a trailing dot are checked only there.
 const RULES: [[&str; 2]; 1] = [[
     "!has(self.host) || self.host.endsWith('.') || has(self.zone) && self.zone.endsWith('.') || \
      self.host == (has(self.zone) ? self.zone : 'vault.test') || \
      self.host.endsWith('.' + (has(self.zone) ? self.zone : 'vault.test'))",
-    "host lies in zone, which is vault.test where it is not given",
+    "host must be in zone (default: vault.test)",
 ]];
 
 impl Default for Dns {
@@ -79,28 +78,27 @@ impl Default for Dns {
     }
 }
 
-/// How records at a provider are marked as the cluster's own.
+/// The TXT records that mark DNS records as owned by this cluster.
 #[derive(Debug, Default, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 pub(crate) struct Ownership {
-    /// Who the cluster is in these marks (`--txt-owner-id`). Two clusters must not have the same.
+    /// The owner ID (`--txt-owner-id`). It must be unique to the cluster.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-vaultyard-default" = "vaultyard-, then the name of the cluster"))]
+    #[schemars(extend("x-vaultyard-default" = "vaultyard-, followed by the cluster name"))]
     pub(crate) id: Option<String>,
-    /// What their names begin with (`--txt-prefix`). It cannot be changed later.
+    /// The prefix of TXT record names (`--txt-prefix`). It cannot be changed later.
     pub(crate) prefix: String,
-    /// What follows the first part of their names (`--txt-suffix`). It cannot be changed later.
+    /// The suffix of the first label of TXT record names (`--txt-suffix`). It cannot be changed later.
     pub(crate) suffix: String,
-    /// What stands in their names for a `*` (`--txt-wildcard-replacement`).
+    /// The replacement for `*` in TXT record names (`--txt-wildcard-replacement`).
     pub(crate) wildcard_replacement: String,
-    /// The file with the key that encrypts their texts (`--txt-encrypt-aes-key`): 32 bytes, or base64
-    /// of them.
+    /// A file with the key that encrypts the TXT records (`--txt-encrypt-aes-key`): 32 bytes, raw or base64.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-vaultyard-default" = "they are not encrypted"))]
+    #[schemars(extend("x-vaultyard-default" = "no encryption"))]
     pub(crate) encryption_key_file: Option<Written<PathBuf>>,
 }
 
-/// Who answers for the zone.
+/// The DNS provider that hosts the zone.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 #[schemars(extend("x-vaultyard-one-of" = true))]
@@ -108,19 +106,19 @@ pub(crate) struct Provider {
     /// Vaultyard's own DNS server. It needs no setup.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) embedded: Option<Embedded>,
-    /// A zone of Google Cloud DNS. Credentials are those of the platform, as for a key in Cloud KMS.
+    /// A Google Cloud DNS zone. It uses the platform's credentials, as Cloud KMS does.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) google_cloud_dns: Option<GoogleCloudDns>,
-    /// A server that takes dynamic updates (RFC 2136), such as BIND.
+    /// A server that accepts dynamic updates (RFC 2136), such as BIND.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) rfc2136: Option<Rfc2136>,
-    /// The API of PowerDNS.
+    /// The PowerDNS HTTP API.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) powerdns: Option<PowerDns>,
 }
 
 impl Provider {
-    /// Whether somebody else answers for the zone, and Vaultyard writes there.
+    /// Returns whether an external provider hosts the zone.
     pub(crate) fn is_elsewhere(&self) -> bool {
         self.rfc2136.is_some() || self.google_cloud_dns.is_some() || self.powerdns.is_some()
     }
@@ -132,53 +130,52 @@ impl Default for Provider {
     }
 }
 
-/// The authoritative server within Vaultyard. There is nothing to choose.
+/// Vaultyard's embedded authoritative DNS server. It has no options.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Embedded {}
 
-/// A server that takes dynamic updates.
+/// A server that accepts dynamic updates.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct Rfc2136 {
     /// The primary server of the zone: HOST or HOST:PORT.
     #[schemars(extend("x-vaultyard-stand-in" = "ns1.example.com"))]
     pub(crate) server: Written<NameServer>,
-    /// All servers that answer for the zone. A record counts as published when each of them has it.
+    /// The zone's authoritative servers. A record counts as published once all of them serve it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    #[schemars(extend("x-vaultyard-default" = "those that the zone's NS records name"))]
+    #[schemars(extend("x-vaultyard-default" = "the servers in the zone's NS records"))]
     pub(crate) name_servers: Vec<Written<NameServer>>,
-    /// The file with the key that signs the updates (TSIG), as `tsig-keygen` writes it and `nsupdate
-    /// -k` reads it.
+    /// A file with the TSIG key that signs updates, in the format of `tsig-keygen` and `nsupdate -k`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "updates are not signed"))]
     pub(crate) key_file: Option<Written<PathBuf>>,
 }
 
-/// A zone of Google Cloud DNS.
+/// A Google Cloud DNS zone.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct GoogleCloudDns {
     /// The project of the zone.
     #[schemars(extend("x-vaultyard-stand-in" = "my-project"))]
     pub(crate) project: Written<GooglePart>,
-    /// The name that the zone has in the project.
+    /// The name of the managed zone in the project.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-vaultyard-default" = "that of the nearest zone above `spec.dns.host`"))]
+    #[schemars(extend("x-vaultyard-default" = "the closest zone that contains `spec.dns.host`"))]
     pub(crate) managed_zone: Option<Written<GooglePart>>,
-    /// Whether the zone is for everybody or for your networks.
+    /// Whether the zone is public or private.
     #[serde(default)]
     pub(crate) visibility: Visibility,
 }
 
-/// Who sees a zone.
+/// The visibility of a zone.
 #[derive(Debug, Default, Clone, Copy, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Visibility {
-    /// Everybody.
+    /// Visible on the internet.
     #[default]
     Public,
-    /// Your networks. What its servers answer cannot be looked at from elsewhere.
+    /// Visible only in your networks. Its records cannot be checked from outside them.
     Private,
 }
 
@@ -186,19 +183,19 @@ pub(crate) enum Visibility {
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct PowerDns {
-    /// Where its API is: https, or http on this machine.
+    /// The API URL. Plain http is allowed only for the local machine.
     #[schemars(extend("x-vaultyard-stand-in" = "https://ns1.example.com:8081"))]
     pub(crate) address: Written<Web>,
-    /// The file with the key of the API (`api-key`).
+    /// A file with the API key (`api-key`).
     #[schemars(extend("x-vaultyard-stand-in" = "/api.key"))]
     pub(crate) key_file: Written<PathBuf>,
-    /// All servers that answer for the zone. A record counts as published when each of them has it.
+    /// The zone's authoritative servers. A record counts as published once all of them serve it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    #[schemars(extend("x-vaultyard-default" = "those that the zone's NS records name, asked at port 53 of `address`"))]
+    #[schemars(extend("x-vaultyard-default" = "the servers in the zone's NS records, looked up at port 53 of `address`"))]
     pub(crate) name_servers: Vec<Written<NameServer>>,
 }
 
-/// Which DNS changes are made without asking you.
+/// Which DNS changes are applied automatically.
 #[derive(Debug, Clone, Copy, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum DnsPolicy {

@@ -1,4 +1,4 @@
-//! `spec.kubernetes.egress`.
+//! Document types for `spec.kubernetes.egress`.
 
 use std::collections::BTreeMap;
 
@@ -8,88 +8,88 @@ use vaultyard_model::cluster::Network;
 
 use crate::scalar::Written;
 
-/// A way out, as NetworkPolicies have it.
+/// An egress rule, as in a NetworkPolicy.
 #[derive(Debug, Default, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 pub(crate) struct Egress {
-    /// Whom it leads to.
+    /// The allowed destinations.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    #[schemars(extend("x-vaultyard-default" = "everybody"))]
+    #[schemars(extend("x-vaultyard-default" = "all"))]
     pub(crate) to: Vec<Peer>,
-    /// The ports there. Behind a Service it is the port of the pods that counts.
+    /// The destination ports. For a Service, use the target port of its pods.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-vaultyard-default" = "all"))]
     pub(crate) ports: Vec<PeerPort>,
 }
 
-/// Who is reached: a network, or pods.
+/// A destination: an IP block or a set of pods.
 #[derive(Debug, Default, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 pub(crate) struct Peer {
-    /// Addresses.
+    /// A range of IP addresses.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "none"))]
     pub(crate) ip_block: Option<IpBlock>,
     /// The namespaces of the pods.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-vaultyard-default" = "that of the servers"))]
+    #[schemars(extend("x-vaultyard-default" = "the servers' namespace"))]
     pub(crate) namespace_selector: Option<Selector>,
-    /// The pods there.
+    /// The pods in those namespaces.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "all"))]
     pub(crate) pod_selector: Option<Selector>,
 }
 
-/// A network without some that lie in it.
+/// A CIDR range with optional exceptions.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct IpBlock {
-    /// The network.
+    /// The CIDR range.
     #[schemars(extend("x-vaultyard-stand-in" = "10.0.0.0/8"))]
     pub(crate) cidr: Written<Network>,
-    /// Those within it that are not reached.
+    /// Ranges within `cidr` to exclude.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-vaultyard-default" = "none"))]
     pub(crate) except: Vec<Written<Network>>,
 }
 
-/// What is chosen by its labels.
+/// A label selector.
 #[derive(Debug, Default, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 pub(crate) struct Selector {
-    /// Labels that it must have. Without any, all are chosen.
+    /// The labels to match. An empty selector matches everything.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("x-vaultyard-default" = "none"))]
     pub(crate) match_labels: BTreeMap<String, String>,
 }
 
-/// A port, or several in a row.
+/// A port or port range.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct PeerPort {
-    /// How it is spoken to.
+    /// The transport protocol.
     #[serde(default)]
     pub(crate) protocol: Protocol,
-    /// The port, or the first of several.
+    /// The port, or the first port of a range.
     #[schemars(range(min = 1, max = 65_535), extend("x-vaultyard-stand-in" = 5432))]
     pub(crate) port: u16,
-    /// The last of several.
+    /// The last port of the range.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 65_535))]
     pub(crate) end_port: Option<u16>,
 }
 
-/// How a port is spoken to.
+/// A transport protocol.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 pub(crate) enum Protocol {
-    /// By connections.
+    /// Transmission Control Protocol.
     #[default]
     #[serde(rename = "TCP")]
     Tcp,
-    /// By datagrams.
+    /// User Datagram Protocol.
     #[serde(rename = "UDP")]
     Udp,
-    /// By SCTP.
+    /// Stream Control Transmission Protocol.
     #[serde(rename = "SCTP")]
     Sctp,
 }

@@ -1,4 +1,4 @@
-//! `spec.images`.
+//! Document types for `spec.images`.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -14,34 +14,35 @@ use crate::scalar::Written;
 #[derive(Debug, Default, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 pub(crate) struct Images {
-    /// A registry of your own, and the path in it. `up` and `upgrade` copy there what the cluster
-    /// needs, and it runs from there alone. Ignored on one machine.
+    /// Your own registry and a path in it. `up` and `upgrade` copy the cluster's images there, and the cluster pulls
+    /// only from it. Ignored on one machine.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-vaultyard-default" = "images are taken from where they are"))]
+    #[schemars(extend("x-vaultyard-default" = "images are pulled from their original registries"))]
     pub(crate) mirror: Option<Written<Repository>>,
-    /// Which images are refused. `up`, `upgrade` and `vaultyard images check` go by it.
+    /// The policy that images must meet. `up`, `upgrade` and `vaultyard images check` enforce it.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-vaultyard-default" = "none are"))]
+    #[schemars(extend("x-vaultyard-default" = "all images are allowed"))]
     pub(crate) policy: Option<Policy>,
-    /// Has a controller fetch advisories and hold the images that run against `policy`, or against its defaults. It tells by the
-    /// condition `ImagesAllowed`, and stops nothing. Ignored on one machine, where `policy` is enough.
+    /// Periodic checks of the running images against new advisories, using `policy` or its defaults. A controller
+    /// reports the result in the `ImagesAllowed` condition and stops nothing. Ignored on one machine, where `policy` is
+    /// enough.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "images are checked only before they run"))]
     pub(crate) watch: Option<Watch>,
 }
 
-/// How the images that run are held against new advisories.
+/// Periodic checks of the running images against new advisories.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 pub(crate) struct Watch {
     /// How often advisories are fetched.
     #[schemars(extend("x-vaultyard-least" = "5s", "x-vaultyard-most" = "168h"))]
     pub(crate) interval: Written<Duration>,
-    /// The address of a file that `vaultyard images advisories export` has written.
+    /// The URL of a file written by `vaultyard images advisories export`.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-vaultyard-default" = "they come from OSV and CISA"))]
+    #[schemars(extend("x-vaultyard-default" = "advisories are fetched from OSV and CISA"))]
     pub(crate) advisories: Option<Written<Page>>,
-    /// Whether the registry of the images speaks HTTP without TLS.
+    /// Whether the image registry uses HTTP without TLS.
     pub(crate) plain_http: bool,
 }
 
@@ -51,35 +52,34 @@ impl Default for Watch {
     }
 }
 
-/// Which images are refused. One with a vulnerability that is known to be exploited (CISA's KEV) always is, if you do not
-/// allow it by name.
+/// The policy that images must meet. An image with a known exploited vulnerability (CISA KEV) is always rejected,
+/// unless the vulnerability is listed in `allowed`.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 pub(crate) struct Policy {
-    /// The worst vulnerability that an image may have although a version without it exists. One that
-    /// nobody has rated counts as `high`.
+    /// The highest severity allowed for a vulnerability that has a fix. Unrated vulnerabilities count as `high`.
     pub(crate) maximum_fixable_severity: Severity,
-    /// The worst that it may have as long as there is no version without it.
+    /// The highest severity allowed for a vulnerability that has no fix.
     pub(crate) maximum_unfixable_severity: Severity,
-    /// For so long after it was published a vulnerability refuses nothing.
+    /// How long a vulnerability is tolerated after its publication.
     #[schemars(extend("x-vaultyard-least" = "0s", "x-vaultyard-most" = "8760h"))]
     pub(crate) grace_period: Written<Duration>,
-    /// Vulnerabilities that are allowed for a time.
+    /// Temporarily allowed vulnerabilities.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-vaultyard-default" = "none"))]
     pub(crate) allowed: Vec<Allowed>,
-    /// How old the advisories may be that images are matched against.
+    /// The maximum age of the advisory data that images are checked against.
     #[schemars(extend("x-vaultyard-least" = "1h", "x-vaultyard-most" = "8760h"))]
     pub(crate) maximum_advisory_age: Written<Duration>,
-    /// How old an image may be.
+    /// The maximum age of an image.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "any age", "x-vaultyard-least" = "24h", "x-vaultyard-most" = "87600h"))]
     pub(crate) maximum_image_age: Option<Written<Duration>>,
-    /// Files with public keys (PEM). An image must be signed with one of them, as `cosign sign --key` does it.
+    /// Files with public keys (PEM). An image must have a `cosign sign --key` signature from one of them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-vaultyard-default" = "images need no signature"))]
     pub(crate) signature_keys: Vec<Written<PathBuf>>,
-    /// Files with OpenVEX documents, which say what does not concern an image.
+    /// Files with OpenVEX documents, which state the vulnerabilities that do not affect an image.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-vaultyard-default" = "none"))]
     pub(crate) vex: Vec<Written<PathBuf>>,
@@ -100,32 +100,32 @@ impl Default for Policy {
     }
 }
 
-/// A vulnerability that is allowed for a time.
+/// A temporarily allowed vulnerability.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct Allowed {
-    /// Its name, such as CVE-2026-1234.
+    /// The vulnerability ID, such as CVE-2026-1234.
     pub(crate) id: Written<Label>,
-    /// Who answers for it.
+    /// The person or team responsible for the exception.
     pub(crate) owner: Written<Label>,
-    /// Why it may stay.
+    /// The reason for the exception.
     pub(crate) reason: Written<Label>,
     /// The last day on which it is allowed (UTC).
     pub(crate) expires: Written<Date>,
 }
 
-/// How bad a vulnerability is, by its CVSS score or the word of the distribution.
+/// The severity of a vulnerability, from its CVSS score or the distribution's rating.
 #[derive(Debug, Clone, Copy, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Severity {
-    /// Hardly any harm.
+    /// Negligible impact.
     Negligible,
-    /// A score from 0.1.
+    /// A score of 0.1 to 3.9.
     Low,
-    /// A score from 4.0.
+    /// A score of 4.0 to 6.9.
     Medium,
-    /// A score from 7.0.
+    /// A score of 7.0 to 8.9.
     High,
-    /// A score from 9.0.
+    /// A score of 9.0 or more.
     Critical,
 }

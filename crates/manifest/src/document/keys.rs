@@ -1,4 +1,4 @@
-//! `spec.keys`.
+//! Document types for `spec.keys`.
 
 mod encryption;
 mod store;
@@ -20,43 +20,42 @@ pub(crate) struct Keys {
     /// The number of unseal keys (key shares) that are created at initialisation.
     #[schemars(range(min = 1, max = 255))]
     pub(crate) shares: u8,
-    /// How many of them unseal a server (key threshold): at most `shares`, and 1 only if there
-    /// is one share.
+    /// The number of shares required to unseal a server (key threshold). It must not exceed `shares`, and can be 1
+    /// only if `shares` is 1.
     #[schemars(range(min = 1, max = 255))]
     pub(crate) threshold: u8,
-    /// What encrypts the unseal keys before they are stored.
+    /// How the unseal keys are encrypted before they are stored.
     pub(crate) encryption: Encryption,
     /// The previous `encryption`. It decrypts keys and snapshots from before the change, and
     /// encrypts nothing new. Run `vaultyard keys rekey` or `keys rewrap` to encrypt the keys
-    /// again. Without this field, snapshots from before cannot be opened.
+    /// again. Without this field, older snapshots cannot be decrypted.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-vaultyard-default" = "none: nothing was encrypted by anything else"))]
+    #[schemars(extend("x-vaultyard-default" = "none"))]
     pub(crate) former_encryption: Option<Encryption>,
     /// Where the encrypted unseal keys are stored. Stored keys are never overwritten.
     pub(crate) store: Store,
-    /// On Kubernetes, the Secret with the files that `encryption`, `formerEncryption` and
-    /// `seal` name. Each entry is called like the file: `identityFile: /run/vaultyard/identity`
-    /// is the entry `identity`. It must be in the namespace of the cluster. Ignored on one
-    /// machine.
+    /// On Kubernetes, the Secret with the files that `encryption`, `formerEncryption` and `seal` refer to. Each key is
+    /// a file name: `identityFile: /run/vaultyard/identity` uses the key `identity`. The Secret must be in the
+    /// cluster's namespace. Ignored on one machine.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-vaultyard-default" = "the name of the cluster with -key-files behind it"))]
+    #[schemars(extend("x-vaultyard-default" = "the cluster name, followed by -key-files"))]
     pub(crate) files_secret: Option<Written<ObjectName>>,
 }
 
-/// The rules between fields in the language of the API server; see `rules.rs`.
+/// CEL rules for the API server; see `rules.rs`.
 const RULES: [[&str; 2]; 2] = [
     [
         "(has(self.threshold) ? self.threshold : 3) <= (has(self.shares) ? self.shares : 5)",
-        "threshold is at most shares, which are 3 and 5 where they are not given",
+        "threshold (default: 3) must not exceed shares (default: 5)",
     ],
     [
         "!has(self.threshold) || self.threshold != 1 || has(self.shares) && self.shares == 1",
-        "a threshold of 1 is for one share: else each share is the whole key",
+        "threshold can be 1 only if shares is 1: otherwise each share is the whole key",
     ],
 ];
 
 impl Keys {
-    /// What encrypts, and what only opens, each with the name of its field.
+    /// Returns the current and the former encryption, each with its field name.
     pub(crate) fn encryptions(&self) -> impl Iterator<Item = (&'static str, &Encryption)> {
         let former = self.former_encryption.iter().map(|former| ("formerEncryption", former));
         [("encryption", &self.encryption)].into_iter().chain(former)

@@ -1,4 +1,4 @@
-//! `spec.kubernetes`.
+//! Document types for `spec.kubernetes`.
 
 use std::collections::BTreeMap;
 
@@ -43,18 +43,18 @@ pub(crate) struct Kubernetes {
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct PullSecret {
-    /// Its name.
+    /// The name of the Secret.
     #[schemars(extend("x-vaultyard-stand-in" = "registry"))]
     pub(crate) name: Written<ObjectName>,
 }
 
-/// On which nodes pods run, and with which priority.
+/// Pod scheduling: node selection and priority.
 #[derive(Debug, Default, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 pub(crate) struct Placement {
     /// Labels that a node must have.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    #[schemars(extend("x-vaultyard-default" = "any node with Linux"))]
+    #[schemars(extend("x-vaultyard-default" = "any Linux node"))]
     pub(crate) node_selector: BTreeMap<String, String>,
     /// Node taints that these pods tolerate.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -62,7 +62,7 @@ pub(crate) struct Placement {
     pub(crate) tolerations: Vec<Toleration>,
     /// The PriorityClass of these pods. It must exist.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-vaultyard-default" = "the default one there"))]
+    #[schemars(extend("x-vaultyard-default" = "the default PriorityClass"))]
     pub(crate) priority_class_name: Option<Written<ObjectName>>,
 }
 
@@ -76,7 +76,7 @@ pub(crate) struct Toleration {
     pub(crate) key: String,
     /// How the value is compared.
     pub(crate) operator: Operator,
-    /// The value that it must have.
+    /// The taint value to match.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub(crate) value: String,
     /// The effect of the taint. When empty, all effects are tolerated.
@@ -89,23 +89,23 @@ pub(crate) struct Toleration {
     pub(crate) toleration_seconds: Option<u32>,
 }
 
-/// What is asked of the value of a taint.
+/// How a toleration matches the value of a taint.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 pub(crate) enum Operator {
-    /// It is the one that is given.
+    /// The taint's value must equal `value`.
     #[default]
     Equal,
-    /// Nothing.
+    /// Any value matches.
     Exists,
 }
 
 /// What a taint does to pods that do not tolerate it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 pub(crate) enum Effect {
-    /// None comes.
+    /// New pods are not scheduled on the node.
     NoSchedule,
-    /// None comes while there is room elsewhere.
+    /// New pods are scheduled on other nodes if possible.
     PreferNoSchedule,
-    /// None comes and none stays.
+    /// New pods are not scheduled on the node, and running pods are evicted.
     NoExecute,
 }

@@ -1,4 +1,4 @@
-//! `spec.monitoring`.
+//! Document types for `spec.monitoring`.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use vaultyard_model::cluster::ObjectName;
 
 use crate::scalar::Written;
 
-/// Who looks at the metrics.
+/// Metrics collection, alerts and the dashboard.
 #[derive(Debug, Default, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 #[schemars(extend("x-vaultyard-rules" = RULES))]
@@ -17,7 +17,7 @@ pub(crate) struct Monitoring {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "no PodMonitoring"))]
     pub(crate) pod_monitoring: Option<PodMonitoring>,
-    /// Metrics are collected by a Prometheus of prometheus-operator.
+    /// Metrics are collected by a Prometheus that prometheus-operator manages.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "no PodMonitor"))]
     pub(crate) pod_monitor: Option<PodMonitor>,
@@ -29,19 +29,19 @@ pub(crate) struct Monitoring {
     pub(crate) dashboard: bool,
 }
 
-/// The rules between fields in the language of the API server; see `rules.rs`.
+/// CEL rules for the API server; see `rules.rs`.
 const RULES: [[&str; 2]; 2] = [
     [
         "!has(self.podMonitoring) || !has(self.podMonitor)",
-        "podMonitoring and podMonitor exclude each other",
+        "podMonitoring and podMonitor are mutually exclusive",
     ],
     [
         "!has(self.alerts) || !self.alerts || has(self.podMonitoring) || has(self.podMonitor)",
-        "alerts need podMonitoring or podMonitor",
+        "alerts require podMonitoring or podMonitor",
     ],
 ];
 
-/// A PodMonitoring, and Rules for the alerts. There is nothing to choose.
+/// A PodMonitoring, and Rules for the alerts. It has no options.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct PodMonitoring {}
@@ -57,6 +57,6 @@ pub(crate) struct PodMonitor {
     pub(crate) labels: BTreeMap<String, String>,
     /// The namespace of Prometheus. Only pods there can read the metrics.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-vaultyard-default" = "any: every pod is let in to the metrics"))]
+    #[schemars(extend("x-vaultyard-default" = "any: every pod can read the metrics"))]
     pub(crate) namespace: Option<Written<ObjectName>>,
 }

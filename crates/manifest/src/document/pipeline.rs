@@ -1,4 +1,4 @@
-//! The document `Pipeline`.
+//! Types of the `Pipeline` document.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -14,7 +14,7 @@ use crate::format::{File, Moment, Period, TimeOfDay};
 use crate::kind::PIPELINE;
 use crate::scalar::Written;
 
-/// The environments of a cluster, and what a release must pass on its way from one to the next.
+/// The environments of a cluster, and the gates that a release must pass between them.
 /// `vaultyard deliver` reads it.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
@@ -25,7 +25,7 @@ pub(crate) struct Pipeline {
     /// The kind of object that this document declares.
     #[schemars(extend("enum" = [PIPELINE], "x-vaultyard-stand-in" = PIPELINE))]
     pub(crate) kind: String,
-    /// The name and your own notes.
+    /// The name, labels and annotations.
     #[schemars(extend("x-vaultyard-stand-in" = {"name": "vault"}))]
     pub(crate) metadata: Metadata,
     /// The environments and the checks.
@@ -33,7 +33,7 @@ pub(crate) struct Pipeline {
     pub(crate) spec: PipelineSpec,
 }
 
-/// The name and your own notes.
+/// The name, labels and annotations.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct Metadata {
@@ -63,23 +63,23 @@ pub(crate) struct PipelineSpec {
     /// The file with the `Verification` that a release must pass in every environment, relative to
     /// this one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-vaultyard-default" = "no checks of your own"))]
+    #[schemars(extend("x-vaultyard-default" = "no custom checks"))]
     pub(crate) verification: Option<Written<File>>,
-    /// Who is told of everything that happens in the environments.
+    /// A webhook that is notified of every event in the environments.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-vaultyard-default" = "nobody"))]
+    #[schemars(extend("x-vaultyard-default" = "none"))]
     pub(crate) notifications: Option<Notifications>,
     /// The images of all environments, on Kubernetes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-vaultyard-default" = "those of --image and --server-image"))]
+    #[schemars(extend("x-vaultyard-default" = "the values of --image and --server-image"))]
     pub(crate) images: Option<ReleaseImages>,
-    /// Who signs the release logs.
+    /// The keys that sign and verify the release logs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-vaultyard-default" = "they are not signed"))]
+    #[schemars(extend("x-vaultyard-default" = "logs are not signed"))]
     pub(crate) signing: Option<Signing>,
-    /// A bucket for releases, approvals and logs, so that several machines share them. Its default folder is `NAME/releases`.
+    /// A bucket that shares releases, approvals and logs between machines. The default prefix is `NAME/releases`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-vaultyard-default" = "they are in the pipeline's folder alone"))]
+    #[schemars(extend("x-vaultyard-default" = "only the pipeline's local directory"))]
     pub(crate) store: Option<ReleaseStore>,
 }
 
@@ -87,47 +87,47 @@ pub(crate) struct PipelineSpec {
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ReleaseImages {
-    /// Vaultyard's own: `REPOSITORY@sha256:DIGEST`.
+    /// The Vaultyard image: `REPOSITORY@sha256:DIGEST`.
     #[schemars(extend("x-vaultyard-stand-in" = "vaultyard"))]
     pub(crate) vaultyard: Written<Label>,
-    /// The servers': `REPOSITORY@sha256:DIGEST`.
+    /// The server image: `REPOSITORY@sha256:DIGEST`.
     #[schemars(extend("x-vaultyard-stand-in" = "openbao"))]
     pub(crate) server: Written<Label>,
 }
 
-/// Who signs the release logs.
+/// The keys that sign and verify the release logs.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct Signing {
-    /// The file with a private SSH key without a passphrase. Only who delivers needs it.
+    /// A file with a private SSH key that has no passphrase. It is needed only to deliver releases.
     #[schemars(extend("x-vaultyard-stand-in" = "log.key"))]
     pub(crate) key_file: Written<File>,
-    /// The file with the public keys that count, relative to this one, in the format of git's allowed signers.
+    /// A file with the trusted public keys in git's allowed signers format, relative to this file.
     #[schemars(extend("x-vaultyard-stand-in" = "signers"))]
     pub(crate) signers: Written<File>,
 }
 
-/// A bucket. Credentials are those of the platform.
+/// A bucket. It uses the platform's credentials.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("x-vaultyard-one-of" = true))]
 pub(crate) struct ReleaseStore {
-    /// A bucket of Google Cloud Storage.
+    /// A Google Cloud Storage bucket.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) google_storage: Option<GoogleStorage>,
-    /// A bucket of S3 or of a store that speaks its protocol.
+    /// A bucket in S3 or an S3-compatible store.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) s3: Option<S3>,
 }
 
-/// A webhook. Notifications are signed as <https://www.standardwebhooks.com> says.
+/// A webhook. Notifications are signed as specified at <https://www.standardwebhooks.com>.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct Notifications {
-    /// Where they are sent.
+    /// The URL that notifications are sent to.
     #[schemars(extend("x-vaultyard-stand-in" = "https://example.com"))]
     pub(crate) url: Written<Page>,
-    /// The file with the secret of the signature: `whsec_` and base64.
+    /// A file with the signing secret: `whsec_` followed by base64.
     #[schemars(extend("x-vaultyard-stand-in" = "/etc/vault/webhook.secret"))]
     pub(crate) secret_file: Written<PathBuf>,
 }
@@ -136,24 +136,24 @@ pub(crate) struct Notifications {
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct Environment {
-    /// Its name, which no other environment of the pipeline has.
+    /// The name of the environment, unique within the pipeline.
     #[schemars(extend("x-vaultyard-stand-in" = "vault"))]
     pub(crate) name: Written<ClusterName>,
-    /// The file with what differs from `spec.base`, relative to this one. A field that stands there
-    /// replaces that of the base; `null` removes it.
+    /// A file with overrides for `spec.base`, relative to this file. Its fields replace those of the base; `null`
+    /// removes a field.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-vaultyard-default" = "nothing differs"))]
+    #[schemars(extend("x-vaultyard-default" = "no overrides"))]
     pub(crate) overlay: Option<Written<File>>,
     /// The environments that must have a release before this one gets it.
     #[serde(default)]
     #[schemars(extend("uniqueItems" = true))]
     pub(crate) after: Vec<Written<ClusterName>>,
-    /// The environment that a release is rehearsed for: this one is made of a new snapshot of it, gets the
-    /// release, and is destroyed.
+    /// The environment to rehearse releases for. This environment is created from a new snapshot of it, gets the
+    /// release, and is then destroyed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-vaultyard-default" = "none: the environment stays"))]
+    #[schemars(extend("x-vaultyard-default" = "none: the environment is permanent"))]
     pub(crate) rehearses: Option<Written<ClusterName>>,
-    /// How long a rehearsal may take. One that takes longer is destroyed, and has failed.
+    /// How long a rehearsal may take. After that it fails and is destroyed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend(
         "x-vaultyard-default" = "1h",
@@ -161,30 +161,30 @@ pub(crate) struct Environment {
         "x-vaultyard-most" = "7d"
     ))]
     pub(crate) time_limit: Option<Written<Period>>,
-    /// Whether the environment must have `approvals` and a rehearsal. The document is refused when somebody removes
-    /// them and leaves this.
+    /// Whether the environment must have `approvals` and a rehearsal. If so, the document is rejected when either is
+    /// removed.
     #[serde(default)]
     pub(crate) protected: bool,
-    /// Why no environment rehearses this protected one.
+    /// The reason this protected environment has no rehearsal. Required if it has none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-vaultyard-default" = "one must"))]
+    #[schemars(extend("x-vaultyard-default" = "none"))]
     pub(crate) without_rehearsal: Option<Written<Label>>,
-    /// Who must approve a release before this environment gets it.
+    /// The approvals that a release needs before it is deployed to this environment.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-vaultyard-default" = "nobody must"))]
+    #[schemars(extend("x-vaultyard-default" = "none"))]
     pub(crate) approvals: Option<Approvals>,
-    /// Whether the environment gets a release by itself.
+    /// Whether releases are promoted to this environment automatically or manually.
     #[serde(default)]
     pub(crate) promotion: Promotion,
-    /// For how long a release must have run in the environments of `after`.
+    /// How long a release must have run in the environments listed in `after`.
     #[serde(default = "no_time")]
     #[schemars(extend("x-vaultyard-least" = "0s", "x-vaultyard-most" = "90d"))]
     pub(crate) soak: Written<Period>,
-    /// The times of the week in which the environment may change.
+    /// The weekly windows in which the environment may be changed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-vaultyard-default" = "at any time"))]
     pub(crate) windows: Vec<Window>,
-    /// Times in which the environment does not change.
+    /// Periods in which the environment must not be changed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-vaultyard-default" = "none"))]
     pub(crate) freezes: Vec<Freeze>,
@@ -194,7 +194,7 @@ fn no_time() -> Written<Period> {
     Written::new("0s")
 }
 
-/// Who must approve a release.
+/// The approvals that a release needs.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct Approvals {
@@ -206,7 +206,7 @@ pub(crate) struct Approvals {
     /// allowed signers (`NAME KEYTYPE KEY` on each line).
     #[schemars(extend("x-vaultyard-stand-in" = "approvers"))]
     pub(crate) approvers: Written<File>,
-    /// For how long an approval holds.
+    /// How long an approval is valid.
     #[serde(default = "a_week")]
     #[schemars(extend("x-vaultyard-least" = "1m", "x-vaultyard-most" = "365d"))]
     pub(crate) valid_for: Written<Period>,
@@ -220,29 +220,29 @@ fn a_week() -> Written<Period> {
     Written::new("7d")
 }
 
-/// How an environment gets a release.
+/// How a release is promoted to an environment.
 #[derive(Debug, Default, Clone, Copy, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Promotion {
-    /// As soon as it may.
+    /// As soon as all gates pass.
     #[default]
     Automatic,
-    /// When somebody runs `vaultyard promote`.
+    /// When an operator runs `vaultyard promote`.
     Manual,
 }
 
-/// A time of the week, in UTC.
+/// A weekly deployment window, in UTC.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct Window {
-    /// The days on which it begins.
+    /// The days on which the window opens.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("uniqueItems" = true, "x-vaultyard-default" = "every day"))]
     pub(crate) days: Vec<Day>,
-    /// When it begins (UTC).
+    /// The start time (UTC).
     #[schemars(extend("x-vaultyard-stand-in" = "00:00"))]
     pub(crate) from: Written<TimeOfDay>,
-    /// When it ends (UTC): on the next day when that is before it begins. `24:00` is the end of the day.
+    /// The end time (UTC), on the next day if it is earlier than `from`. `24:00` is the end of the day.
     #[schemars(extend("x-vaultyard-stand-in" = "24:00"))]
     pub(crate) until: Written<TimeOfDay>,
 }
@@ -260,17 +260,17 @@ pub(crate) enum Day {
     Sunday,
 }
 
-/// A time in which an environment does not change.
+/// A period in which an environment must not be changed.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct Freeze {
-    /// When it begins: a time with its zone, or a date (UTC).
+    /// The start: a timestamp with a time zone, or a date (UTC).
     #[schemars(extend("x-vaultyard-stand-in" = "2000-01-01"))]
     pub(crate) from: Written<Moment>,
-    /// When it ends. Of a date, the whole day still belongs to it.
+    /// The end. A date includes that whole day.
     #[schemars(extend("x-vaultyard-stand-in" = "2000-01-01"))]
     pub(crate) until: Written<Moment>,
-    /// Why. Who waits for a release reads it.
+    /// The reason for the freeze, shown while a release is waiting.
     #[schemars(extend("x-vaultyard-stand-in" = "it was not said"))]
     pub(crate) reason: Written<Label>,
 }

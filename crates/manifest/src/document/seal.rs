@@ -1,4 +1,4 @@
-//! `spec.seal`.
+//! Document types for `spec.seal`.
 
 use std::path::PathBuf;
 
@@ -22,20 +22,20 @@ pub(crate) struct Seal {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) gcpckms: Option<GoogleSeal>,
     /// A key in AWS KMS. From OpenBao 2.7 on it needs the `kms` plugin of this name. Credentials are
-    /// those of the machine's role or of the pod's account.
+    /// taken from the machine's role or the pod's service account.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) awskms: Option<AwsSeal>,
     /// A key in Azure Key Vault. From OpenBao 2.7 on it needs the `kms` plugin of this name.
-    /// Credentials are those of the machine's managed identity.
+    /// It uses the machine's managed identity.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) azurekeyvault: Option<AzureSeal>,
     /// A key in a hardware security module. It needs the `kms` plugin of this name.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) pkcs11: Option<Pkcs11Seal>,
-    /// A key at a KMIP server (OpenBao).
+    /// A key on a KMIP server (OpenBao).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) kmip: Option<KmipSeal>,
-    /// A key in a file (OpenBao). Whoever can read the file and the data has all secrets.
+    /// A key in a file (OpenBao). Read access to the file and the data exposes all secrets.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) r#static: Option<StaticSeal>,
 }
@@ -44,30 +44,29 @@ pub(crate) struct Seal {
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct TransitSeal {
-    /// Where the other cluster answers.
+    /// The address of the other cluster.
     #[schemars(extend("x-vaultyard-stand-in" = "https://vault.example:8200"))]
     pub(crate) address: Written<Web>,
-    /// Where the engine is mounted.
+    /// The mount path of the transit engine.
     #[serde(default = "mount_path")]
     pub(crate) mount_path: Written<EnginePath>,
     /// The name of the key.
     #[schemars(extend("x-vaultyard-stand-in" = "vault"))]
     pub(crate) key_name: Written<EnginePath>,
-    /// The namespace of the engine there.
+    /// The namespace of the transit engine.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "the root namespace"))]
     pub(crate) namespace: Option<Written<EnginePath>>,
-    /// A file with the token only, without a line break at its end: the server refuses other
-    /// files. It is read when a server starts. On Kubernetes it is an entry of the Secret in
-    /// `spec.keys.filesSecret`, named like the file; so is `tlsCaCert`.
+    /// A file with only the token and no trailing newline, which the server rejects. It is read when a server starts.
+    /// On Kubernetes, this file and `tlsCaCert` come from the Secret in `spec.keys.filesSecret`, keyed by file name.
     #[schemars(extend("x-vaultyard-stand-in" = "/run/vaultyard/seal-token"))]
     pub(crate) token_file: Written<PathBuf>,
-    /// Do not renew the token, because something else does.
+    /// Do not renew the token. Use this if it is renewed externally.
     #[serde(default)]
     pub(crate) disable_renewal: bool,
-    /// A file with the certificate of the authority that the other cluster's certificate comes from.
+    /// A file with the CA certificate that verifies the other cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-vaultyard-default" = "the authorities that this machine trusts"))]
+    #[schemars(extend("x-vaultyard-default" = "the system's trusted CAs"))]
     pub(crate) tls_ca_cert: Option<Written<PathBuf>>,
 }
 
@@ -82,20 +81,20 @@ pub(crate) struct GoogleSeal {
     /// The project of the key.
     #[schemars(extend("x-vaultyard-stand-in" = "p"))]
     pub(crate) project: Written<GooglePart>,
-    /// The location of its key ring.
+    /// The location of the key ring.
     #[schemars(extend("x-vaultyard-stand-in" = "global"))]
     pub(crate) region: Written<GooglePart>,
-    /// Its key ring.
+    /// The name of the key ring.
     #[schemars(extend("x-vaultyard-stand-in" = "r"))]
     pub(crate) key_ring: Written<GooglePart>,
     /// A symmetric key. Its older versions must be kept.
     #[schemars(extend("x-vaultyard-stand-in" = "k"))]
     pub(crate) crypto_key: Written<GooglePart>,
-    /// A file with credentials of Google.
+    /// A Google Cloud credentials file.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend(
         "x-vaultyard-support" = "local",
-        "x-vaultyard-default" = "the machine's account, or workload identity"
+        "x-vaultyard-default" = "the machine's service account, or workload identity"
     ))]
     pub(crate) credentials: Option<Written<PathBuf>>,
 }
@@ -122,12 +121,12 @@ pub(crate) struct AwsSeal {
     /// The region of the key.
     #[schemars(extend("x-vaultyard-stand-in" = "eu-central-1"))]
     pub(crate) region: Written<AwsRegion>,
-    /// The id, ARN or alias of a symmetric key.
+    /// The ID, ARN or alias of a symmetric key.
     #[schemars(extend("x-vaultyard-stand-in" = "alias/vault"))]
     pub(crate) kms_key_id: Written<AwsKey>,
-    /// Where to find AWS KMS, when it is not at the region's own address.
+    /// A custom AWS KMS endpoint.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-vaultyard-default" = "the region's own address"))]
+    #[schemars(extend("x-vaultyard-default" = "the regional endpoint"))]
     pub(crate) endpoint: Option<Written<Web>>,
 }
 
@@ -144,40 +143,40 @@ pub(crate) struct Pkcs11Seal {
     /// The label of the key.
     #[schemars(extend("x-vaultyard-stand-in" = "vault"))]
     pub(crate) key_label: Written<Label>,
-    /// A file with the PIN only, without a line break at its end.
+    /// A file with only the PIN and no trailing newline.
     #[schemars(extend("x-vaultyard-stand-in" = "/run/vaultyard/pin"))]
     pub(crate) pin_file: Written<PathBuf>,
-    /// How the key encrypts, such as `CKM_AES_GCM`.
+    /// The encryption mechanism, such as `CKM_AES_GCM`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-vaultyard-default" = "the best that the key can do"))]
+    #[schemars(extend("x-vaultyard-default" = "the best mechanism that the key supports"))]
     pub(crate) mechanism: Option<Written<Label>>,
 }
 
-/// A key at a KMIP server.
+/// A key on a KMIP server.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct KmipSeal {
-    /// Where the server listens.
+    /// The host and port of the KMIP server.
     #[schemars(extend("x-vaultyard-stand-in" = "kms.example.com:5696"))]
     pub(crate) endpoint: Written<KmipServer>,
-    /// The id of an AES key or of a private RSA key.
+    /// The ID of an AES key or a private RSA key.
     #[schemars(extend("x-vaultyard-stand-in" = "vault"))]
     pub(crate) kms_key_id: Written<Label>,
-    /// A file with the certificate to log in with.
+    /// A file with the client certificate.
     #[schemars(extend("x-vaultyard-stand-in" = "/run/vaultyard/kmip.crt"))]
     pub(crate) client_cert: Written<PathBuf>,
-    /// A file with its private key.
+    /// A file with the client's private key.
     #[schemars(extend("x-vaultyard-stand-in" = "/run/vaultyard/kmip.key"))]
     pub(crate) client_key: Written<PathBuf>,
-    /// A file with the certificate of the server's authority.
+    /// A file with the CA certificate that verifies the KMIP server.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-vaultyard-default" = "the authorities that this machine trusts"))]
+    #[schemars(extend("x-vaultyard-default" = "the system's trusted CAs"))]
     pub(crate) ca_cert: Option<Written<PathBuf>>,
     /// The name in the server's certificate.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-vaultyard-default" = "its host"))]
+    #[schemars(extend("x-vaultyard-default" = "the host of the endpoint"))]
     pub(crate) server_name: Option<Written<Label>>,
-    /// How the key encrypts.
+    /// The encryption algorithm.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "AES_GCM"))]
     pub(crate) encrypt_alg: Option<Written<Label>>,
@@ -187,10 +186,10 @@ pub(crate) struct KmipSeal {
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct StaticSeal {
-    /// The key that encrypts.
+    /// The key used for encryption.
     #[schemars(extend("x-vaultyard-stand-in" = {"id": "first", "file": "/run/vaultyard/key"}))]
     pub(crate) current: StaticKey,
-    /// The key that was current before, while the key is rotated.
+    /// The previous key, during a key rotation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "none"))]
     pub(crate) previous: Option<StaticKey>,
@@ -200,10 +199,10 @@ pub(crate) struct StaticSeal {
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct StaticKey {
-    /// A name that no other key has had.
+    /// The key ID. Never reuse it for another key.
     #[schemars(extend("x-vaultyard-stand-in" = "first"))]
     pub(crate) id: Written<Label>,
-    /// A file with 32 random bytes: as they are, or hexadecimal or in base64 without a line break.
+    /// A file with 32 random bytes: raw, or as hex or base64 without a newline.
     #[schemars(extend("x-vaultyard-stand-in" = "/run/vaultyard/key"))]
     pub(crate) file: Written<PathBuf>,
 }

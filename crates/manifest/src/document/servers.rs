@@ -1,4 +1,4 @@
-//! `spec.servers`.
+//! Document types for `spec.servers`.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -13,7 +13,7 @@ use super::plugins::Plugin;
 use crate::format::{Bytes, Memory};
 use crate::scalar::Written;
 
-/// The servers: software, version, number, zones and storage.
+/// The servers: software, version, replicas, zones and storage.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 #[schemars(extend("x-vaultyard-rules" = RULES))]
@@ -23,10 +23,10 @@ pub(crate) struct Servers {
     /// The version of the servers. The cluster is `Ready` only when every server runs it.
     /// Changing it is an upgrade.
     pub(crate) version: Written<Version>,
-    /// The number of servers. A single server has no standby; use it for trials.
+    /// The number of servers. A single server has no standby; use it only for evaluation.
     #[schemars(extend(
         "enum" = Replicas::ALLOWED,
-        "x-vaultyard-why" = "a majority must be left when servers fail, and an even number survives no more failures than the odd one below it"
+        "x-vaultyard-why" = "quorum must survive server failures, and an even number tolerates no more failures than the odd number below it"
     ))]
     pub(crate) replicas: u8,
     /// The zones that the servers are spread over, in order. When empty, they are detected: by
@@ -35,8 +35,8 @@ pub(crate) struct Servers {
     pub(crate) zones: Vec<Written<Zone>>,
     /// Where the servers store their data.
     pub(crate) storage: Storage,
-    /// Further settings of the server's configuration file. Settings that Vaultyard sets itself
-    /// (listeners, storage, audit, seal, ...) are refused here.
+    /// Additional settings for the server's configuration file. Settings that Vaultyard manages (listeners, storage,
+    /// audit, seal, ...) are rejected.
     #[schemars(extend("x-vaultyard-free" = true))]
     pub(crate) configuration: Map<String, Value>,
     /// Environment variables for the servers, such as `HTTPS_PROXY` or
@@ -45,13 +45,13 @@ pub(crate) struct Servers {
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("x-vaultyard-default" = "none"))]
     pub(crate) environment: BTreeMap<String, String>,
-    /// Plugins for logins, secret engines, databases and the seal (OpenBao 2.6 and later).
-    /// Vaultyard gives them to each server, registers them and moves their mounts to them.
+    /// Plugins for auth methods, secrets engines, databases and the seal (OpenBao 2.6 and later). Vaultyard installs
+    /// them on each server, registers them and switches their mounts to them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 64), extend("x-vaultyard-default" = "none"))]
     pub(crate) plugins: Vec<Plugin>,
-    /// The path of the server program. Default: the program that Vaultyard fetched, else the
-    /// one on the PATH. It must be of the declared version.
+    /// The path of the server binary. Default: the binary that Vaultyard downloaded, or else the one on the PATH. Its
+    /// version must match `version`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-support" = "local"))]
     pub(crate) binary: Option<Written<PathBuf>>,
@@ -62,15 +62,15 @@ pub(crate) struct Servers {
     pub(crate) resources: Resources,
 }
 
-/// The rules between fields in the language of the API server; see `rules.rs`.
+/// CEL rules for the API server; see `rules.rs`.
 const RULES: [[&str; 2]; 2] = [
     [
         "!has(self.zones) || size(self.zones) <= (has(self.replicas) ? self.replicas : 3)",
-        "there are at most as many zones as replicas, which are 3 where they are not given",
+        "the number of zones must not exceed replicas (default: 3)",
     ],
     [
         "!has(self.storage) || !has(self.storage.googleStorage) || (has(self.software) && self.software == 'vault')",
-        "OpenBao keeps no data in a bucket",
+        "OpenBao does not support bucket storage",
     ],
 ];
 
@@ -109,20 +109,20 @@ pub(crate) struct ServiceAccount {
 #[derive(Debug, Default, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 pub(crate) struct Resources {
-    /// What a node must have free for a server.
+    /// The resources reserved for each server.
     pub(crate) requests: Requests,
-    /// The most that a server can use. A limit cannot be below the request.
+    /// The maximum resources that a server can use. A limit cannot be below the request.
     pub(crate) limits: Limits,
 }
 
-/// What a node must have free for a server.
+/// The resources reserved for each server.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 pub(crate) struct Requests {
-    /// CPU: whole cores, or thousandths with `m`.
+    /// The CPU request, in cores or in millicores with `m`.
     #[schemars(extend("x-vaultyard-least" = "1m", "x-vaultyard-most" = "1024"))]
     pub(crate) cpu: Written<Cpu>,
-    /// Memory.
+    /// The memory request.
     #[schemars(extend("x-vaultyard-least" = "64Mi", "x-vaultyard-most" = "16Ti"))]
     pub(crate) memory: Written<Memory>,
 }
@@ -133,12 +133,12 @@ impl Default for Requests {
     }
 }
 
-/// The most that a server can use.
+/// The maximum resources that a server can use.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 pub(crate) struct Limits {
     /// The CPU limit. A throttled server misses leader elections, so leave this out unless your
-    /// Kubernetes requires it.
+    /// Kubernetes cluster requires it.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend(
         "x-vaultyard-least" = "1m",
@@ -162,9 +162,9 @@ impl Default for Limits {
 #[derive(Debug, Clone, Copy, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Software {
-    /// OpenBao; the program is `bao`.
+    /// OpenBao; the binary is `bao`.
     Openbao,
-    /// HashiCorp Vault; the program is `vault`.
+    /// HashiCorp Vault; the binary is `vault`.
     Vault,
 }
 
@@ -173,13 +173,11 @@ pub(crate) enum Software {
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 #[schemars(extend("x-vaultyard-one-of" = true))]
 pub(crate) struct Storage {
-    /// Integrated storage (raft): every server has all data, and a majority confirms each
-    /// write.
+    /// Integrated storage (raft): every server has all data, and a quorum confirms each write.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) raft: Option<Raft>,
-    /// A bucket of Google Cloud Storage that all servers share (HashiCorp Vault only). After a
-    /// planned stop another server leads within five seconds, after a crash within twenty.
-    /// There are no snapshots; turn on object versioning.
+    /// A Google Cloud Storage bucket that all servers share (HashiCorp Vault only). Failover takes up to five seconds
+    /// after a planned stop and up to twenty after a crash. Snapshots are not available; turn on object versioning.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) google_storage: Option<SharedBucket>,
 }
@@ -194,13 +192,13 @@ impl Default for Storage {
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct SharedBucket {
-    /// The name of the bucket. It must exist and be used for nothing else. Credentials are
-    /// those of the machine, or of the servers' service account.
+    /// The name of the bucket. It must exist and be used for nothing else. Access uses the credentials of the machine
+    /// or of the servers' service account.
     #[schemars(extend("x-vaultyard-stand-in" = "vault-data"))]
     pub(crate) bucket: Written<Bucket>,
 }
 
-/// What the volume of a server has room for that keeps its data elsewhere: audit files, and Vaultyard's own records.
+/// The volume size for a server whose data is in a bucket. It holds audit files and Vaultyard's own records.
 const WITHOUT_DATA: &str = "1Gi";
 
 /// Integrated storage.
@@ -211,15 +209,14 @@ pub(crate) struct Raft {
     /// while the server runs if the StorageClass allows it. Not enforced on one machine.
     #[schemars(extend("x-vaultyard-least" = "256Mi", "x-vaultyard-most" = "16Ti"))]
     pub(crate) size: Written<Bytes>,
-    /// Makes raft timeouts longer. A leader that reaches no majority for half a second times
-    /// this number steps down; a lost leader is replaced after two to four seconds times this
-    /// number. Raise it on slow machines or networks.
+    /// The multiplier for raft timeouts. A leader without quorum steps down after half a second times this number; a
+    /// lost leader is replaced after two to four seconds times this number. Raise it on slow machines or networks.
     #[schemars(range(min = 1, max = 10))]
     pub(crate) performance_multiplier: u8,
     /// The StorageClass of the servers' volumes on Kubernetes. It cannot be changed later.
     /// Ignored on one machine.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-vaultyard-default" = "the default StorageClass there"))]
+    #[schemars(extend("x-vaultyard-default" = "the default StorageClass"))]
     pub(crate) storage_class_name: Option<Written<ObjectName>>,
 }
 
@@ -230,12 +227,12 @@ impl Default for Raft {
 }
 
 impl Servers {
-    /// The bucket that all of them share.
+    /// Returns the shared storage bucket, if any.
     pub(crate) fn bucket(&self) -> Option<&Written<Bucket>> {
         self.storage.google_storage.as_ref().map(|storage| &storage.bucket)
     }
 
-    /// Room on the volume of one server.
+    /// Returns the size of each server's volume.
     pub(crate) fn volume_size(&self) -> Written<Bytes> {
         match (&self.storage.google_storage, &self.storage.raft) {
             (Some(_), _) => Written::new(WITHOUT_DATA),
@@ -244,13 +241,13 @@ impl Servers {
         }
     }
 
-    /// How patient raft is.
+    /// Returns the multiplier for raft timeouts.
     pub(crate) fn performance_multiplier(&self) -> u8 {
         let default = Raft::default();
         self.storage.raft.as_ref().unwrap_or(&default).performance_multiplier
     }
 
-    /// The StorageClass of its volume, when one is named.
+    /// Returns the StorageClass of the volumes, if set.
     pub(crate) fn storage_class(&self) -> Option<&Written<ObjectName>> {
         self.storage.raft.as_ref()?.storage_class_name.as_ref()
     }

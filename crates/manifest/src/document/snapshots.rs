@@ -1,4 +1,4 @@
-//! `spec.snapshots`.
+//! Document types for `spec.snapshots`.
 
 use std::time::Duration;
 
@@ -9,8 +9,7 @@ use super::Planned;
 use super::keys::{GoogleStorage, S3};
 use crate::scalar::Written;
 
-/// Scheduled snapshots, in addition to those that you take and the one before each change of
-/// version.
+/// Scheduled snapshots, in addition to manual ones and the one taken before each version change.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 pub(crate) struct Snapshots {
@@ -19,11 +18,10 @@ pub(crate) struct Snapshots {
     #[schemars(extend(
         "x-vaultyard-least" = "10s",
         "x-vaultyard-most" = "8760h",
-        "x-vaultyard-default" = "none are taken by themselves"
+        "x-vaultyard-default" = "no scheduled snapshots"
     ))]
     pub(crate) interval: Option<Written<Duration>>,
-    /// How many scheduled snapshots are kept in each place. Other snapshots are kept until you
-    /// delete them.
+    /// How many scheduled snapshots are retained in each location. Other snapshots remain until you delete them.
     #[schemars(range(min = 1, max = 1000))]
     pub(crate) retain: u16,
     /// Regular restore tests. Each restores the newest snapshot into a temporary server, unseals it with the
@@ -51,23 +49,21 @@ impl Default for RestoreTest {
     }
 }
 
-/// Where snapshots are kept.
+/// Where snapshots are stored.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 #[schemars(extend("x-vaultyard-one-of" = true))]
 pub(crate) struct SnapshotStore {
-    /// The state directory; on Kubernetes the volume of the server that led.
+    /// The state directory; on Kubernetes, the volume of the server that was the leader at the time.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) directory: Option<OwnFolder>,
-    /// A bucket of Google Cloud Storage. Credentials are those of the platform, as for a key in
-    /// Google Cloud KMS.
+    /// A Google Cloud Storage bucket. It uses the platform's credentials, as Google Cloud KMS does.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) google_storage: Option<GoogleStorage>,
-    /// A bucket of S3 or of a store that speaks its protocol. Credentials are those of the platform, as for
-    /// a key in AWS KMS.
+    /// A bucket in S3 or an S3-compatible store. It uses the platform's credentials, as AWS KMS does.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) s3: Option<S3>,
-    /// A container of Azure Blob Storage.
+    /// An Azure Blob Storage container.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) azure_blob: Option<Planned>,
 }
@@ -78,7 +74,7 @@ impl Default for SnapshotStore {
     }
 }
 
-/// The target's own folder.
+/// The target's default directory.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct OwnFolder {}

@@ -1,4 +1,4 @@
-//! The document `Verification`.
+//! Types of the `Verification` document.
 
 use std::path::PathBuf;
 
@@ -14,8 +14,8 @@ use crate::format::{Period, RequestPath};
 use crate::kind::VERIFICATION;
 use crate::scalar::Written;
 
-/// What a cluster must do after a release, as a client sees it. `spec.verification` of a `Pipeline` names
-/// the file.
+/// Client-side checks that a cluster must pass after a release. A `Pipeline` refers to this file in
+/// `spec.verification`.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct Verification {
@@ -25,7 +25,7 @@ pub(crate) struct Verification {
     /// The kind of object that this document declares.
     #[schemars(extend("enum" = [VERIFICATION], "x-vaultyard-stand-in" = VERIFICATION))]
     pub(crate) kind: String,
-    /// The name and your own notes.
+    /// The name, labels and annotations.
     #[schemars(extend("x-vaultyard-stand-in" = {"name": "vault"}))]
     pub(crate) metadata: Metadata,
     /// The checks.
@@ -42,39 +42,39 @@ pub(crate) struct VerificationSpec {
     pub(crate) checks: Vec<Check>,
 }
 
-/// One check: at most one of `keyValue`, `transit`, `request`, `servedCertificate`, `dns` and `metric`. With none of them, the
-/// login is the check.
+/// A check, with at most one of `keyValue`, `transit`, `request`, `servedCertificate`, `dns` and `metric`. With none
+/// of them, only the login is checked.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct Check {
-    /// What the check shows, in your words. No other check has this name.
+    /// A unique, descriptive name for the check.
     #[schemars(extend("x-vaultyard-stand-in" = "a check"))]
     pub(crate) name: Written<Label>,
     /// How the check logs in. Secrets are read from files that only their owner may read.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-vaultyard-default" = "it asks without a token"))]
+    #[schemars(extend("x-vaultyard-default" = "requests are unauthenticated"))]
     pub(crate) login: Option<Login>,
-    /// A secret is written, read back and deleted.
+    /// Writes, reads back and deletes a secret.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "none"))]
     pub(crate) key_value: Option<KeyValue>,
-    /// A text is encrypted and decrypted.
+    /// Encrypts and decrypts a test value.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "none"))]
     pub(crate) transit: Option<TransitKey>,
-    /// One request, and the answer that is expected. An expected refusal is a check too.
+    /// Sends a request and checks the response. The expected response can be an error.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "none"))]
     pub(crate) request: Option<Request>,
-    /// The certificate that clients are shown.
+    /// Checks the certificate served to clients.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "none"))]
     pub(crate) served_certificate: Option<ServedCertificate>,
-    /// A name has an address.
+    /// Checks that a host name resolves.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "none"))]
     pub(crate) dns: Option<Resolves>,
-    /// A metric of the leader is within bounds. The login must be allowed to read `sys/metrics`.
+    /// Checks that a metric of the leader is within bounds. The login must be allowed to read `sys/metrics`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "none"))]
     pub(crate) metric: Option<Metric>,
@@ -100,7 +100,7 @@ pub(crate) struct Login {
     /// A file with a token.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) token_file: Option<Written<PathBuf>>,
-    /// The auth method `userpass`; with their mount also `ldap`, `radius` and `okta`.
+    /// The auth method `userpass`, or `ldap`, `radius` or `okta` if `mount` is set accordingly.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) userpass: Option<Userpass>,
     /// The auth method `approle`.
@@ -118,7 +118,7 @@ pub(crate) struct Login {
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct Jwt {
-    /// Where it is mounted.
+    /// The mount path of the auth method.
     #[schemars(extend("x-vaultyard-stand-in" = "kubernetes"))]
     pub(crate) mount: Written<EnginePath>,
     /// The role to log in as.
@@ -133,7 +133,7 @@ pub(crate) struct Jwt {
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct Userpass {
-    /// Where it is mounted.
+    /// The mount path of the auth method.
     #[serde(default = "userpass")]
     pub(crate) mount: Written<EnginePath>,
     /// The user.
@@ -152,13 +152,13 @@ fn userpass() -> Written<EnginePath> {
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct AppRole {
-    /// Where it is mounted.
+    /// The mount path of the auth method.
     #[serde(default = "approle")]
     pub(crate) mount: Written<EnginePath>,
-    /// A file with the identifier of the role.
+    /// A file with the role ID.
     #[schemars(extend("x-vaultyard-stand-in" = "/etc/vault/role-id"))]
     pub(crate) role_id_file: Written<PathBuf>,
-    /// A file with a secret of the role.
+    /// A file with a secret ID.
     #[schemars(extend("x-vaultyard-stand-in" = "/etc/vault/secret-id"))]
     pub(crate) secret_id_file: Written<PathBuf>,
 }
@@ -171,12 +171,12 @@ fn approle() -> Written<EnginePath> {
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct Cert {
-    /// Where it is mounted.
+    /// The mount path of the auth method.
     #[serde(default = "cert")]
     pub(crate) mount: Written<EnginePath>,
     /// The role to log in as.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-vaultyard-default" = "any that the certificate fits"))]
+    #[schemars(extend("x-vaultyard-default" = "any role that matches the certificate"))]
     pub(crate) role: Option<Written<EnginePath>>,
     /// A file with the certificate (PEM).
     #[schemars(extend("x-vaultyard-stand-in" = "/etc/vault/smoke.crt"))]
@@ -194,10 +194,10 @@ fn cert() -> Written<EnginePath> {
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct KeyValue {
-    /// Where the engine (version 2) is mounted.
+    /// The mount path of the KV version 2 engine.
     #[serde(default = "secret")]
     pub(crate) mount: Written<EnginePath>,
-    /// The secret. Take one that nobody else uses.
+    /// The path of the secret. Choose one that is not otherwise used.
     #[schemars(extend("x-vaultyard-stand-in" = "smoke"))]
     pub(crate) path: Written<EnginePath>,
 }
@@ -206,11 +206,11 @@ fn secret() -> Written<EnginePath> {
     Written::new("secret")
 }
 
-/// A key that encrypts and decrypts a text.
+/// The transit key that encrypts and decrypts a test value.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct TransitKey {
-    /// Where the engine is mounted.
+    /// The mount path of the transit engine.
     #[serde(default = "transit")]
     pub(crate) mount: Written<EnginePath>,
     /// The name of the key, which must exist.
@@ -222,7 +222,7 @@ fn transit() -> Written<EnginePath> {
     Written::new("transit")
 }
 
-/// One request, and the answer that is expected.
+/// A request and its expected response.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct Request {
@@ -232,11 +232,11 @@ pub(crate) struct Request {
     /// The path after `/v1/`.
     #[schemars(extend("x-vaultyard-stand-in" = "sys/health"))]
     pub(crate) path: Written<RequestPath>,
-    /// What is sent, as a map.
+    /// The request body, as a map.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-vaultyard-free" = true, "x-vaultyard-default" = "nothing"))]
+    #[schemars(extend("x-vaultyard-free" = true, "x-vaultyard-default" = "none"))]
     pub(crate) body: Option<Map<String, Value>>,
-    /// The answer that passes.
+    /// The expected response.
     #[serde(default)]
     pub(crate) expect: Expect,
 }
@@ -258,16 +258,16 @@ pub(crate) enum Method {
     Delete,
 }
 
-/// The answer that passes.
+/// The expected response.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 pub(crate) struct Expect {
     /// The status code.
     #[schemars(range(min = 200, max = 599))]
     pub(crate) status: u16,
-    /// What one of the answer's errors must contain.
+    /// Text that one of the response's errors must contain.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-vaultyard-default" = "errors are not looked at"))]
+    #[schemars(extend("x-vaultyard-default" = "errors are not checked"))]
     pub(crate) error: Option<Written<Label>>,
 }
 
@@ -277,11 +277,11 @@ impl Default for Expect {
     }
 }
 
-/// The certificate that clients are shown. It must be valid for the name of the cluster.
+/// The certificate served to clients. It must be valid for the cluster's host name.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct ServedCertificate {
-    /// For how long it must still be valid.
+    /// The minimum remaining validity.
     #[schemars(extend(
         "x-vaultyard-stand-in" = "0s",
         "x-vaultyard-least" = "0s",
@@ -290,18 +290,18 @@ pub(crate) struct ServedCertificate {
     pub(crate) valid_for: Written<Period>,
 }
 
-/// A name that has an address.
+/// A host name that must resolve.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct Resolves {
-    /// The name.
+    /// The host name.
     #[schemars(extend("x-vaultyard-stand-in" = "vault.example.com"))]
     pub(crate) name: Written<DnsName>,
-    /// An authoritative server to ask.
+    /// An authoritative server to query.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-vaultyard-default" = "the resolver of this machine"))]
+    #[schemars(extend("x-vaultyard-default" = "the system resolver"))]
     pub(crate) server: Option<Written<NameServer>>,
-    /// The network in which all its addresses must be.
+    /// The network that must contain all resolved addresses.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "any"))]
     pub(crate) network: Option<Written<Network>>,
@@ -311,14 +311,14 @@ pub(crate) struct Resolves {
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct Metric {
-    /// Its name as Prometheus has it, such as `vault_expire_num_leases`. All its series are summed up.
+    /// The Prometheus metric name, such as `vault_expire_num_leases`. All its series are summed.
     #[schemars(extend("x-vaultyard-stand-in" = "vault_core_active"))]
     pub(crate) name: Written<Label>,
-    /// The least value that passes.
+    /// The lowest value that passes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 0, max = 4_000_000_000_u32), extend("x-vaultyard-default" = "any"))]
     pub(crate) minimum: Option<u32>,
-    /// The greatest value that passes.
+    /// The highest value that passes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 0, max = 4_000_000_000_u32), extend("x-vaultyard-default" = "any"))]
     pub(crate) maximum: Option<u32>,

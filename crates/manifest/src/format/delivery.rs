@@ -1,4 +1,4 @@
-//! The forms of texts that only the documents of delivery have.
+//! String formats used only by `Pipeline` and `Verification` documents.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -10,19 +10,19 @@ use vaultyard_model::duration;
 
 use super::{Format, Readable};
 
-/// A duration that may have days before its hours.
+/// A duration that may include days.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Period(pub(crate) Duration);
 
-/// A file, absolute or relative to the one that names it.
+/// A file path, absolute or relative to the document.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct File(pub(crate) PathBuf);
 
-/// A time of the day, to the minute. `24:00` is the last moment of it.
+/// A time of day, to the minute. `24:00` is the last instant of the day.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct TimeOfDay(pub(crate) Time);
 
-/// A moment, or a whole day (UTC).
+/// An instant, or a whole day (UTC).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Moment {
     pub(crate) begins: Timestamp,
@@ -58,7 +58,7 @@ impl Readable for File {
 
     fn read(text: &str) -> Result<Self, Option<String>> {
         if text.starts_with('~') {
-            return Err(Some("~ is known to shells only".to_owned()));
+            return Err(Some("~ is not expanded".to_owned()));
         }
         let is_file =
             !text.is_empty() && !text.ends_with('/') && !text.chars().any(char::is_control);
@@ -87,7 +87,7 @@ impl Readable for Moment {
     const FORMAT: Format = Format::Moment;
 
     fn read(text: &str) -> Result<Self, Option<String>> {
-        // A date has ten characters; jiff would also take one out of a longer text.
+        // Check the length, because jiff also parses a date out of a longer string.
         if text.len() == 10 {
             let day: Date = text.parse().map_err(|_| None)?;
             let midnight = |day: Date| TimeZone::UTC.to_timestamp(day.at(0, 0, 0, 0)).ok();
@@ -98,7 +98,7 @@ impl Readable for Moment {
         match text.parse::<Timestamp>() {
             Ok(moment) => Ok(Self { begins: moment, ends: moment }),
             Err(_) if text.parse::<jiff::civil::DateTime>().is_ok() => {
-                Err(Some("say in which time zone: write Z behind it for UTC".to_owned()))
+                Err(Some("specify a time zone: append Z for UTC".to_owned()))
             }
             Err(_) => Err(None),
         }
@@ -110,7 +110,7 @@ impl Readable for RequestPath {
 
     fn read(text: &str) -> Result<Self, Option<String>> {
         if text.starts_with("/v1/") || text.starts_with("v1/") {
-            return Err(Some("leave /v1/ out".to_owned()));
+            return Err(Some("remove the /v1/ prefix".to_owned()));
         }
         let allowed = |c: char| c.is_ascii_graphic() && !matches!(c, '#' | '\\' | '"');
         let is_path = (1..=LONGEST_REQUEST_PATH).contains(&text.len())
@@ -160,7 +160,7 @@ mod tests {
     #[test]
     fn a_request_begins_after_the_version() {
         assert!(RequestPath::read("sys/health?standbyok=true").is_ok());
-        assert_eq!(RequestPath::read("/v1/sys/health"), Err(Some("leave /v1/ out".to_owned())));
+        assert_eq!(RequestPath::read("/v1/sys/health"), Err(Some("remove the /v1/ prefix".to_owned())));
         for wrong in ["", "/sys/health", "a b", "a#b"] {
             assert_eq!(RequestPath::read(wrong), Err(None), "{wrong}");
         }

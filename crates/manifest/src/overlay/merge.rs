@@ -1,4 +1,4 @@
-//! Two trees made one, by the rules of a JSON merge patch (RFC 7396).
+//! Merges two node trees as a JSON merge patch (RFC 7396).
 
 use std::collections::{HashMap, HashSet};
 
@@ -7,7 +7,7 @@ use crate::node::{Entry, Node, Value, field};
 use crate::shape::Shape;
 use crate::source::Source;
 
-/// The base with the changes made. Each part keeps its place, so that what is wrong is told where it stands.
+/// Applies the changes to the base. Nodes retain their positions, so that errors point to the right file and line.
 pub(super) fn merged(
     shape: &Shape,
     base: Node,
@@ -50,12 +50,12 @@ impl Merge<'_, '_> {
             let known = object.and_then(|object| object.field(&key));
             let place = places.get(&key).copied();
             let before = place.and_then(|place| entries.get_mut(place)?.take());
-            // A field that nobody knows stays, so that the check tells of it.
+            // Keep unknown fields, so that validation reports them.
             if value.is_null() && (known.is_some() || object.is_none()) {
                 if value.is_unwritten() {
                     self.refuse(&value, &path);
                 }
-                // What may be missing now is missing because of the overlay.
+                // Attribute any resulting missing field to the overlay.
                 at = if before.is_some() { changes.at } else { at };
                 continue;
             }
@@ -70,10 +70,10 @@ impl Merge<'_, '_> {
         Node { at, value: Value::Map(entries.into_iter().flatten().collect()) }
     }
 
-    /// A key with nothing behind it is more often one whose fields were commented out than the wish to remove all that the base
-    /// has there.
+    /// Rejects a key without a value. More often than not its fields were commented out, and the user did not intend to
+    /// remove the base's value.
     fn refuse(&mut self, value: &Node, path: &str) {
-        let hint = "write null to remove what the base has there, or leave the key out".to_owned();
+        let hint = "write null to remove the base's value, or omit the key".to_owned();
         self.findings.push(Finding {
             found: Some("nothing".to_owned()),
             hint: Some(hint),
@@ -82,7 +82,7 @@ impl Merge<'_, '_> {
     }
 }
 
-/// Takes away what the base chose, when the overlay chooses something else.
+/// Removes the base's choice from a one-of object if the overlay makes a different one.
 fn keep_choice(entries: &mut [Option<Entry>], changes: &[Entry]) {
     let chosen = changes.iter().filter(|change| !change.value.is_null());
     let chosen: HashSet<&str> = chosen.map(|change| change.key.as_str()).collect();

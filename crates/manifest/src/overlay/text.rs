@@ -1,16 +1,16 @@
-//! Values as a document that people can read, and every reader of YAML in the same way.
+//! Writes values as readable YAML that all parsers interpret identically.
 
 use serde_json::Value as Json;
 
-/// Plain words that some readers of YAML take for something else than a text.
+/// Unquoted words that some YAML parsers do not treat as strings.
 const MEANT_OTHERWISE: [&str; 9] = ["true", "false", "null", "yes", "no", "on", "off", "y", "n"];
 
-/// The document: fields on lines of their own, texts in quotes.
+/// Formats the document in block style, with strings quoted.
 pub(super) fn of(document: &Json) -> String {
     block(document, 0) + "\n"
 }
 
-/// The first line is without its indent, for what stands before it.
+/// Formats a value. The first line is not indented, because the caller supplies its prefix.
 fn block(value: &Json, indent: usize) -> String {
     let gap = format!("\n{}", " ".repeat(indent));
     match value {
@@ -32,7 +32,7 @@ fn block(value: &Json, indent: usize) -> String {
     }
 }
 
-/// Whether it has its place behind its name.
+/// Returns whether the value goes on the same line as its key.
 fn is_short(value: &Json) -> bool {
     match value {
         Json::Object(fields) => fields.is_empty(),
@@ -48,7 +48,7 @@ fn key(name: &str) -> String {
     if is_word { name.to_owned() } else { escaped(&Json::from(name).to_string()) }
 }
 
-/// JSON lets some characters stand that no file of YAML may hold.
+/// Escapes characters that JSON allows but YAML does not.
 fn escaped(json: &str) -> String {
     let escape = |c: char| match c {
         c if c.is_control() || c == '\u{feff}' => format!("\\u{:04x}", u32::from(c)),

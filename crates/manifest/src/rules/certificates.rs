@@ -1,16 +1,16 @@
-//! The rules of `spec.certificates`.
+//! Validation rules for `spec.certificates`.
 
 use std::time::Duration;
 
 use super::{Rule, Rules};
 use crate::document::{Certificates, Challenge, Ownership, PrivateCa, Spec};
 
-/// Kubelet brings what has changed in a Secret into its pods after up to two minutes, and a certificate
-/// has a third of its life left when it is renewed.
+/// The minimum certificate lifetime on Kubernetes. The kubelet takes up to two minutes to propagate a Secret update,
+/// and a certificate is renewed with a third of its lifetime left.
 const LEAST_IN_PODS: Duration = Duration::from_secs(600);
 
 impl Rules<'_, '_> {
-    /// A certificate that is over before pods have the next one.
+    /// Rejects certificates that could expire before pods receive their replacement.
     pub(super) fn lifetimes(&mut self, certificates: &Certificates) {
         self.lifetime("servers", &certificates.servers.private_ca);
         if let Some(own) = &certificates.public.private_ca {
@@ -18,10 +18,10 @@ impl Rules<'_, '_> {
         }
     }
 
-    /// What a cluster on Kubernetes cannot have of public certificates and names.
+    /// Rejects public certificate and DNS settings that cannot work on Kubernetes.
     pub(super) fn public_names(&mut self, spec: &Spec) {
         let acme = spec.certificates.public.acme.as_ref();
-        // A load balancer within a network does not answer there, and one that passes TLS on neither.
+        // Neither an internal load balancer nor one with TLS passthrough serves port 80.
         let class = spec.ingress.class_name.as_ref().and_then(|class| class.value().ok());
         let gateway = spec.ingress.gateway_api.as_ref();
         let is_own = gateway.is_some_and(|it| it.gateway_class_name.is_some());
@@ -29,37 +29,37 @@ impl Rules<'_, '_> {
             || is_own && spec.ingress.tls.passthrough.is_none();
         if acme.is_some_and(|acme| matches!(acme.challenge, Challenge::Http01)) && !reaches {
             let involved = ["spec.certificates.public.acme.challenge"];
-            let hint = "name its class in spec.ingress.className (not gce-internal) or spec.ingress.gatewayApi; or write \
-                        challenge: dns-01, and name who writes the records in spec.dns.provider";
+            let hint = "set spec.ingress.className (not gce-internal) or spec.ingress.gatewayApi, or use \
+            challenge: dns-01 and set spec.dns.provider";
             self.broken(Rule::NothingAtPort80, &involved, hint);
         }
         if !spec.dns.sources.is_empty() && !spec.dns.provider.is_elsewhere() {
             let involved = ["spec.dns.sources", "spec.dns.provider"];
-            self.broken(Rule::SourcesForNobody, &involved, "name one in spec.dns.provider");
+            self.broken(Rule::SourcesForNobody, &involved, "set spec.dns.provider");
         }
         let (public, tls) = (&spec.certificates.public, &spec.ingress.tls);
         let is_public = public.acme.is_some() || public.existing.is_some();
         if is_public && (tls.secret_name.is_some() || tls.pre_shared_certificates.is_some()) {
             let involved = ["spec.certificates.public", "spec.ingress.tls"];
-            self.broken(Rule::SeenByNobody, &involved, "leave one of them out");
+            self.broken(Rule::SeenByNobody, &involved, "remove one of them");
         }
         if (spec.dns.provider.is_elsewhere() || is_public)
             && gateway.is_some_and(|it| it.gateway.is_some())
         {
             let involved = ["spec.ingress.gatewayApi.gateway"];
-            let hint = "leave spec.dns.provider and spec.certificates.public out, and keep name and certificate of \
-                        spec.dns.host where the Gateway is kept";
+            let hint = "remove spec.dns.provider and spec.certificates.public, and manage the DNS record and \
+            certificate for spec.dns.host together with the Gateway";
             self.broken(Rule::UnknownAddress, &involved, hint);
         }
     }
 
-    /// A proof that nobody would write.
+    /// Checks that `dns-01` has a provider, and that the ownership prefix and suffix are not both set.
     pub(super) fn proofs(&mut self, spec: &Spec) {
         let acme = spec.certificates.public.acme.as_ref();
         let by_dns = acme.is_some_and(|acme| matches!(acme.challenge, Challenge::Dns01));
         if by_dns && !spec.dns.provider.is_elsewhere() {
             let involved = ["spec.certificates.public.acme.challenge", "spec.dns.provider"];
-            let hint = "name one in spec.dns.provider, or take http-01";
+            let hint = "set spec.dns.provider, or use http-01";
             self.broken(Rule::NobodyWritesProofs, &involved, hint);
         }
         let Ownership { prefix, suffix, .. } = &spec.dns.ownership;
@@ -70,10 +70,10 @@ impl Rules<'_, '_> {
     }
 
     fn lifetime(&mut self, name: &str, own: &PrivateCa) {
-        // What cannot be read was reported where it stands.
+        // Parse errors have already been reported.
         if own.lifetime.value().is_ok_and(|lifetime| lifetime < LEAST_IN_PODS) {
             let path = format!("spec.certificates.{name}.privateCa.lifetime");
-            self.broken(Rule::OverBeforeItIsRenewed, &[&path], "write 10m or more");
+            self.broken(Rule::OverBeforeItIsRenewed, &[&path], "use 10m or more");
         }
     }
 }

@@ -1,4 +1,4 @@
-//! The rules between fields of the documents of delivery.
+//! Cross-field validation of `Pipeline` and `Verification` documents.
 
 mod pipeline;
 mod verification;
@@ -12,95 +12,95 @@ use crate::node::{Node, Scalar};
 pub(crate) use pipeline::pipeline;
 pub(crate) use verification::verification;
 
-/// A rule of a `Pipeline` or a `Verification` that is broken.
+/// A violated rule of a `Pipeline` or `Verification`.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum DeliveryRule {
     /// Nothing would be done.
     #[error("the list is empty")]
     Empty,
-    /// More than a person can follow.
-    #[error("has {found} entries, and at most {most} are allowed")]
+    /// The list exceeds its size limit.
+    #[error("has {found} entries, but at most {most} are allowed")]
     TooMany {
-        /// How many there are.
+        /// The number of entries.
         found: usize,
-        /// How many may be.
+        /// The maximum.
         most: usize,
     },
-    /// A name that nothing has.
+    /// A reference to an unknown environment.
     #[error("this pipeline has no environment {name:?}")]
     NoSuchEnvironment {
-        /// What was written.
+        /// The unknown name.
         name: String,
     },
-    /// Nobody would be the first.
-    #[error("these environments wait for each other: {}", circle.join(" -> "))]
+    /// The `after` lists form a cycle.
+    #[error("the environments form a dependency cycle: {}", circle.join(" -> "))]
     Circle {
         /// Each waits for the next; the last is the first.
         circle: Vec<String>,
     },
-    /// There is no snapshot of what is destroyed.
-    #[error("{name} is a rehearsal itself, and nothing of it stays")]
+    /// A rehearsal is destroyed afterwards, so it has no snapshot to restore.
+    #[error("cannot rehearse {name}: it is itself a rehearsal")]
     RehearsesRehearsal {
         /// The environment.
         name: String,
     },
-    /// A rehearsal shows nothing when it differs from what it is for.
-    #[error("{field} is not for a rehearsal, which is made like {of}")]
+    /// A rehearsal is meaningful only if it matches the environment it rehearses.
+    #[error("{field} cannot be set on a rehearsal, which is a copy of {of}")]
     OfRehearsal {
         /// The field.
         field: &'static str,
         /// The environment that it rehearses for.
         of: String,
     },
-    /// A setting of something that is not there.
-    #[error("only a rehearsal has a time limit")]
+    /// `timeLimit` is set without `rehearses`.
+    #[error("only a rehearsal can have a time limit")]
     NoRehearsal,
-    /// Everybody could release to it.
-    #[error("{name} is protected, and nobody must approve a release for it")]
+    /// A protected environment has no approval gate.
+    #[error("{name} is protected, but requires no approvals")]
     Unapproved {
         /// The environment.
         name: String,
     },
-    /// A release would be tried on its data for the first time there.
-    #[error("{name} is protected, and no environment rehearses it")]
+    /// A release would reach a protected environment's data untested.
+    #[error("{name} is protected, but has no rehearsal")]
     Unrehearsed {
         /// The environment.
         name: String,
     },
-    /// It would never be open, or always.
+    /// The window would be either never or always open.
     #[error("the window begins and ends at the same time")]
     NoWindow,
-    /// A file that was cut short would give an environment the settings of the base.
-    #[error("the overlay holds nothing")]
+    /// A truncated overlay would silently give an environment the base's settings.
+    #[error("the overlay is empty")]
     EmptyOverlay,
-    /// It would pass whatever the cluster does.
-    #[error("the check tries nothing")]
+    /// The check would always pass.
+    #[error("the check tests nothing")]
     NothingChecked,
-    /// It would always be refused.
-    #[error("{probe} needs a token, and the check does not log in")]
+    /// The request would always be denied.
+    #[error("{probe} requires a token, but the check has no login")]
     NeedsLogin {
-        /// What is tried.
+        /// The probe's field name.
         probe: &'static str,
     },
-    /// Nothing would read it.
-    #[error("{method} sends no body")]
+    /// The body would be ignored.
+    #[error("a {method} request cannot have a body")]
     NoBody {
         /// The method.
         method: &'static str,
     },
-    /// It would never pass.
-    #[error("an answer with the status {status} has no errors")]
+    /// The check could never pass.
+    #[error("a response with status {status} contains no errors")]
     NoError {
         /// The status that is expected.
         status: u16,
     },
-    /// It would never hold.
+    /// The freeze would never apply.
     #[error("the freeze ends before it begins")]
     NoFreeze,
 }
 
 impl Rules<'_, '_> {
-    /// That the list has entries, and not too many.
+    /// Checks that the list has between 1 and `most` entries.
     fn amount(&mut self, path: &str, most: usize) {
         let found = self.length(path);
         if found == 0 {
@@ -111,18 +111,18 @@ impl Rules<'_, '_> {
         }
     }
 
-    /// Whether the list was read with all its entries. One that is no map was reported and left out, so that the others do not
-    /// stand where they stand in the file.
+    /// Returns whether every entry of the list was read. Entries that are not maps are reported and dropped, which
+    /// shifts the indices of the others.
     fn is_whole(&self, path: &str, read: usize) -> bool {
         self.length(path) == read
     }
 
-    /// How many entries were written.
+    /// Returns the number of entries in the file.
     fn length(&self, path: &str) -> usize {
         self.root.at_path(path).map_or(0, |list| list.items().len())
     }
 
-    /// That no two entries of the list have the same name.
+    /// Checks that the entries have unique names.
     fn unique_names(&mut self, path: &str) {
         let Some(list) = self.root.at_path(path) else { return };
         let mut lines = HashMap::new();
@@ -134,7 +134,7 @@ impl Rules<'_, '_> {
             if let Some(first) = lines.get(name) {
                 let problem = Problem::GivenTwice { first: *first };
                 let finding = self.report.add(node.at, &format!("{path}[{index}].name"), problem);
-                finding.hint = Some("give each a name of its own".to_owned());
+                finding.hint = Some("use a unique name".to_owned());
             } else {
                 lines.insert(name, node.at.line);
             }
@@ -142,7 +142,7 @@ impl Rules<'_, '_> {
     }
 }
 
-/// The text of a node that holds one.
+/// Returns the node's value if it is a string.
 fn text(node: &Node) -> Option<&str> {
     match node.scalar()? {
         Scalar::Text(text) => Some(text),

@@ -1,4 +1,4 @@
-//! The rules of `spec.servers.environment`.
+//! Validation rules for `spec.servers.environment`.
 
 use super::{Rule, Rules};
 use crate::cluster;
@@ -7,17 +7,17 @@ use crate::node::{Node, field};
 
 const PATH: &str = "spec.servers.environment";
 
-/// How names begin that servers take for settings, above what stands in their configuration (their documentation,
-/// "Environment variables"; the storage of a bucket has some of its own, "Google Cloud Storage backend").
+/// Prefixes of variables that override the server configuration (see "Environment variables" and "Google Cloud Storage
+/// backend" in the servers' documentation).
 const SETTINGS: [&str; 3] = ["VAULT_", "BAO_", "GOOGLE_STORAGE_"];
-/// What is set on Kubernetes, where the root file system is read-only, and what has Go's runtime write down all that is
-/// sent, tokens too.
+/// `TMPDIR` is set on Kubernetes, where the root file system is read-only. `GODEBUG` can make the Go runtime log all
+/// traffic, including tokens.
 const OTHERS: [&str; 2] = ["TMPDIR", "GODEBUG"];
 
-/// What each seal takes before its configuration, with the field of the document that says the same (`SetConfig` of each
-/// wrapper in github.com/openbao/go-kms-wrapping and github.com/hashicorp/go-kms-wrapping). Names with `VAULT_` and `BAO_` are
-/// refused anyway, and how an account is known that the document does not name may be said here. A region of AWS counts only
-/// where the seal has none, which it always has: it is refused so that nobody relies on it.
+/// Variables that override a seal's configuration, each with the equivalent document field (see `SetConfig` of each
+/// wrapper in github.com/openbao/go-kms-wrapping and github.com/hashicorp/go-kms-wrapping). `VAULT_` and `BAO_` names
+/// are rejected anyway, and credentials that have no document field are allowed. The AWS region variables apply only
+/// to a seal without a region, which never occurs; they are rejected so that users do not rely on them.
 const OF_SEALS: [(&str, &str, &str); 15] = [
     ("transit", "TRANSIT_WRAPPER_MOUNT_PATH", "mountPath"),
     ("transit", "TRANSIT_WRAPPER_KEY_NAME", "keyName"),
@@ -36,7 +36,7 @@ const OF_SEALS: [(&str, &str, &str); 15] = [
     ("azurekeyvault", "AZUREKEYVAULT_WRAPPER_KEY_NAME", "keyName"),
 ];
 
-/// The field of this seal that a variable would overrule.
+/// Returns the seal field that the variable would override.
 fn overruled(seal: &str, name: &str) -> Option<&'static str> {
     let found = OF_SEALS.iter().find(|(of, variable, _)| (*of, *variable) == (seal, name));
     found.map(|(_, _, field)| *field)
@@ -44,7 +44,7 @@ fn overruled(seal: &str, name: &str) -> Option<&'static str> {
 
 impl Rules<'_, '_> {
     pub(super) fn environment(&mut self, spec: &Spec) {
-        // Servers that give a seal up ask it once more. What cannot be read was reported where it stands.
+        // Servers still use the former seal during migration. Parse errors have already been reported.
         let seals = [("spec.seal", &spec.seal), ("spec.formerSeal", &spec.former_seal)];
         let seals =
             seals.map(|(path, seal)| Some((path, cluster::seal(seal.as_ref()?).ok()??.kind())));
@@ -57,16 +57,16 @@ impl Rules<'_, '_> {
                 Some(format!("{path}.{seal}.{}", overruled(seal, &name)?))
             });
             let (rule, hint) = if let Some(field) = overruled {
-                (Rule::OverrulesSeal { name, field }, "remove it, and say it there")
+                (Rule::OverrulesSeal { name, field }, "remove it and set that field")
             } else if is_owned {
-                let hint = "remove it: settings belong into spec.servers.configuration, spec.seal and spec.servers.storage";
+                let hint = "remove it: settings belong in spec.servers.configuration, spec.seal and spec.servers.storage";
                 (Rule::OwnedVariable { name }, hint)
             } else if is_variable(&name) {
                 continue;
             } else {
                 (
                     Rule::NotAVariable { name },
-                    "write it with letters, digits and _, a digit not first",
+                    "use letters, digits and _, and do not start with a digit",
                 )
             };
             let finding = self.report.add(entry.at, &field(PATH, &entry.key), rule.into());
@@ -75,7 +75,7 @@ impl Rules<'_, '_> {
     }
 }
 
-/// A name as POSIX has it ("8.1 Environment Variable Definition"), small letters too.
+/// Returns whether this is a POSIX variable name ("8.1 Environment Variable Definition"), allowing lowercase.
 pub(super) fn is_variable(name: &str) -> bool {
     let allowed = |c: char| c.is_ascii_alphanumeric() || c == '_';
     name.chars().all(allowed) && name.starts_with(|c: char| !c.is_ascii_digit())

@@ -1,4 +1,4 @@
-//! The rules of `spec.ingress`.
+//! Validation rules for `spec.ingress`.
 
 use vaultyard_model::cluster::{FrontTls, ObjectName, Way};
 
@@ -25,12 +25,12 @@ impl Rules<'_, '_> {
             let hint = "keep one of them";
             return self.broken(Rule::TwoFronts, &[CLASS, GATEWAY_API], hint);
         }
-        // Names that cannot be read were reported where they stand.
+        // Invalid names have already been reported.
         let Ok(way) = cluster::way(ingress) else { return };
         let Ok(tls) = cluster::front_tls(&ingress.tls) else { return };
         let Some(way) = way else { return self.nothing_in_front() };
         if matches!(&tls, FrontTls::PreShared(names) if names.is_empty()) {
-            let hint = "name at least one, or leave the field out";
+            let hint = "add one, or remove the field";
             self.broken(Rule::NoCertificates, &[PRE_SHARED], hint);
         }
         match &way {
@@ -43,7 +43,7 @@ impl Rules<'_, '_> {
             }
         }
         if matches!((&way, &tls), (Way::Ingress { .. }, FrontTls::Passthrough)) {
-            let hint = "use gatewayApi, or no Ingress: the Service of the proxies passes TLS on";
+            let hint = "use gatewayApi, or no Ingress: the proxies' Service passes TLS through";
             self.broken(Rule::PassthroughOfIngress, &[PASSTHROUGH, CLASS], hint);
         }
     }
@@ -51,16 +51,16 @@ impl Rules<'_, '_> {
     fn proxy_protocol(&mut self, ingress: &Ingress) {
         if ingress.proxy.proxy_protocol && ingress.proxy.trusted_proxies.is_empty() {
             let involved = [PROXY_PROTOCOL, "spec.ingress.proxy.trustedProxies"];
-            let hint = "list the networks of the proxies in front";
+            let hint = "list the networks of your load balancers or proxies";
             self.broken(Rule::NobodyTrusted, &involved, hint);
         }
     }
 
-    /// Settings of what is not there.
+    /// Rejects Ingress and Gateway settings when neither is declared.
     fn nothing_in_front(&mut self) {
         for (path, field) in [(TLS, "tls"), (GCE, "gce"), (ANNOTATIONS, "annotations")] {
             if self.root.at_path(path).is_some() {
-                let hint = "add className or gatewayApi, or leave it out";
+                let hint = "add className or gatewayApi, or remove the field";
                 self.broken(Rule::NothingInFront { field }, &[path, CLASS, GATEWAY_API], hint);
             }
         }
@@ -70,32 +70,32 @@ impl Rules<'_, '_> {
         let class = || class.to_owned();
         if ingress.proxy.proxy_protocol {
             let rule = Rule::NotAtGoogle { field: "proxyProtocol", class: class() };
-            let hint = "leave it out: the client's address comes in X-Forwarded-For";
+            let hint = "remove it: the client address is sent in X-Forwarded-For";
             self.broken(rule, &[PROXY_PROTOCOL, CLASS, GATEWAY_API], hint);
         }
         // (<https://docs.cloud.google.com/kubernetes-engine/docs/how-to/deploy-tls-passthrough-gateway>)
         if *tls == FrontTls::Passthrough && way.is_global() {
             let rule = Rule::NotAtGoogle { field: "tls.passthrough", class: class() };
-            let hint = "use a regional class (gke-l7-regional-external-managed, gke-l7-rilb), or leave it out: \
-                        Google's global load balancers end TLS";
+            let hint = "use a regional class (gke-l7-regional-external-managed, gke-l7-rilb), or remove it: \
+            Google's global load balancers terminate TLS";
             self.broken(rule, &[PASSTHROUGH, CLASS, GATEWAY_API], hint);
         }
         self.policy_of_nothing(ingress, tls);
         if matches!(way, Way::Ingress { .. }) && !way.is_global() {
             let gce = ingress.gce.as_ref();
-            // Its controller refuses the second for every backend that is not global.
+            // GKE's Ingress controller rejects a security policy on any backend that is not global.
             for (given, path, field, hint) in [
                 (
                     gce.is_some_and(|gce| gce.ssl_policy.is_some()),
                     "spec.ingress.gce.sslPolicy",
                     "gce.sslPolicy",
-                    "use gatewayApi with a gke-l7 class within the network",
+                    "use gatewayApi with an internal gke-l7 class",
                 ),
                 (
                     gce.is_some_and(|gce| gce.security_policy.is_some()),
                     "spec.ingress.gce.securityPolicy",
                     "gce.securityPolicy",
-                    "leave it out: an Ingress has it in front of the internet only",
+                    "remove it: only an external Ingress supports it",
                 ),
             ] {
                 if given {
@@ -107,7 +107,7 @@ impl Rules<'_, '_> {
     }
 
     fn not_of_google(&mut self, ingress: &Ingress, class: &str, tls: &FrontTls) {
-        let hint = "leave it out, or use gce, gce-internal or a Gateway class gke-l7-*";
+        let hint = "remove it, or use gce, gce-internal or a gke-l7-* Gateway class";
         if ingress.gce.is_some() {
             let rule = Rule::NotOfGoogle { field: "gce", class: class.to_owned() };
             self.broken(rule, &[GCE, CLASS, GATEWAY_API], hint);
@@ -119,7 +119,7 @@ impl Rules<'_, '_> {
         }
     }
 
-    /// What a Gateway of somebody else decides by itself.
+    /// Rejects settings that belong to a Gateway that Vaultyard does not manage.
     fn of_the_gateway(&mut self, ingress: &Ingress, tls: &FrontTls) {
         let gce = ingress.gce.as_ref();
         let certificate = matches!(tls, FrontTls::Secret(_) | FrontTls::PreShared(_));
@@ -138,19 +138,19 @@ impl Rules<'_, '_> {
             ),
         ] {
             if given {
-                let hint = "leave it out, and set it there";
+                let hint = "remove it and set it on the Gateway";
                 self.broken(Rule::OfTheGateway { field }, &[path, GATEWAY_API], hint);
             }
         }
     }
 
-    /// Where TLS is passed on, the load balancer speaks none.
+    /// Rejects an SSL policy with TLS passthrough, where the load balancer does not terminate TLS.
     fn policy_of_nothing(&mut self, ingress: &Ingress, tls: &FrontTls) {
         let given = ingress.gce.as_ref().is_some_and(|gce| gce.ssl_policy.is_some());
         if given && *tls == FrontTls::Passthrough {
             let rule =
                 Rule::NotAtGoogle { field: "gce.sslPolicy", class: "tls.passthrough".to_owned() };
-            let hint = "leave it out: clients speak TLS with Vaultyard's own proxy";
+            let hint = "remove it: Vaultyard's proxy terminates TLS";
             self.broken(rule, &["spec.ingress.gce.sslPolicy", PASSTHROUGH], hint);
         }
     }
@@ -166,7 +166,7 @@ impl Rules<'_, '_> {
         self.annotations_at(ANNOTATIONS);
     }
 
-    /// Names that the API server would refuse.
+    /// Rejects annotation keys that the API server would refuse.
     pub(super) fn annotations_at(&mut self, path: &str) {
         let entries = self.root.at_path(path).and_then(Node::entries).unwrap_or_default();
         for entry in entries.iter().filter(|entry| !is_key(&entry.key)) {
@@ -177,11 +177,11 @@ impl Rules<'_, '_> {
     }
 }
 
-/// How a key is written.
+/// The hint for an invalid annotation or label key.
 pub(super) const KEY_HINT: &str = "write it as NAME or DOMAIN/NAME";
 
-/// Whether Kubernetes takes the text as the key of an annotation or label: at most 63 letters,
-/// digits, `-`, `_` and `.`, behind a domain and a slash or by themselves.
+/// Returns whether the text is a valid annotation or label key: at most 63 letters, digits, `-`, `_` and `.`, with an
+/// optional `DOMAIN/` prefix.
 pub(super) fn is_key(text: &str) -> bool {
     let (domain, name) = match text.split_once('/') {
         Some((domain, name)) => (Some(domain), name),
@@ -191,7 +191,7 @@ pub(super) fn is_key(text: &str) -> bool {
     domain.is_none_or(domain_is_right) && !name.is_empty() && is_label(name)
 }
 
-/// Whether Kubernetes takes the text as the value of a label.
+/// Returns whether the text is a valid label value.
 pub(super) fn is_label(text: &str) -> bool {
     let inner = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.');
     let end = |c: char| c.is_ascii_alphanumeric();

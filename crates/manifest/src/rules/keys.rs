@@ -1,4 +1,4 @@
-//! The rules of `spec.keys`.
+//! Validation rules for `spec.keys`.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,7 @@ impl Rules<'_, '_> {
             let hint = "lower the threshold, or raise the number of shares";
             self.broken(Rule::ThresholdAboveShares { threshold, shares }, &involved, hint);
         } else if threshold == 1 && shares > 1 {
-            let hint = "write at least 2, or 1 share";
+            let hint = "set threshold to at least 2, or shares to 1";
             self.broken(Rule::ThresholdOfOne { shares }, &involved, hint);
         }
         for (field, encryption) in keys.encryptions() {
@@ -22,20 +22,20 @@ impl Rules<'_, '_> {
             let address = transit.and_then(|transit| transit.address.value().ok());
             if address.is_some_and(|address| !address.tls()) {
                 let involved = format!("spec.keys.{field}.transit.address");
-                self.broken(Rule::TransitInTheClear, &[&involved], "write https");
+                self.broken(Rule::TransitInTheClear, &[&involved], "use an https:// address");
             }
             if encryption.age.as_ref().is_some_and(|age| age.recipients.is_empty()) {
                 let involved = format!("spec.keys.{field}.age.recipients");
                 let hint =
-                    "list the public key of the identity in identityFile, and others' beside it";
+                    "list the public key of the identity in identityFile, and any other recipients";
                 self.broken(Rule::NoRecipients, &[&involved], hint);
             }
         }
     }
 
-    /// On Kubernetes the files come from one Secret, by their names.
+    /// Checks the key file names. On Kubernetes they are the keys of a single Secret.
     pub(super) fn key_files(&mut self, spec: &Spec) {
-        // What cannot be read was reported where it stands.
+        // Parse errors have already been reported.
         let encryptions = spec.keys.encryptions().filter_map(|(field, it)| {
             Some((format!("keys.{field}"), cluster::encryption(it).ok()?))
         });
@@ -56,15 +56,15 @@ impl Rules<'_, '_> {
             let Some(entry) = file.entry() else {
                 let name = file.path.file_name().unwrap_or(file.path.as_os_str());
                 let name = name.to_string_lossy().into_owned();
-                let hint = "name it by letters, digits, -, _ and .";
+                let hint = "use only letters, digits, -, _ and .";
                 self.broken(Rule::NotAnEntry { name }, &[&involved], hint);
                 continue;
             };
-            // What encrypts now may log in as what did before.
+            // The current and former encryption may share a credentials file.
             let name = entry.to_owned();
             let other = entries.insert(name.clone(), file.path.to_owned());
             if other.is_some_and(|other| other != file.path) {
-                let hint = "give one of them another name";
+                let hint = "rename one of them";
                 self.broken(Rule::SameEntry { name }, &[&involved], hint);
             }
         }

@@ -1,4 +1,4 @@
-//! The rules of `spec.kubernetes`: what the API server would refuse, and only when pods are made.
+//! Validation rules for `spec.kubernetes`. They catch early what the API server would reject at pod creation.
 
 use super::{Rule, Rules};
 use crate::document::{Effect, Egress, Kubernetes, Operator, Peer, PeerPort, Toleration};
@@ -25,44 +25,44 @@ impl Rules<'_, '_> {
     }
 }
 
-/// Why Kubernetes takes it for none, and what to do.
+/// Returns the errors in an egress rule, each with a hint.
 fn way_out(Egress { to, ports }: &Egress) -> Vec<(&'static str, &'static str)> {
     let peer = |Peer { ip_block, namespace_selector, pod_selector }: &Peer| {
         let pods = namespace_selector.is_some() || pod_selector.is_some();
         match (ip_block.is_some(), pods) {
             (true, true) => {
-                Some(("leads to an ipBlock and to pods at once", "write two entries below `to`"))
+                Some(("peer cannot have both an ipBlock and a selector", "use two entries in `to`"))
             }
             (false, false) => Some((
-                "leads to nobody",
-                "add ipBlock, namespaceSelector or podSelector, or leave out `to`",
+                "peer cannot be empty",
+                "add ipBlock, namespaceSelector or podSelector, or remove `to`",
             )),
             _ => None,
         }
     };
     let port = |PeerPort { port, end_port, .. }: &PeerPort| {
         let backwards = end_port.is_some_and(|end| end < *port);
-        backwards.then_some(("has an endPort below its port", "write the lower one as port"))
+        backwards.then_some(("port cannot be greater than its endPort", "swap the two values"))
     };
     to.iter().filter_map(peer).chain(ports.iter().filter_map(port)).collect()
 }
 
-/// The same of a toleration.
+/// Returns the first error in a toleration, with a hint.
 fn fault(toleration: &Toleration) -> Option<(&'static str, &'static str)> {
     let Toleration { key, operator, value, effect, toleration_seconds } = toleration;
     if *operator == Operator::Exists && !value.is_empty() {
-        return Some(("with the operator Exists has a value", "leave one of them out"));
+        return Some(("with operator Exists cannot have a value", "remove one of them"));
     }
     if *operator == Operator::Equal && key.is_empty() {
         return Some((
-            "without a key has the operator Equal",
-            "name the key, or write operator: Exists",
+            "with operator Equal must have a key",
+            "set key, or use operator: Exists",
         ));
     }
     if toleration_seconds.is_some() && *effect != Some(Effect::NoExecute) {
         return Some((
-            "has tolerationSeconds and not the effect NoExecute",
-            "add effect: NoExecute, or leave tolerationSeconds out",
+            "with tolerationSeconds must have effect NoExecute",
+            "add effect: NoExecute, or remove tolerationSeconds",
         ));
     }
     None

@@ -1,4 +1,4 @@
-//! The rules of `spec.monitoring`.
+//! Validation rules for `spec.monitoring`.
 
 use super::ingress::{KEY_HINT, is_key, is_label};
 use super::{Rule, Rules};
@@ -27,7 +27,7 @@ impl Rules<'_, '_> {
         self.labels_at(LABELS);
     }
 
-    /// Names and values that the API server would refuse.
+    /// Rejects label keys and values that the API server would refuse.
     pub(super) fn labels_at(&mut self, path: &str) {
         let entries = self.root.at_path(path).and_then(Node::entries).unwrap_or_default();
         for entry in entries {
@@ -36,12 +36,12 @@ impl Rules<'_, '_> {
                 let rule = Rule::NotAKey { name: entry.key.clone() };
                 self.report.add(entry.at, &path, rule.into()).hint = Some(KEY_HINT.to_owned());
             }
-            // What is no text was reported already.
+            // Non-string values have already been reported.
             if let Some(Scalar::Text(value)) = entry.value.scalar()
                 && !is_label(value)
             {
                 let rule = Rule::NotALabel { value: value.to_owned() };
-                let hint = "write at most 63 letters, digits, -, _ and .";
+                let hint = "use at most 63 letters, digits, -, _ and .";
                 self.report.add(entry.value.at, &path, rule.into()).hint = Some(hint.to_owned());
             }
         }

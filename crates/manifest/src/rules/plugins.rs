@@ -1,4 +1,4 @@
-//! The rules of `spec.servers.plugins`.
+//! Validation rules for `spec.servers.plugins`.
 
 use super::environment::is_variable;
 use super::{Rule, Rules};
@@ -6,7 +6,7 @@ use crate::document::Servers;
 use crate::node::field;
 
 const PATH: &str = "spec.servers.plugins";
-/// What Vaultyard sets where plugins are declared.
+/// The server settings that Vaultyard manages when plugins are declared.
 const SETTINGS: [&str; 4] =
     ["plugin", "plugin_auto_download", "plugin_auto_register", "plugin_directory"];
 
@@ -25,11 +25,11 @@ impl Rules<'_, '_> {
             let mut before = servers.plugins.iter().take(number);
             let is_set = |it: &String| it.split_once('=').is_some_and(|it| is_variable(it.0));
             let (why, hint) = if plugin.image.is_some() == plugin.file.is_some() {
-                ("comes from an image or from a file", "give exactly one of image and file")
+                ("must have exactly one source", "set either image or file")
             } else if before.any(|it| (it.r#type, &it.name) == (plugin.r#type, &plugin.name)) {
-                ("has one version at a time", "keep the entry with the version that is to run")
+                ("can have only one version at a time", "keep only the entry for the version to run")
             } else if !plugin.env.iter().all(is_set) {
-                ("takes only variables in env", "write each as NAME=value")
+                ("accepts only variable assignments in env", "write each as NAME=value")
             } else {
                 continue;
             };

@@ -1,4 +1,4 @@
-//! The rules of `spec.servers.resources`.
+//! Validation rules for `spec.servers.resources`.
 
 use vaultyard_model::bytes::Binary;
 use vaultyard_model::cluster::Resources as Given;
@@ -8,10 +8,9 @@ use crate::cluster;
 use crate::document::Resources;
 
 impl Rules<'_, '_> {
-    /// The API server refuses a pod that requests more than it may take, and would do so only when
-    /// the servers are made.
+    /// Rejects requests above their limits, which the API server would report only at pod creation.
     pub(super) fn resources(&mut self, resources: &Resources) {
-        // What cannot be read was reported where it stands.
+        // Parse errors have already been reported.
         let Ok(Given { requests, limits }) = cluster::resources(resources) else { return };
         if let Some(most) = limits.cpu.filter(|most| requests.cpu > *most) {
             self.above_limit("cpu", requests.cpu.to_string(), most.to_string());
@@ -28,8 +27,8 @@ impl Rules<'_, '_> {
             ["requests", "limits"].map(|field| format!("spec.servers.resources.{field}.{name}"));
         let written = |path: &str| self.root.at_path(path).is_some();
         let hint = match (written(&requested), written(&limited)) {
-            (true, false) => format!("write {limited} too: it is {limit} by default"),
-            (false, true) => format!("write {requested} too: it is {request} by default"),
+            (true, false) => format!("also set {limited}, which defaults to {limit}"),
+            (false, true) => format!("also set {requested}, which defaults to {request}"),
             _ => "lower the request, or raise the limit".to_owned(),
         };
         self.broken(Rule::RequestAboveLimit { request, limit }, &[&requested, &limited], &hint);

@@ -1,4 +1,4 @@
-//! The rules of `spec.seal`.
+//! Validation rules for `spec.seal`.
 
 use vaultyard_model::Version;
 use vaultyard_model::cluster::{PluginKind, Seal};
@@ -15,16 +15,16 @@ impl Rules<'_, '_> {
             (Some(seal), None) => ("spec.seal", seal),
             (None, Some(seal)) => ("spec.formerSeal", seal),
             (Some(_), Some(_)) => {
-                let hint = "give the former one up first, then come to the next";
+                let hint = "finish removing the former seal, then add the new one";
                 return self.broken(Rule::TwoSeals, &["spec.formerSeal", "spec.seal"], hint);
             }
         };
-        // What cannot be read was reported where it stands.
+        // Parse errors have already been reported.
         let Ok(Some(seal)) = cluster::seal(written) else { return };
         let (path, servers) = (format!("{path}.{}", seal.kind()), &spec.servers);
         match &seal {
             Seal::Transit(transit) if spec.seal.is_some() && !transit.address.tls() => {
-                self.broken(Rule::TransitInTheClear, &[&format!("{path}.address")], "write https");
+                self.broken(Rule::TransitInTheClear, &[&format!("{path}.address")], "use an https:// address");
             }
             Seal::Transit(_) => {}
             Seal::Kmip(_) | Seal::Static(_) => self.needs_openbao(servers, &path, "2.4"),
@@ -53,12 +53,12 @@ impl Rules<'_, '_> {
     pub(super) fn needs_openbao(&mut self, servers: &Servers, path: &str, since: &'static str) {
         if !is_openbao_since(servers, since) {
             let involved = [path, "spec.servers.software", "spec.servers.version"];
-            self.broken(Rule::NeedsOpenBao { since }, &involved, "leave it out for these servers");
+            self.broken(Rule::NeedsOpenBao { since }, &involved, "remove it for these servers");
         }
     }
 }
 
-/// Previews of that version count too.
+/// Returns whether the servers run OpenBao `minor` or later, including its pre-releases.
 fn is_openbao_since(servers: &Servers, minor: &str) -> bool {
     let both = servers.version.value().ok().zip(Version::new(&format!("{minor}.0-0")).ok());
     matches!(servers.software, Software::Openbao) && both.is_some_and(|(ours, first)| ours >= first)

@@ -1,4 +1,4 @@
-//! The rules of `spec.snapshots`.
+//! Validation rules for `spec.snapshots`.
 
 use vaultyard_model::cluster::{Bucket, Prefix, Store};
 
@@ -7,10 +7,10 @@ use crate::cluster;
 use crate::document::VaultCluster;
 
 impl Rules<'_, '_> {
-    /// What removes snapshots may remove all that lies in their folder.
+    /// Rejects keys stored under the snapshot prefix, where permission to delete snapshots would cover them.
     pub(super) fn snapshots(&mut self, document: &VaultCluster) {
         let Ok(name) = document.metadata.name.value() else { return };
-        // What cannot be read was reported where it stands.
+        // Parse errors have already been reported.
         let Ok([keys, snapshots]) = cluster::stores(&document.spec, &name) else { return };
         let (Some((bucket, keys)), Some((other, snapshots))) = (place(&keys), place(&snapshots))
         else {
@@ -18,7 +18,7 @@ impl Rules<'_, '_> {
         };
         let (inner, outer) = (format!("{keys}/"), format!("{snapshots}/"));
         if bucket == other && inner.starts_with(&outer) {
-            let hint = "give the snapshots another bucket, or another prefix";
+            let hint = "use another bucket or prefix for the snapshots";
             let involved = ["spec.snapshots.store", "spec.keys.store"];
             let rule = Rule::SnapshotsAmongKeys {
                 snapshots: snapshots.to_string(),
@@ -29,7 +29,7 @@ impl Rules<'_, '_> {
     }
 }
 
-/// A bucket, and the folder there.
+/// Returns the store's bucket and prefix.
 fn place(store: &Store) -> Option<((bool, &Bucket), &Prefix)> {
     match store {
         Store::GoogleStorage { bucket, prefix } => Some(((true, bucket), prefix)),

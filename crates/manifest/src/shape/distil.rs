@@ -1,5 +1,4 @@
-//! From the JSON schema of the document types to their shape. The extensions are listed in
-//! `document.rs`.
+//! Derives a shape from the JSON schema of the document types. The extensions are listed in `document.rs`.
 
 use serde_json::{Map, Value as Json};
 
@@ -7,8 +6,8 @@ use super::{Field, Integer, Kind, Object, ServerRule, Shape, Support, Text, Word
 use crate::format::Format;
 
 impl Shape {
-    /// The shape that a schema without references describes. What it says in a way that no document
-    /// type leads to counts as free; a test names the fields that may be so.
+    /// Converts a schema without references. Constructs that no document type produces become free-form; a test lists
+    /// the fields that may be free-form.
     pub(super) fn distil(schema: &Json) -> Self {
         let schema = without_null(schema);
         let text = |key: &str| schema.get(key).and_then(Json::as_str).map(str::to_owned);
@@ -24,8 +23,7 @@ impl Shape {
     }
 }
 
-/// The schema of an optional field without the null that serde would take: what is not given is left
-/// out of a document.
+/// Removes the null alternative from an optional field's schema: documents omit unset fields.
 fn without_null(schema: &Json) -> Map<String, Json> {
     let mut outer = schema.as_object().cloned().unwrap_or_default();
     if let Some(Json::Array(choices)) = outer.remove("anyOf") {
@@ -132,7 +130,7 @@ fn word(choice: &Map<String, Json>) -> Option<Word> {
     Some(Word { word, about: paragraphs(about), support: support(choice) })
 }
 
-/// Each paragraph on one line.
+/// Joins each paragraph into one line.
 fn paragraphs(text: &str) -> String {
     let joined = text.split("\n\n").map(|p| p.split_whitespace().collect::<Vec<_>>().join(" "));
     joined.collect::<Vec<_>>().join("\n\n")

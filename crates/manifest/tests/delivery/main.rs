@@ -1,7 +1,7 @@
-//! The documents of delivery, good and bad, each bad one with what a person is told about it.
+//! Tests valid and invalid delivery documents.
 //!
-//! `FOLDER/bad/NAME.yaml` is refused with the text of `FOLDER/bad/NAME.stderr`. `UPDATE_GOLDEN=1` writes
-//! the expected texts anew.
+//! `DIR/bad/NAME.yaml` must be rejected with the text of `DIR/bad/NAME.stderr`. `UPDATE_GOLDEN=1` regenerates the
+//! expected output.
 
 #![allow(clippy::unwrap_used, reason = "helpers of tests are not marked as tests")]
 #![allow(clippy::disallowed_methods, reason = "expected texts are files, and written on demand")]
@@ -26,7 +26,7 @@ fn documents(folder: &str) -> Vec<PathBuf> {
     files
 }
 
-/// Compares what is said about each bad document of a folder with its file.
+/// Compares the errors for each invalid document in a directory with its `.stderr` file.
 fn check_refusals<T>(folder: &str, read: impl Fn(&str, &[u8]) -> Result<T, Findings>) {
     let mut different = Vec::new();
     for path in documents(folder) {

@@ -1,4 +1,4 @@
-//! What a base and an overlay are together.
+//! Tests merging an overlay into a base.
 
 use serde_json::json;
 use vaultyard_manifest::{

@@ -1,4 +1,4 @@
-//! What a `Pipeline` comes out as.
+//! Tests parsing of `Pipeline` documents.
 
 use std::path::PathBuf;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! What is published about the documents.
+//! Tests the schemas and `explain` output of the delivery documents.
 
 use std::fs;
 use std::path::Path;
@@ -14,7 +14,7 @@ fn check(name: &str, generated: &str) {
         fs::write(&path, generated).unwrap();
     }
     let written = fs::read_to_string(&path).unwrap_or_default();
-    assert!(written == generated, "{name}.txt is stale; UPDATE_GOLDEN=1 cargo test writes it anew");
+    assert!(written == generated, "{name}.txt is stale; regenerate it with UPDATE_GOLDEN=1 cargo test");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Whatever bytes the files hold, the answer is a value or findings at places that exist.
+//! Property tests: any input yields either a value or findings at valid positions.
 
 use proptest::prelude::*;
 use vaultyard_manifest::{Findings, Target, overlaid, parse, pipeline, verification};
@@ -8,7 +8,7 @@ const OVERLAY: &str = "metadata: {labels: null}\nspec:\n  servers:\n    zones: [
 const VERIFICATION: &str = include_str!("verifications/good/vault.yaml");
 const PIPELINE: &str = include_str!("pipelines/good/vault.yaml");
 
-/// What holds for all findings; `files` are the names and contents that there are.
+/// Checks the invariants of all findings. `files` holds the name and content of each input.
 fn check(findings: &Findings, files: &[(&str, &str)]) {
     assert!(findings.iter().count() > 0);
     for finding in findings {
@@ -16,7 +16,7 @@ fn check(findings: &Findings, files: &[(&str, &str)]) {
         let lines = content.split(['\n', '\r']).count();
         assert!(finding.line >= 1 && finding.line <= lines, "{finding}");
         assert!(finding.column >= 1 && finding.to_string().len() < 8_000, "{finding}");
-        // What the shape lets pass, the types can hold.
+        // Values that pass validation must deserialize.
         assert_ne!(finding.found.as_deref(), Some("a document that cannot be read"), "{finding}");
     }
 }

@@ -1,4 +1,4 @@
-//! What a `Verification` comes out as.
+//! Tests parsing of `Verification` documents.
 
 use std::path::PathBuf;
 use std::time::Duration;

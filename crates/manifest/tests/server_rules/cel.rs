@@ -1,9 +1,9 @@
-//! As much of the Common Expression Language as the rules of the definition use. What they use beyond
-//! it is an error, so that a test fails instead of agreeing by chance.
+//! An interpreter for the subset of CEL that the CRD's rules use. Anything else is an error, so that a test fails
+//! instead of passing by chance.
 
 use serde_json::Value;
 
-/// What an expression is made of.
+/// An expression node.
 #[derive(Debug)]
 enum Term {
     Literal(Value),
@@ -13,7 +13,7 @@ enum Term {
     Not(Box<Term>),
     Binary(&'static str, Box<Term>, Box<Term>),
     Choice(Box<Term>, Box<Term>, Box<Term>),
-    /// A function's name and arguments; of a method, what it is called on is the first of them.
+    /// A function's name and arguments. A method's receiver is the first argument.
     Call(String, Vec<Term>),
 }
 
@@ -49,7 +49,7 @@ fn value(term: &Term, this: &Value) -> Result<Value, String> {
         Term::Choice(asked, yes, no) => {
             value(if truth(&value(asked, this)?)? { yes } else { no }, this)?
         }
-        // Whichever side decides by itself: the other may then be an error.
+        // If either side determines the result, an error on the other side is ignored.
         Term::Binary(sign @ ("&&" | "||"), left, right) => {
             let decides = *sign == "||";
             let side = |term| value(term, this).and_then(|value| truth(&value));
@@ -99,7 +99,7 @@ struct Parser<'a> {
 }
 
 impl Parser<'_> {
-    /// Takes one of the signs. `in` is one only as a whole word.
+    /// Consumes one of the tokens. `in` matches only as a whole word.
     fn sign(&mut self, signs: &[&'static str]) -> Option<&'static str> {
         self.rest = self.rest.trim_start();
         let found = signs.iter().find(|sign| self.rest.starts_with(**sign))?;
@@ -125,7 +125,7 @@ impl Parser<'_> {
         Ok(Term::Choice(Box::new(asked), Box::new(yes), Box::new(self.choice()?)))
     }
 
-    /// What binds least comes first.
+    /// Parses binary operators, from the lowest precedence up.
     fn binary(&mut self, level: usize) -> Result<Term, String> {
         const LEVELS: [&[&str]; 4] = [&["||"], &["&&"], &["==", "!=", "<=", ">", "in"], &["+"]];
         let Some(signs) = LEVELS.get(level) else { return self.unary() };

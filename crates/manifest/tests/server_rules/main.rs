@@ -1,6 +1,5 @@
-//! The rules between fields that the API server checks by itself, from the definition, say the same as
-//! those of this crate: what is broken there is refused here, and the other way round where all that
-//! this crate says of some fields can be said there.
+//! Tests that the CRD's CEL rules agree with this crate's rules: a document that violates a CEL rule is rejected here,
+//! and the reverse holds for the fields whose rules CEL can fully express.
 
 #![allow(clippy::unwrap_used, reason = "helpers of tests are not marked as tests")]
 #![allow(clippy::disallowed_methods, reason = "the documents of other tests are files")]
@@ -28,7 +27,7 @@ fn rules(schema: &Value) -> impl Iterator<Item = (&str, &str)> {
 /// The messages of all rules that the value breaks. A rule that cannot be computed is broken, as in
 /// the API server.
 fn broken<'s>(schema: &'s Value, value: &Value, all: &mut BTreeSet<&'s str>) {
-    // What has another type was refused before any rule is looked at.
+    // The API server rejects other types before it evaluates any rule.
     let Some(fields) = value.as_object() else { return };
     all.extend(
         rules(schema).filter(|(rule, _)| cel::holds(rule, value) != Ok(true)).map(|(_, told)| told),
@@ -56,12 +55,12 @@ fn is_taken(text: &str) -> bool {
     parse("test", text, Target::Kubernetes).is_ok()
 }
 
-/// The texts of the documents in a folder, those for one machine too, each with its name.
+/// Returns the name and text of each document in a directory, including those for one machine.
 fn documents(folder: &str) -> Vec<(String, String)> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests").join(folder);
     let files = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
     let documents = files.filter(|path| path.extension().is_some_and(|ending| ending == "yaml"));
-    // Some are no text, which no API server takes.
+    // Skip files that are not UTF-8, which the API server would not accept.
     let read = documents.filter_map(|path| {
         Some((path.file_name()?.to_string_lossy().into_owned(), fs::read_to_string(path).ok()?))
     });
@@ -106,7 +105,7 @@ fn combined(choices: &[&[&str]]) -> Vec<String> {
     all.iter().map(|fields| fields.join(", ")).collect()
 }
 
-/// Both say the same of all combinations.
+/// Asserts that the CEL rules and this crate agree on all combinations.
 #[track_caller]
 fn agree(path: &str, choices: &[&[&str]]) {
     let (open, close): (Vec<_>, Vec<_>) =

@@ -1,4 +1,4 @@
-//! `spec.keys.encryption`.
+//! Document types for `spec.keys.encryption`.
 
 use std::path::PathBuf;
 
@@ -11,25 +11,24 @@ use vaultyard_model::cluster::{
 use crate::document::Planned;
 use crate::scalar::Written;
 
-/// What encrypts the unseal keys.
+/// How the unseal keys are encrypted.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 #[schemars(extend("x-vaultyard-one-of" = true))]
 pub(crate) struct Encryption {
-    /// A key-encryption key that Vaultyard makes and keeps beside the data, in a file of its own that
-    /// only its owner reads. Status calls this "key beside data".
+    /// A key-encryption key that Vaultyard generates and stores with the data, in a separate file that only its owner
+    /// can read. The status reports this as `KeyBesideData`.
     ///
-    /// It is good for trials, laptops and CI jobs: nothing else is needed, and a cluster that was
-    /// stopped starts again by itself. It is not for production: who copies the disk has both the
-    /// encrypted shares and the key that opens them.
+    /// Use it for evaluation, laptops and CI jobs: it has no dependencies, and a stopped cluster restarts unattended.
+    /// Do not use it in production: a copy of the disk contains both the encrypted shares and their key.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) local: Option<Local>,
-    /// A key in Google Cloud KMS. Credentials are those of the platform: workload identity, the
-    /// machine's service account, or the file that GOOGLE_APPLICATION_CREDENTIALS names.
+    /// A key in Google Cloud KMS. It uses the platform's credentials: workload identity, the machine's service
+    /// account, or the file in GOOGLE_APPLICATION_CREDENTIALS.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) google_kms: Option<GoogleKms>,
-    /// A key in AWS KMS. Credentials are those of the platform: web identity, pod identity, the
-    /// machine's role, or the variables AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
+    /// A key in AWS KMS. It uses the platform's credentials: web identity, pod identity, the machine's role, or
+    /// AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) aws_kms: Option<AwsKms>,
     /// A key in Azure Key Vault.
@@ -38,12 +37,11 @@ pub(crate) struct Encryption {
     /// A key in the transit engine of another Vault or OpenBao cluster.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) transit: Option<Transit>,
-    /// A key in a hardware security module, spoken to by its own library. On Kubernetes this takes an
-    /// image of your own for Vaultyard, with the library in it: the usual one holds one static program,
-    /// which cannot load any.
+    /// A key in a hardware security module, accessed through its PKCS#11 library. On Kubernetes this requires a custom
+    /// Vaultyard image that includes the library: the standard image has a static binary, which cannot load libraries.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) pkcs11: Option<Pkcs11>,
-    /// Keys of age, of which any one opens the shares. One of them is kept where Vaultyard runs.
+    /// A set of age keys, any one of which decrypts the shares. One of them must be stored where Vaultyard runs.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) age: Option<Age>,
 }
@@ -62,7 +60,7 @@ impl Default for Encryption {
     }
 }
 
-/// A key-encryption key beside the data. There is nothing to choose.
+/// A key-encryption key stored with the data. It has no options.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Local {}
@@ -71,8 +69,8 @@ pub(crate) struct Local {}
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct GoogleKms {
-    /// The full name of a symmetric key, without a version. Its older versions must be kept: they
-    /// open what was encrypted before a rotation.
+    /// The resource name of a symmetric key, without a version. Keep its older versions: they decrypt data from before
+    /// a rotation.
     #[schemars(extend("x-vaultyard-stand-in" = "projects/p/locations/l/keyRings/r/cryptoKeys/k"))]
     pub(crate) key: Written<GoogleKey>,
 }
@@ -81,15 +79,15 @@ pub(crate) struct GoogleKms {
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct AwsKms {
-    /// The id, ARN or alias of a symmetric key.
+    /// The ID, ARN or alias of a symmetric key.
     #[schemars(extend("x-vaultyard-stand-in" = "alias/vault"))]
     pub(crate) key_id: Written<AwsKey>,
     /// The region of the key.
     #[schemars(extend("x-vaultyard-stand-in" = "eu-central-1"))]
     pub(crate) region: Written<AwsRegion>,
-    /// Where to find AWS KMS, when it is not at the region's own address.
+    /// A custom AWS KMS endpoint.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-vaultyard-default" = "the region's own address"))]
+    #[schemars(extend("x-vaultyard-default" = "the regional endpoint"))]
     pub(crate) endpoint: Option<Written<Web>>,
 }
 
@@ -98,29 +96,29 @@ pub(crate) struct AwsKms {
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("x-vaultyard-rules" = TRANSIT_RULES))]
 pub(crate) struct Transit {
-    /// Where the other cluster answers.
+    /// The address of the other cluster.
     #[schemars(extend("x-vaultyard-stand-in" = "https://vault.example:8200"))]
     pub(crate) address: Written<Web>,
-    /// Where the engine is mounted.
+    /// The mount path of the transit engine.
     #[serde(default = "transit_mount")]
     pub(crate) mount: Written<EnginePath>,
-    /// The name of the key. Its type must take associated data: aes256-gcm96, aes128-gcm96 or
+    /// The name of the key. Its type must support associated data: aes256-gcm96, aes128-gcm96 or
     /// chacha20-poly1305.
     #[schemars(extend("x-vaultyard-stand-in" = "vault"))]
     pub(crate) key: Written<EnginePath>,
-    /// A file with the certificate of the authority that the other cluster's certificate comes from.
+    /// A file with the CA certificate that verifies the other cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-vaultyard-default" = "the authorities that this machine trusts"))]
+    #[schemars(extend("x-vaultyard-default" = "the system's trusted CAs"))]
     pub(crate) ca_cert: Option<Written<PathBuf>>,
     /// How Vaultyard logs in to the other cluster.
     #[schemars(extend("x-vaultyard-stand-in" = {"tokenFile": "/run/vaultyard/transit-token"}))]
     pub(crate) auth: TransitAuth,
 }
 
-/// The rule in the language of the API server; see `rules.rs`.
+/// CEL rule for the API server; see `rules.rs`.
 const TRANSIT_RULES: [[&str; 2]; 1] = [[
     "self.address.startsWith('https://')",
-    "the transit engine is spoken to over https only: data keys go there",
+    "the transit address must use https: data keys are sent to it",
 ]];
 
 fn transit_mount() -> Written<EnginePath> {
@@ -132,7 +130,7 @@ fn transit_mount() -> Written<EnginePath> {
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("x-vaultyard-one-of" = true))]
 pub(crate) struct TransitAuth {
-    /// A file with a token that something else renews. It is read for each use.
+    /// A file with a token that is renewed externally. It is read on each use.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) token_file: Option<Written<PathBuf>>,
     /// The Kubernetes auth method of the other cluster.
@@ -144,14 +142,14 @@ pub(crate) struct TransitAuth {
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct KubernetesAuth {
-    /// Where it is mounted.
+    /// The mount path of the auth method.
     #[serde(default = "kubernetes_mount")]
     pub(crate) mount: Written<EnginePath>,
     /// The role to log in as.
     #[schemars(extend("x-vaultyard-stand-in" = "vault"))]
     pub(crate) role: Written<EnginePath>,
-    /// A file with the token of the service account. It is read anew for each login. The servers' pods have one
-    /// there for the audience `vault`, which the role has to ask for (`audience=vault`): nothing else takes it.
+    /// A file with the service account token, read on each login. The servers' pods mount one at the default path. It
+    /// is valid only for the audience `vault`, so the role must set `audience=vault`.
     #[serde(default = "transit_token")]
     pub(crate) token_file: Written<PathBuf>,
 }
@@ -168,7 +166,7 @@ fn transit_token() -> Written<PathBuf> {
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct Pkcs11 {
-    /// The PKCS#11 library of the module; on Kubernetes within the image of Vaultyard.
+    /// The module's PKCS#11 library. On Kubernetes it must be in the Vaultyard image.
     #[schemars(extend("x-vaultyard-stand-in" = "/usr/lib/softhsm/libsofthsm2.so"))]
     pub(crate) module: Written<PathBuf>,
     /// The label of the token that holds the key.
@@ -177,12 +175,12 @@ pub(crate) struct Pkcs11 {
     /// The label of an AES key that may encrypt and decrypt with GCM.
     #[schemars(extend("x-vaultyard-stand-in" = "vault"))]
     pub(crate) key_label: Written<Label>,
-    /// A file with the PIN of the token's user, which only its owner may read.
+    /// A file with the token's user PIN. It must be readable only by its owner.
     #[schemars(extend("x-vaultyard-stand-in" = "/run/vaultyard/pin"))]
     pub(crate) pin_file: Written<PathBuf>,
 }
 
-/// Keys of age.
+/// A set of age keys.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("x-vaultyard-rules" = AGE_RULES))]
@@ -190,11 +188,11 @@ pub(crate) struct Age {
     /// The public keys that the shares are encrypted to.
     #[schemars(extend("uniqueItems" = true, "x-vaultyard-stand-in" = []))]
     pub(crate) recipients: Vec<Written<AgeRecipient>>,
-    /// A file with the identity of one of them, which only its owner may read.
+    /// A file with the identity of one of the recipients. It must be readable only by its owner.
     #[schemars(extend("x-vaultyard-stand-in" = "/run/vaultyard/identity"))]
     pub(crate) identity_file: Written<PathBuf>,
 }
 
-/// The rule in the language of the API server; see `rules.rs`.
+/// CEL rule for the API server; see `rules.rs`.
 const AGE_RULES: [[&str; 2]; 1] =
-    [["size(self.recipients) > 0", "age encrypts to nobody: there are no recipients"]];
+    [["size(self.recipients) > 0", "age requires at least one recipient"]];

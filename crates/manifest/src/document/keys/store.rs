@@ -1,4 +1,4 @@
-//! `spec.keys.store`.
+//! Document types for `spec.keys.store`.
 
 use std::path::PathBuf;
 
@@ -14,21 +14,20 @@ use crate::scalar::Written;
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 #[schemars(extend("x-vaultyard-one-of" = true))]
 pub(crate) struct Store {
-    /// A folder on one machine, Secrets on Kubernetes.
+    /// A directory on one machine, Secrets on Kubernetes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) directory: Option<Directory>,
-    /// A bucket of Google Cloud Storage. Credentials are those of the platform, as for a key in
-    /// Google Cloud KMS.
+    /// A Google Cloud Storage bucket. It uses the platform's credentials, as Google Cloud KMS does.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) google_storage: Option<GoogleStorage>,
-    /// A bucket of S3 or of a store that speaks its protocol and refuses to overwrite when it is
-    /// asked to (If-None-Match). Credentials are those of the platform, as for a key in AWS KMS.
+    /// A bucket in S3, or in an S3-compatible store that supports conditional writes (If-None-Match). It uses the
+    /// platform's credentials, as AWS KMS does.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) s3: Option<S3>,
-    /// A container of Azure Blob Storage.
+    /// An Azure Blob Storage container.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) azure_blob: Option<Planned>,
-    /// Secrets in the namespace of the cluster. It is what a folder is on one machine.
+    /// Secrets in the cluster's namespace. They are the equivalent of a directory on one machine.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-support" = "kubernetes"))]
     pub(crate) kubernetes_secret: Option<KubernetesSecret>,
@@ -46,53 +45,53 @@ impl Default for Store {
     }
 }
 
-/// A folder.
+/// A directory.
 #[derive(Debug, Default, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 pub(crate) struct Directory {
-    /// The folder. Use a disk that outlives the cluster.
+    /// The path of the directory. Use a disk that outlives the cluster.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend(
         "x-vaultyard-support" = "local",
-        "x-vaultyard-default" = "a folder of its own within the state directory"
+        "x-vaultyard-default" = "a subdirectory of the state directory"
     ))]
     pub(crate) path: Option<Written<PathBuf>>,
 }
 
-/// A bucket of Google Cloud Storage.
+/// A Google Cloud Storage bucket.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct GoogleStorage {
     /// The name of the bucket. It must exist. Turn on object versioning.
     #[schemars(extend("x-vaultyard-stand-in" = "vault-keys"))]
     pub(crate) bucket: Written<Bucket>,
-    /// A folder within the bucket. Use another one for each cluster.
+    /// The object name prefix. Use a different one for each cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "the name of the cluster; for snapshots NAME/snapshots"))]
     pub(crate) prefix: Option<Written<Prefix>>,
 }
 
-/// A bucket of S3.
+/// An S3 bucket.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct S3 {
     /// The name of the bucket. It must exist. Turn on object versioning.
     #[schemars(extend("x-vaultyard-stand-in" = "vault-keys"))]
     pub(crate) bucket: Written<Bucket>,
-    /// A folder within the bucket. Use another one for each cluster.
+    /// The object name prefix. Use a different one for each cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "the name of the cluster; for snapshots NAME/snapshots"))]
     pub(crate) prefix: Option<Written<Prefix>>,
     /// The region of the bucket.
     #[schemars(extend("x-vaultyard-stand-in" = "eu-central-1"))]
     pub(crate) region: Written<AwsRegion>,
-    /// Where to find the store, when it is not at the region's own address.
+    /// A custom S3 endpoint.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-vaultyard-default" = "the region's own address"))]
+    #[schemars(extend("x-vaultyard-default" = "the regional endpoint"))]
     pub(crate) endpoint: Option<Written<Web>>,
 }
 
-/// Secrets of Kubernetes. There is nothing to choose.
+/// Kubernetes Secrets. This store has no options.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct KubernetesSecret {}

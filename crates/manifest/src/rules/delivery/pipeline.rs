@@ -1,4 +1,4 @@
-//! The rules of a `Pipeline`.
+//! Validation rules for a `Pipeline`.
 
 use super::{DeliveryRule, Rules, text};
 use crate::document::{Environment, Pipeline};
@@ -8,10 +8,10 @@ use crate::order::ordered;
 use crate::report::Report;
 
 const PATH: &str = "spec.environments";
-/// A person still sees through so many environments.
+/// The maximum number of environments, chosen to keep a pipeline readable.
 const MOST: usize = 20;
 
-/// Looks at the rules whose fields are right in themselves.
+/// Checks every rule whose fields are individually valid.
 pub(crate) fn pipeline(document: &Pipeline, root: &Node, report: &mut Report<'_>) {
     let mut rules = Rules { root, report };
     rules.amount(PATH, MOST);
@@ -36,41 +36,41 @@ pub(crate) fn pipeline(document: &Pipeline, root: &Node, report: &mut Report<'_>
 /// The environments as they were written.
 struct Names<'a> {
     nodes: &'a [Node],
-    /// `None` where no text stands for one.
+    /// `None` if the name is missing or not a string.
     names: Vec<Option<&'a str>>,
 }
 
 impl<'a> Names<'a> {
-    /// The environment with this name.
+    /// Returns the index of the environment with this name.
     fn find(&self, name: &str) -> Option<usize> {
         self.names.iter().position(|other| *other == Some(name))
     }
 
-    /// The name, or what stands for it.
+    /// Returns the name, or a placeholder.
     fn shown(&self, index: usize) -> String {
         self.names.get(index).copied().flatten().unwrap_or("it").to_owned()
     }
 
-    /// What an environment waits for, each with its place in the list.
+    /// Returns an environment's `after` entries with their indices.
     fn after(&self, index: usize) -> impl Iterator<Item = (usize, &'a str)> {
         let after = self.nodes.get(index).and_then(|node| node.at_path("after"));
         let after = after.map_or(&[][..], Node::items).iter().enumerate();
         after.filter_map(|(entry, node)| Some((entry, text(node)?)))
     }
 
-    /// What an environment rehearses for.
+    /// Returns an environment's `rehearses` value.
     fn rehearses(&self, index: usize) -> Option<&'a str> {
         text(self.nodes.get(index)?.at_path("rehearses")?)
     }
 }
 
 impl Rules<'_, '_> {
-    /// That everything that is named exists.
+    /// Checks that every referenced environment exists.
     fn references(&mut self, pipeline: &Names<'_>, index: usize, path: &str) {
         let after =
             pipeline.after(index).map(|(entry, name)| (format!("{path}.after[{entry}]"), name));
         let rehearses = pipeline.rehearses(index).map(|name| (format!("{path}.rehearses"), name));
-        // The name that is missing may be the one of an environment without one.
+        // An unresolved reference may be to an environment whose name is missing.
         if pipeline.names.contains(&None) {
             return;
         }
@@ -81,13 +81,13 @@ impl Rules<'_, '_> {
             let mut names: Vec<&str> = pipeline.names.iter().flatten().copied().collect();
             names.dedup();
             let hint = did_you_mean(name, names.iter().copied());
-            let hint = hint.unwrap_or_else(|| format!("it has {}", names.join(", ")));
+            let hint = hint.unwrap_or_else(|| format!("known environments: {}", names.join(", ")));
             let name = crate::finding::shortened(name);
             self.broken(DeliveryRule::NoSuchEnvironment { name }, &[&path], &hint);
         }
     }
 
-    /// What a rehearsal may not have, and what only a rehearsal has.
+    /// Checks the fields that are forbidden on rehearsals or allowed only on them.
     fn rehearsal(&mut self, pipeline: &Names<'_>, index: usize, path: &str) {
         let Some(node) = pipeline.nodes.get(index) else { return };
         let Some(of) = pipeline.rehearses(index) else {
@@ -99,7 +99,7 @@ impl Rules<'_, '_> {
         };
         if pipeline.find(of).is_some_and(|of| pipeline.rehearses(of).is_some()) {
             let rule = DeliveryRule::RehearsesRehearsal { name: of.to_owned() };
-            self.broken(rule, &[&format!("{path}.rehearses")], "name an environment that stays");
+            self.broken(rule, &[&format!("{path}.rehearses")], "name a permanent environment");
         }
         for field in ["overlay", "approvals", "protected"] {
             if node.entry(field).is_some() {
@@ -132,14 +132,14 @@ impl Rules<'_, '_> {
             && !is_rehearsed
         {
             let hint = format!(
-                "add {{name: rehearsal, rehearses: {name}}}, or say in withoutRehearsal why not"
+                "add {{name: rehearsal, rehearses: {name}}}, or give a reason in withoutRehearsal"
             );
             let involved = [format!("{path}.protected"), format!("{path}.withoutRehearsal")];
             self.broken(DeliveryRule::Unrehearsed { name }, &[&involved[0], &involved[1]], &hint);
         }
     }
 
-    /// That windows and freezes have a length.
+    /// Checks that windows and freezes are not empty.
     fn times(&mut self, environment: &Environment, path: &str) {
         let (windows, freezes) = (format!("{path}.windows"), format!("{path}.freezes"));
         let is_whole = self.is_whole(&windows, environment.windows.len())
@@ -161,13 +161,13 @@ impl Rules<'_, '_> {
             if ends.is_some_and(|(from, until)| until.ends <= from.begins) {
                 let path = format!("{freezes}[{index}]");
                 let involved = [format!("{path}.until"), format!("{path}.from")];
-                let hint = "write a later time for until";
+                let hint = "set until to a later time";
                 self.broken(DeliveryRule::NoFreeze, &[&involved[0], &involved[1]], hint);
             }
         }
     }
 
-    /// That the environments can come one after the other.
+    /// Checks that the `after` lists have no cycle.
     fn circle(&mut self, pipeline: &Names<'_>) {
         let after =
             |index| pipeline.after(index).filter_map(|(_, name)| pipeline.find(name)).collect();

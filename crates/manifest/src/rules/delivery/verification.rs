@@ -1,4 +1,4 @@
-//! The rules of a `Verification`.
+//! Validation rules for a `Verification`.
 
 use super::{DeliveryRule, Rules};
 use crate::document::verification::{Check, Method, Verification};
@@ -7,12 +7,12 @@ use crate::node::{Entry, Node};
 use crate::report::Report;
 
 const PATH: &str = "spec.checks";
-/// So many checks of ten seconds take half an hour.
+/// The maximum number of checks. At ten seconds each, they take about half an hour.
 const MOST: usize = 200;
-/// What a check can try, besides its login.
+/// The probes that a check can run after its login.
 const PROBES: [&str; 6] = ["keyValue", "transit", "request", "servedCertificate", "dns", "metric"];
 
-/// Looks at the rules whose fields are right in themselves.
+/// Checks every rule whose fields are individually valid.
 pub(crate) fn verification(document: &Verification, root: &Node, report: &mut Report<'_>) {
     let mut rules = Rules { root, report };
     rules.amount(PATH, MOST);
@@ -30,7 +30,7 @@ pub(crate) fn verification(document: &Verification, root: &Node, report: &mut Re
 }
 
 impl Rules<'_, '_> {
-    /// That a check tries one thing, and has the login that this needs.
+    /// Verifies that a check tests exactly one thing and has a login if it needs one.
     fn probe(&mut self, node: &Node, path: &str) {
         let entries = node.entries().unwrap_or_default().iter();
         let probes: Vec<&Entry> = entries.filter(|it| PROBES.contains(&it.key.as_str())).collect();
@@ -45,7 +45,7 @@ impl Rules<'_, '_> {
         for other in others {
             let problem = Problem::Excludes { other: first.key.clone(), line: first.at.line };
             let finding = self.report.add(other.at, &format!("{path}.{}", other.key), problem);
-            finding.hint = Some("make two checks of them".to_owned());
+            finding.hint = Some("split them into two checks".to_owned());
         }
         for probe in ["keyValue", "transit", "metric"] {
             if node.entry(probe).is_some() && !has_login {
@@ -56,7 +56,7 @@ impl Rules<'_, '_> {
         }
     }
 
-    /// That the answer can come.
+    /// Verifies that the request is well-formed and its expected response is possible.
     fn request(&mut self, check: &Check, path: &str) {
         let Some(request) = &check.request else { return };
         let path = format!("{path}.request");
@@ -68,7 +68,7 @@ impl Rules<'_, '_> {
         let status = request.expect.status;
         if request.expect.error.is_some() && status < 400 {
             let involved = [format!("{path}.expect.error"), format!("{path}.expect.status")];
-            let hint = "write the status of the refusal, such as 403";
+            let hint = "expect an error status, such as 403";
             self.broken(DeliveryRule::NoError { status }, &[&involved[0], &involved[1]], hint);
         }
     }
