@@ -1,8 +1,8 @@
-//! Certificates of an authority that speaks ACME, for measuring how long they take.
+//! Measures how long an ACME server takes to issue certificates.
 //!
-//! `acme DIRECTORY AUTHORITY_FILE DNS_SERVER KEY_FILE ZONE COUNT` orders so many at once, each for a name of its own and by an
-//! account of its own, as that many clusters do. It proves the names by records on that server. For each it prints the seconds
-//! until it had the certificate.
+//! `acme DIRECTORY AUTHORITY_FILE DNS_SERVER KEY_FILE ZONE COUNT` orders COUNT certificates concurrently, each with its
+//! own name and account, as separate clusters would. It answers DNS-01 challenges on DNS_SERVER and prints the seconds
+//! that each order took.
 
 use std::error::Error;
 use std::net::SocketAddr;
@@ -24,7 +24,7 @@ use zeroize::Zeroizing;
 
 type Failure = Box<dyn Error + Send + Sync>;
 
-/// The account, for as long as the program runs.
+/// In-memory storage for the ACME account.
 #[derive(Default)]
 struct Remembered(Mutex<Option<Vec<u8>>>);
 

@@ -1,4 +1,4 @@
-//! The authority that the document asks for public certificates.
+//! Builds the ACME client that the document configures for public certificates.
 
 use async_trait::async_trait;
 use vaultyard_certificates::acme::{Acme, Client};
@@ -9,7 +9,7 @@ use vaultyard_model::port::challenge::{ChallengeError, Challenges, Proof};
 
 use crate::failure::{Failure, bad_input, cannot};
 
-/// A proof that a person has written into the zone, and keeps there.
+/// A persistent DNS challenge record that the user maintains.
 pub struct Standing;
 
 #[async_trait]
@@ -23,7 +23,7 @@ impl Challenges for Standing {
     }
 }
 
-/// The authority, with what it must know of us.
+/// Returns a client for the configured ACME server and account.
 pub fn authority(acme: &cluster::Acme) -> Result<Acme, Failure> {
     let external_account = match &acme.external_account {
         Some(account) => {

@@ -1,12 +1,11 @@
-//! What a process does that goes on in the background.
+//! Detaches a process that continues in the background.
 
 use std::fs::File;
 
 use crate::failure::{Failure, cannot};
 use rustix::io::Errno;
 
-/// In the process that goes on: leaves the terminal and its signals. Whoever ran before in this process has left
-/// it already (`EPERM`, setsid(2)).
+/// Detaches from the terminal and its signals. `EPERM` means that the process detached before an `exec` (setsid(2)).
 pub fn leave_the_terminal() -> Result<(), Failure> {
     match rustix::process::setsid() {
         Ok(_) | Err(Errno::PERM) => Ok(()),
@@ -14,9 +13,9 @@ pub fn leave_the_terminal() -> Result<(), Failure> {
     }
 }
 
-/// In the process that goes on, once it is ready: nobody reads its words any more.
+/// Redirects standard error to `/dev/null`. Called once the process is ready and its output has no reader.
 pub fn fall_silent() {
-    // Where this fails, the words go on into a file that vanishes with the process.
+    // On failure, output continues to a file that disappears with the process.
     if let Ok(nowhere) = File::options().write(true).open("/dev/null") {
         rustix::stdio::dup2_stderr(&nowhere).ok();
     }

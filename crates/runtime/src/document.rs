@@ -1,4 +1,4 @@
-//! A document, read and checked.
+//! Reads and validates cluster documents.
 
 use std::path::Path;
 
@@ -8,21 +8,21 @@ use vaultyard_model::Cluster;
 use crate::error::RuntimeError;
 use crate::failure::{Failure, bad_input};
 
-/// A document and where it came from.
+/// A validated document and its source.
 #[derive(Clone)]
 pub struct Document {
-    /// What it declares.
+    /// The declared cluster.
     pub cluster: Cluster,
-    /// Its text, as it is kept in the state directory.
+    /// The text, as stored in the state directory.
     pub text: String,
-    /// How that is written in the file that it came from.
+    /// The encoding of the source file.
     pub encoding: Encoding,
-    /// Whether it is the built-in one.
+    /// Whether this is the built-in document.
     pub built_in: bool,
 }
 
 impl Document {
-    /// What it declares, in one line.
+    /// Returns a one-line summary.
     pub fn headline(&self) -> String {
         let servers = &self.cluster.servers;
         let count = servers.replicas.count();
@@ -36,12 +36,12 @@ impl Document {
     }
 }
 
-/// The built-in document.
+/// Returns the built-in document.
 pub fn built_in(target: Target) -> Result<Document, Failure> {
     parse("the built-in document", BUILT_IN.to_owned(), target)
 }
 
-/// The document in this file.
+/// Reads a document from a file.
 pub fn from_file(path: &Path, target: Target) -> Result<Document, Failure> {
     let unreadable = |error: std::io::Error| {
         bad_input(RuntimeError::Unreadable { file: path.to_owned(), error })
@@ -58,7 +58,7 @@ pub fn from_file(path: &Path, target: Target) -> Result<Document, Failure> {
     }
 }
 
-/// The document with this text; `name` is what findings call it.
+/// Parses a document. `name` identifies it in findings.
 pub fn parse(name: &str, text: String, target: Target) -> Result<Document, Failure> {
     match vaultyard_manifest::parse(name, &text, target) {
         Ok(cluster) => {

@@ -1,4 +1,4 @@
-//! A person's file that a command changes.
+//! Edits the user's document file on behalf of a command.
 
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
@@ -12,7 +12,7 @@ use crate::document::{self, Document};
 use crate::error::RuntimeError;
 use crate::failure::{Failure, bad_input, cannot, failed};
 
-/// A file that is changed once a person has agreed.
+/// A pending edit of a file, applied after the user confirms.
 pub struct Edit {
     file: PathBuf,
     encoding: Encoding,
@@ -20,8 +20,7 @@ pub struct Edit {
 }
 
 impl Edit {
-    /// The change of a file that holds exactly what is declared, so that it may be given another text. One that holds something
-    /// else is left as it is, and its owner is told.
+    /// Prepares an edit if the file contains exactly the declared document. Otherwise prints a note and returns `None`.
     pub fn of_declared(file: Option<PathBuf>, declared: &str) -> Option<Self> {
         let file = file?;
         let bytes = std::fs::read(&file).ok()?;
@@ -34,7 +33,7 @@ impl Edit {
         None
     }
 
-    /// Gives the file the new text, unless somebody has changed it meanwhile.
+    /// Writes the new text, unless the file has changed since it was read.
     pub fn make(&self, text: &str) -> Result<(), Failure> {
         let present = std::fs::read(&self.file).map_err(cannot("read", &self.file))?;
         if present != self.encoding.encode(&self.before) {
@@ -43,30 +42,30 @@ impl Edit {
         self.write(text)
     }
 
-    /// Gives the file its former text again.
+    /// Restores the previous text.
     pub fn undo(&self) -> Result<(), Failure> {
         self.write(&self.before)
     }
 
-    /// Gives the file this text, and leaves it as it is otherwise.
+    /// Writes `text`, preserving the file's encoding and mode.
     fn write(&self, text: &str) -> Result<(), Failure> {
-        // A link stays one.
+        // Preserve symlinks.
         let file = self.file.canonicalize().map_err(cannot("find", &self.file))?;
         let mode = std::fs::metadata(&file).map_err(cannot("find", &file))?.permissions().mode();
         replace(&file, &self.encoding.encode(text), mode & 0o7777).map_err(cannot("write", &file))
     }
 }
 
-/// What is said of a file that is not given the document of before.
+/// Returns the note for a file that a rollback leaves unchanged.
 pub fn stays(file: &Path) -> String {
     format!(
-        "Note: {} stays as it is; another `apply` of it would bring back what is undone here",
+        "Note: {} is unchanged; running `apply` on it again would undo this rollback",
         file.display()
     )
 }
 
-/// The document in this file with another version of the servers, and the change of the file that makes
-/// it so. Without a file, that of the document that the cluster has, with this text.
+/// Returns the document in `file` with another server version, and the edit that writes it. Without a file, uses
+/// `kept`, the cluster's stored document.
 pub fn with_version(
     file: Option<PathBuf>,
     kept: String,
@@ -78,14 +77,14 @@ pub fn with_version(
             let Document { text, encoding, .. } = document::from_file(file, target)?;
             (file.display().to_string(), text, encoding)
         }
-        None => ("the document of the cluster".to_owned(), kept, Encoding::Utf8),
+        None => ("the cluster's document".to_owned(), kept, Encoding::Utf8),
     };
     let edited = vaultyard_manifest::with_version(&name, &before, version, target);
     let document = document::parse(&name, edited.map_err(bad_input)?, target)?;
     Ok((file.map(|file| Edit { file, encoding, before }), document))
 }
 
-/// The new document with the old version, where the servers must get its plugins before they get its version.
+/// Returns the new document with the old version, if its plugins must be rolled out before the upgrade.
 pub fn plugins_first(
     old: &Cluster,
     new: &Document,

@@ -1,4 +1,4 @@
-//! What can go wrong in what both targets do.
+//! Errors shared by both targets.
 
 use std::io;
 use std::path::PathBuf;
@@ -11,7 +11,7 @@ use vaultyard_plan::versions::NoWayBack;
 use vaultyard_snapshots::folder::Name;
 use vaultyard_snapshots::verify::VerifyError;
 
-/// What both targets do, and what went wrong there.
+/// An error in code that both targets share.
 #[derive(Debug, thiserror::Error)]
 pub enum RuntimeError {
     /// A document cannot be read.
@@ -19,10 +19,10 @@ pub enum RuntimeError {
     Unreadable {
         /// Its file.
         file: PathBuf,
-        /// Why.
+        /// The cause.
         error: io::Error,
     },
-    /// A file that the document names holds something else than it should.
+    /// A file that the document refers to has invalid content.
     #[error("{}: {what}", path.display())]
     UnusableFile {
         /// The file.
@@ -30,83 +30,83 @@ pub enum RuntimeError {
         /// What is wrong with it.
         what: &'static str,
     },
-    /// The certificate authority that the document names cannot stand above the cluster's own.
-    #[error("the certificate authority in {} cannot be used: {what}", path.display())]
+    /// The CA in the document cannot sign the cluster's CA.
+    #[error("cannot use the CA in {}: {what}", path.display())]
     UnusableAuthority {
         /// The file with its certificate.
         path: PathBuf,
         /// What is wrong with it.
         what: String,
     },
-    /// A document is wrong.
+    /// A document is invalid.
     #[error("{0}")]
     Document(Findings),
-    /// A document has bytes that are no text.
+    /// A document is not valid text.
     #[error("{0} is not text")]
     NotText(String),
-    /// The document was written to since it was read.
-    #[error("{} was changed meanwhile", .0.display())]
+    /// The document file changed after it was read.
+    #[error("cannot update {}: it changed after it was read", .0.display())]
     ChangedMeanwhile(PathBuf),
-    /// A name of a snapshot that is none.
-    #[error("{0:?} is no name of a snapshot; they look like 20261129T225620Z")]
+    /// A snapshot name is malformed.
+    #[error("invalid snapshot name {0:?}: expected a name like 20261129T225620Z")]
     NotASnapshot(String),
-    /// Servers in a bucket have no snapshots.
-    #[error("all servers keep their data in the bucket {0}, and there are no snapshots of that")]
+    /// Bucket storage does not support snapshots.
+    #[error("the servers store their data in the bucket {0}, which does not support snapshots")]
     DataInBucket(String),
-    /// A snapshot from which no cluster could be restored.
+    /// A snapshot cannot be restored.
     #[error(transparent)]
     NotSound(VerifyError),
-    /// The keys that open what is restored from a snapshot are lost.
-    #[error("the keys of the snapshot {name}, of the {rekey}, are not there or do not open")]
+    /// The keys that unseal a snapshot's data are lost.
+    #[error("the keys for snapshot {name} ({rekey}) are missing or cannot be decrypted")]
     SnapshotWithoutKeys {
         /// The snapshot.
         name: Name,
-        /// Whose keys: `initialisation`, or `rekey 2`.
+        /// The origin of the keys: `initialisation` or, for example, `rekey 2`.
         rekey: String,
-        /// What is known to be wrong with keys that are there.
+        /// The known problem with the stored keys, if any.
         lacks: Option<String>,
     },
-    /// A server did not take a snapshot.
+    /// A server rejected a snapshot.
     #[error(transparent)]
     NotTaken(CallError),
-    /// A server did not have the data of a snapshot in time.
-    #[error("the snapshot is not in place within {0:?}")]
+    /// A server did not finish restoring a snapshot in time.
+    #[error("the snapshot was not restored within {0:?}")]
     NotInPlace(Duration),
-    /// The data of a snapshot is in place, but its shares could not be kept as the newest.
+    /// A snapshot was restored, but its shares could not be stored as the current ones.
     #[error(transparent)]
     SharesNotKept(RekeyError),
-    /// What is imported comes with unseal keys.
-    #[error("a snapshot cannot be imported into a cluster with auto-unseal")]
+    /// An imported snapshot comes with unseal keys, which auto-unseal cannot use.
+    #[error("cannot import a snapshot into a cluster with auto-unseal")]
     Sealed,
-    /// A temporary server with auto-unseal has sealed itself over the data of a snapshot.
-    #[error("the declared seal does not open the snapshot")]
+    /// A temporary server with auto-unseal sealed itself after the restore.
+    #[error("cannot decrypt the snapshot with the declared seal")]
     OtherSeal,
-    /// A copy of the cluster would end what belongs to the cluster.
+    /// A copy of the cluster would revoke the original's external credentials.
     #[error(
-        "there is a secret engine of the kind {0:?}: a copy of it would end credentials that the \
-         cluster has renewed since"
+        "the cluster has a secrets engine of type {0:?}: a copy would revoke credentials that the \
+         cluster has renewed since the snapshot"
     )]
     ReachesOut(String),
-    /// A restored server cannot be logged in to.
-    #[error("logins cannot be made: {0}")]
+    /// Auth methods cannot be set up on a restored server.
+    #[error("cannot set up auth methods: {0}")]
     NoLogins(String),
-    /// No keys were given that open a server.
+    /// No keys were given to unseal a server.
     #[error("there are no keys")]
     NoKeys,
-    /// A temporary server did not become what it is needed for.
-    #[error("the temporary server is not {wanted} within {within:?}: {seen}")]
+    /// A temporary server did not reach the required state.
+    #[error("the temporary server did not become {wanted} within {within:?}: {seen}")]
     ThrowAwayServer {
-        /// What it was to be.
+        /// The required state.
         wanted: String,
-        /// In which time.
+        /// The timeout.
         within: Duration,
-        /// What it is.
+        /// The last observed state.
         seen: String,
     },
-    /// No change is on record that could be undone.
-    #[error("there is nothing to go back to: no change is on record")]
+    /// There is no recorded change to undo.
+    #[error("cannot roll back: no change is recorded")]
     NothingToUndo,
-    /// The last change of version cannot be undone.
+    /// The last version change cannot be undone.
     #[error("{0}")]
     NoWayBack(NoWayBack),
     /// A file declares neither the current version nor that of the snapshot to restore.
@@ -122,47 +122,47 @@ pub enum RuntimeError {
         /// The version that took the snapshot.
         snapshot: vaultyard_model::Version,
     },
-    /// The keys are kept by the target itself.
-    #[error("the document keeps the keys where the cluster is, or what opens them")]
+    /// The keys can be accessed only through the target.
+    #[error("the document stores the keys or their key-encryption key inside the cluster")]
     KeysBesideCluster,
-    /// A variable of the environment names no service.
-    #[error("{variable} is {text:?}, which is no address of a service")]
+    /// An environment variable is not a service address.
+    #[error("{variable} is {text:?}, which is not a valid service address")]
     NoAddress {
         /// The variable.
         variable: String,
-        /// What it says.
+        /// Its value.
         text: String,
     },
-    /// A port cannot be had.
+    /// A port cannot be bound.
     #[error("cannot listen on {place} for {whom}: {error}")]
     CannotListen {
         /// `port 8201`, or an address.
         place: String,
-        /// Who is to come there.
+        /// The listener's purpose.
         whom: String,
-        /// Why.
+        /// The cause.
         error: io::Error,
     },
-    /// The proxy's thread has ended.
-    #[error("the proxy ended before it served")]
+    /// The proxy's thread exited.
+    #[error("the proxy exited during startup")]
     ProxyEnded,
-    /// This program's own file is not known.
-    #[error("this program does not find its own file, to start it once more")]
+    /// The path of this executable is unknown.
+    #[error("cannot find the path of the vaultyard executable")]
     NoOwnProgram,
-    /// What lies in the place of this program does not run.
+    /// The binary now at this executable's path does not run.
     #[error("{} --version: {why}", program.display())]
     ProgramDoesNotRun {
         /// Its file.
         program: PathBuf,
-        /// Why.
+        /// The cause.
         why: String,
     },
-    /// There is no room for temporary files.
-    #[error("cannot make a folder in {}: {error}", place.display())]
+    /// A temporary directory cannot be created.
+    #[error("cannot create a directory in {}: {error}", place.display())]
     NoTemporaryFolder {
-        /// Where they were to be.
+        /// The parent directory.
         place: PathBuf,
-        /// Why.
+        /// The cause.
         error: io::Error,
     },
 }

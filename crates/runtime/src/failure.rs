@@ -1,5 +1,5 @@
-//! Why something was not done: what it comes from, and what that means for whoever asked. What a person can do about it, and the exit
-//! code of a command, are made in `cli`, which knows the commands.
+//! [`Failure`], an error with a kind and an optional hint. Hints for typed errors and exit codes are produced in `cli`,
+//! which knows the commands.
 
 use std::error::Error;
 use std::fmt::{self, Display};
@@ -11,18 +11,17 @@ use rustix::io::Errno;
 use vaultyard_api::Refusal;
 use vaultyard_model::chain;
 
-/// What a person can do about an error, if that is known.
+/// A function that returns the hint for an error, if there is one.
 pub type Advice = fn(&(dyn Error + 'static)) -> Option<String>;
 
 static ADVICE: OnceLock<Advice> = OnceLock::new();
 
-/// Says once, when the program starts, who knows what can be done. Also those are told who read it elsewhere: in `status`, or at
-/// the control socket.
+/// Registers the source of hints, once at startup. Hints also appear in `status` and on the control socket.
 pub fn advise_by(advice: Advice) {
     ADVICE.set(advice).ok();
 }
 
-/// Why something was not done.
+/// A failed operation.
 pub struct Failure {
     kind: Kind,
     message: String,
@@ -30,7 +29,7 @@ pub struct Failure {
     hint: Option<String>,
 }
 
-/// The kinds of failure, as the control socket and a command's exit code tell them.
+/// The kind of a failure, as reported by the control socket and the exit code.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Kind {
     /// The work failed.
@@ -41,39 +40,39 @@ pub enum Kind {
     NotInTime = 4,
     /// Refused, or not confirmed.
     Refused = 5,
-    /// Ended by the person.
+    /// Interrupted by the user.
     Interrupted = 130,
 }
 
 impl Failure {
-    /// A failure of this kind, from an error with its chain of sources.
+    /// Creates a failure from an error and its chain of sources.
     pub fn new(kind: Kind, error: impl Error + Send + Sync + 'static) -> Self {
         Self { kind, message: chain(&error), cause: Some(Box::new(error)), hint: None }
     }
 
-    /// A failure of this kind, from a sentence.
+    /// Creates a failure from a message.
     pub fn text(kind: Kind, message: impl Display) -> Self {
         Self { kind, message: message.to_string(), cause: None, hint: None }
     }
 
-    /// The same with what to do about it.
+    /// Adds a hint.
     pub fn hint(mut self, hint: impl Display) -> Self {
         self.hint = Some(hint.to_string());
         self
     }
 
-    /// What went wrong, in a sentence.
+    /// Returns the error message.
     pub fn message(&self) -> &str {
         &self.message
     }
 
-    /// What to do about it, when that is known.
+    /// Returns the hint, if there is one.
     pub fn what_to_do(&self) -> Option<String> {
         let of_cause = || ADVICE.get()?(&**self.cause.as_ref()?);
         self.hint.clone().or_else(of_cause)
     }
 
-    /// Both, where there is one sentence for it.
+    /// Returns the message and the hint on one line.
     pub fn in_full(&self) -> String {
         match self.what_to_do() {
             Some(hint) => format!("{}; {hint}", self.message()),
@@ -81,7 +80,7 @@ impl Failure {
         }
     }
 
-    /// Of which kind it is.
+    /// Returns the kind.
     pub fn kind(&self) -> Kind {
         self.kind
     }
@@ -99,7 +98,7 @@ impl Display for Failure {
     }
 }
 
-/// Its message tells the causes already.
+/// The message already includes the sources.
 impl Error for Failure {}
 
 impl From<&Failure> for Refusal {
@@ -117,34 +116,34 @@ impl From<Refusal> for Failure {
     }
 }
 
-/// An error that says by itself what it is about. The system's own do not ("No such file or directory"), so that
-/// `.map_err(failed)` does not compile for them ("type annotations needed"): [`cannot`] adds what it takes.
+/// An error whose message names its subject. OS errors do not ("No such file or directory"), so `.map_err(failed)`
+/// does not compile for them ("type annotations needed"). Use [`cannot`] instead.
 pub trait Telling<Which> {}
 
 impl<E: Error> Telling<()> for E {}
 
-/// Of the system's errors, which are [`Telling`] in two ways, and so in none.
+/// Gives OS errors a second [`Telling`] impl, which makes type inference fail for them.
 pub(crate) enum Bare {}
 
 impl Telling<Bare> for io::Error {}
 impl Telling<Bare> for Errno {}
 
-/// Shorthands for `map_err`: `.map_err(failed)`.
+/// Wraps an error as [`Kind::Failed`]: `.map_err(failed)`.
 pub fn failed<E: Error + Telling<Which> + Send + Sync + 'static, Which>(error: E) -> Failure {
     Failure::new(Kind::Failed, error)
 }
 
-/// See [`failed`].
+/// Wraps an error as [`Kind::BadInput`].
 pub fn bad_input<E: Error + Telling<Which> + Send + Sync + 'static, Which>(error: E) -> Failure {
     Failure::new(Kind::BadInput, error)
 }
 
-/// See [`failed`].
+/// Wraps an error as [`Kind::Refused`].
 pub fn refused<E: Error + Telling<Which> + Send + Sync + 'static, Which>(error: E) -> Failure {
     Failure::new(Kind::Refused, error)
 }
 
-/// The same for what the system refuses: `.map_err(cannot("read", &file))`.
+/// Wraps an OS error with the action and its object: `.map_err(cannot("read", &file))`.
 pub fn cannot<E: Error>(act: &str, file: impl AsRef<Path>) -> impl FnOnce(E) -> Failure {
     move |error| {
         let what = format!("cannot {act} {}: {error}", file.as_ref().display());

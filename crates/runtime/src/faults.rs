@@ -1,11 +1,11 @@
-//! Fault injection: what a test build can be told by its environment, and nothing otherwise.
+//! Fault injection, controlled by environment variables. It has no effect outside test builds.
 //!
-//! `VAULTYARD_FAULT=keys/request/after` ends the program at that point as SIGKILL does;
-//! `VAULTYARD_FAULT_SERVERS=live` lets the servers outlive it. The file that `VAULTYARD_FAULT_CLOCK`
-//! names holds the seconds by which the clock is wrong.
+//! `VAULTYARD_FAULT=keys/request/after` kills the process at that point, as SIGKILL does.
+//! `VAULTYARD_FAULT_SERVERS=live` lets the servers outlive it. `VAULTYARD_FAULT_CLOCK` names a file that holds a clock
+//! offset in seconds.
 //!
-//! The environment of an unsealer on Kubernetes is rendered and held so; its point is the entry
-//! `fault` of the ConfigMap with the document, and it ends there once for each volume.
+//! On Kubernetes an unsealer's environment is reconciled, so its fault point is the `fault` entry of the document's
+//! ConfigMap. It crashes there once per volume.
 
 use std::sync::Arc;
 
@@ -13,7 +13,7 @@ use jiff::SignedDuration;
 use vaultyard_keys::fault::{FaultHook, points};
 use vaultyard_target_local::Spawner;
 
-/// Does it between the two fault points of its name.
+/// Runs `what` between the two fault points for `name`.
 pub async fn around<T>(
     faults: &dyn FaultHook,
     area: &str,
@@ -31,7 +31,7 @@ pub async fn around<T>(
 mod active {
     use super::{Arc, FaultHook, SignedDuration, Spawner};
 
-    /// Told of every step.
+    /// Returns the hook that is called at every fault point.
     pub fn hook() -> Arc<dyn FaultHook> {
         Arc::new(vaultyard_keys::fault::NoFaults)
     }
@@ -40,7 +40,7 @@ mod active {
         SignedDuration::ZERO
     }
 
-    /// What starts the servers, which may outlive this program.
+    /// Returns the spawner unchanged.
     pub fn spawner(spawner: Spawner) -> Spawner {
         spawner
     }
@@ -55,14 +55,14 @@ mod active {
 
     use super::{Arc, FaultHook, SignedDuration, Spawner};
 
-    /// The entry of the ConfigMap with the document.
+    /// The key in the document's ConfigMap.
     const ENTRY: &str = "fault";
-    /// On a server's own volume: says that it has happened there.
+    /// The marker file on a server's volume that records that the fault has fired.
     const HAPPENED: &str = "fault-happened";
 
     struct FaultAt {
         point: String,
-        /// Whoever finds this file goes on; whoever does not leaves it.
+        /// The marker file. The fault fires only if it is absent, and creates it.
         happened: Option<PathBuf>,
     }
 
@@ -73,7 +73,7 @@ mod active {
                 if let Some(file) = happened {
                     std::fs::write(file, point).ok();
                 }
-                // Nothing may run, be flushed or be written any more.
+                // Nothing may run, flush or write after this.
                 rustix::process::kill_process(
                     rustix::process::getpid(),
                     rustix::process::Signal::KILL,
@@ -85,7 +85,7 @@ mod active {
         }
     }
 
-    /// Told of every step.
+    /// Returns the hook that is called at every fault point.
     pub fn hook() -> Arc<dyn FaultHook> {
         if let Ok(point) = std::env::var("VAULTYARD_FAULT") {
             return Arc::new(FaultAt { point, happened: None });
@@ -102,7 +102,7 @@ mod active {
         SignedDuration::from_secs(seconds.unwrap_or_default())
     }
 
-    /// What starts the servers, which may outlive this program.
+    /// Lets the spawner's servers outlive this process if the environment requests it.
     pub fn spawner(spawner: Spawner) -> Spawner {
         let live = std::env::var("VAULTYARD_FAULT_SERVERS").is_ok_and(|value| value == "live");
         if live { spawner.for_survivors() } else { spawner }

@@ -1,4 +1,4 @@
-//! How the control socket, the metrics and the doors of pods speak HTTP/1.1.
+//! HTTP/1.1 client and server for the control socket, metrics and pod listeners.
 
 use std::convert::Infallible;
 use std::future::Future;
@@ -19,7 +19,7 @@ use crate::error::RuntimeError;
 use crate::failure::{Failure, failed};
 use crate::system;
 
-/// Asks once on a fresh connection and reads the whole answer.
+/// Sends one request on a new connection and reads the whole response.
 pub async fn ask(
     stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
     request: Request<impl Body<Data = Bytes, Error = Infallible> + Send + Unpin + 'static>,
@@ -34,24 +34,24 @@ pub async fn ask(
     tokio::pin!(asked, connection);
     tokio::select! {
         answered = &mut asked => answered,
-        // The connection's own end tells nothing that the request's does not.
+        // The request reports any connection error too.
         _ = &mut connection => asked.await,
     }
 }
 
-/// How long a caller may take to say what it wants.
+/// The timeout for reading request headers.
 const HEADER_DEADLINE: Duration = Duration::from_secs(5);
-/// The pause after a connection that could not be taken: descriptors have run out.
+/// The delay after a failed `accept`, which means that file descriptors have run out.
 pub const NO_ROOM: Duration = Duration::from_millis(100);
 
-/// Listens on all addresses of this machine or pod; `whom` says for errors who is to come.
+/// Listens on all addresses of this machine or pod. `whom` names the listener's purpose in errors.
 pub async fn listen_everywhere(port: u16, whom: &str) -> Result<TcpListener, Failure> {
     let (place, whom) = (format!("port {port}"), whom.to_owned());
     let taken = |error| failed(RuntimeError::CannotListen { place, whom, error });
     TcpListener::bind(system::everywhere(port)).await.map_err(taken)
 }
 
-/// Attends to everybody who comes, to `most` at one time, for ever.
+/// Accepts connections forever, handling up to `most` at a time.
 pub async fn attend<F>(listener: TcpListener, most: usize, one: impl Fn(TcpStream) -> F)
 where
     F: Future<Output = ()> + Send + 'static,
@@ -73,10 +73,10 @@ where
     }
 }
 
-/// Callers of one door at one time: kubelet, a scraper and a controller need one each.
+/// The connection limit per listener. The kubelet, a scraper and a controller need one each.
 const MOST_CALLERS: usize = 16;
 
-/// Answers everybody who comes, for ever.
+/// Serves requests forever.
 pub async fn serve<A, F>(listener: TcpListener, answer: A)
 where
     A: Fn(Request<Incoming>) -> F + Clone + Send + Sync + 'static,
@@ -89,7 +89,7 @@ where
     attend(listener, MOST_CALLERS, one).await;
 }
 
-/// Answers one caller until it hangs up, or only once when it is not to be kept alive.
+/// Serves one connection until it closes, or one request if `keep_alive` is false.
 pub async fn converse<F: Future<Output = Response<Full<Bytes>>>>(
     stream: impl AsyncRead + AsyncWrite + Unpin,
     keep_alive: bool,
@@ -104,6 +104,6 @@ pub async fn converse<F: Future<Output = Response<Full<Bytes>>>>(
         .header_read_timeout(HEADER_DEADLINE)
         .keep_alive(keep_alive)
         .serve_connection(TokioIo::new(stream), service);
-    // A caller that hangs up is no concern of ours.
+    // Ignore clients that disconnect.
     connection.await.ok();
 }

@@ -1,5 +1,4 @@
-//! Proofs for an authority as answers on port 80 (HTTP-01; RFC 8555, section 8.3). The port is open only while there is something to
-//! prove.
+//! Answers ACME HTTP-01 challenges on port 80 (RFC 8555, section 8.3). The port is open only while one is pending.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -16,19 +15,19 @@ use vaultyard_model::port::challenge::{ChallengeError, Challenges, Proof};
 
 use crate::http1;
 
-/// Where authorities ask, with the token behind it.
+/// The path prefix before the challenge token.
 const PATH: &str = "/.well-known/acme-challenge/";
 
-/// Answers authorities at one address.
+/// An HTTP-01 responder on one address.
 pub struct HttpChallenges {
     address: SocketAddr,
-    /// What is answered, by the token.
+    /// The responses by token.
     answers: Arc<Mutex<BTreeMap<String, String>>>,
     listening: Mutex<Option<JoinHandle<()>>>,
 }
 
 impl HttpChallenges {
-    /// Will listen there.
+    /// Creates a responder. It listens only once a challenge is presented.
     pub fn new(address: SocketAddr) -> Self {
         Self { address, answers: Arc::default(), listening: Mutex::default() }
     }
@@ -57,8 +56,8 @@ impl Challenges for HttpChallenges {
         }
         let listener = TcpListener::bind(self.address).await.map_err(|error| {
             ChallengeError::Retryable(format!(
-                "cannot answer the authority at {}: {error}; free that port, or set httpPort and have port 80 \
-                 forwarded to it",
+                "cannot listen on {} for the ACME challenge: {error}; free that port, or set httpPort and \
+                 forward port 80 to it",
                 self.address
             ))
         })?;

@@ -1,4 +1,4 @@
-//! The two identities that log in with a certificate, and the clients that show it.
+//! The two identities that log in with a client certificate, and the clients that present it.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -26,7 +26,7 @@ use crate::failure::{Failure, bad_input, cannot, failed};
 /// How long a client certificate is valid; it is renewed after two thirds of this.
 const LIFETIME: Duration = Duration::from_secs(30 * 24 * 3600);
 
-/// The authority above the cluster's own, where the document names one.
+/// Loads the parent of the cluster's CA, if the document specifies one.
 pub fn given_authority(cluster: &Cluster, now: Timestamp) -> Result<Option<Given>, Failure> {
     let Some(GivenCa { certificate, key }) = &cluster.certificates.given else { return Ok(None) };
     let pem = std::fs::read(certificate).map_err(cannot("read", certificate))?;
@@ -36,27 +36,27 @@ pub fn given_authority(cluster: &Cluster, now: Timestamp) -> Result<Option<Given
     given.map(Some).map_err(|what| bad_input(odd(what)))
 }
 
-/// The folder of an identity's certificate.
+/// Returns the directory of an identity's certificate.
 pub fn folder(pki: &Path, identity: Identity) -> PathBuf {
     pki.join("leaves").join(identity.as_str())
 }
 
-/// What an identity's certificate must say.
+/// Returns the specification of an identity's certificate.
 pub fn wanted(identity: Identity) -> Wanted {
     Wanted::client(identity, LIFETIME)
 }
 
-/// By which name unsealers know the proxies of a cluster.
+/// Returns the name by which unsealers identify the cluster's proxies.
 pub fn proxies(cluster: &ClusterName) -> String {
     format!("{cluster}-proxy")
 }
 
-/// What the certificate must say that the proxies show to unsealers. No login knows it.
+/// Returns the specification of the certificate that proxies present to unsealers. No auth method accepts it.
 pub fn wanted_of_proxies(cluster: &ClusterName) -> Wanted {
     Wanted::client_named(&proxies(cluster), LIFETIME)
 }
 
-/// Sees to it that an identity has a certificate.
+/// Ensures that an identity has a certificate.
 pub fn ensure(
     pki: &Path,
     identity: Identity,
@@ -67,28 +67,28 @@ pub fn ensure(
     Leaf::ensure(&folder(pki, identity), &wanted(identity), authority, random, now)
 }
 
-/// TLS settings that trust the cluster's root and show the identity's certificate.
+/// Returns TLS settings that trust the cluster's root CA and present the identity's certificate.
 pub fn tls(root_pem: &str, leaf: &Leaf) -> Result<Arc<ClientConfig>, Failure> {
     let shown = Arc::new(shown(leaf)?);
     tls_with(root_pem, shown)
 }
 
-/// The certificate of a leaf, to be shown and replaced.
+/// Wraps a leaf certificate so that it can be replaced while in use.
 pub fn shown(leaf: &Leaf) -> Result<Swappable, Failure> {
     Swappable::new(&leaf.pair().map_err(failed)?).map_err(failed)
 }
 
-/// TLS settings that trust the cluster's root and show what `shown` holds at each handshake.
+/// Returns TLS settings that trust the cluster's root CA and present the current certificate in `shown`.
 pub fn tls_with(root_pem: &str, shown: Arc<Swappable>) -> Result<Arc<ClientConfig>, Failure> {
     client_config(root_pem.as_bytes(), Some(shown), &["http/1.1"]).map_err(failed)
 }
 
-/// TLS settings that trust the cluster's root and show no certificate.
+/// Returns TLS settings that trust the cluster's root CA and present no certificate.
 pub fn anonymous(root_pem: &str) -> Result<Arc<ClientConfig>, Failure> {
     client_config(root_pem.as_bytes(), None, &["http/1.1"]).map_err(failed)
 }
 
-/// A client of every server.
+/// Returns a client for each server.
 pub fn clients(
     sites: &[Site],
     software: Software,
@@ -102,7 +102,7 @@ pub fn clients(
     sites.iter().map(client).collect()
 }
 
-/// Vaultyard's own login to the servers at these sites, with a client of each.
+/// Returns Vaultyard's own session with the servers at these sites.
 pub fn session(
     cluster: &Cluster,
     sites: &[Site],
@@ -116,12 +116,12 @@ pub fn session(
     session.sharing_storage(sites.iter().map(url).collect())
 }
 
-/// A client of what listens at `address` and has a certificate for `name`.
+/// Returns a client for `address` that expects a certificate for `tls_name`.
 pub fn client(address: Address, tls_name: TlsName<'static>, tls: &Arc<ClientConfig>) -> Client {
     Client::new(Endpoint { address, tls_name, tls: tls.clone() })
 }
 
-/// What the certificate of a host must be valid for.
+/// Returns the name that a host's certificate must be valid for.
 pub fn tls_name(host: &Host) -> Result<TlsName<'static>, Failure> {
     match host {
         Host::Ip(ip) => Ok(TlsName::from(*ip)),

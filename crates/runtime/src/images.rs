@@ -1,4 +1,4 @@
-//! Registries and advisories as the person has them who runs a command.
+//! Access to registries and advisories with the credentials and settings of the current user.
 
 pub mod gate;
 
@@ -20,14 +20,14 @@ use crate::failure::{Failure, Kind, bad_input, cannot, failed};
 use crate::key_store::google;
 use crate::system;
 
-/// The user name that Google's registries want beside a token
+/// The user name that Google's registries require with a token
 /// (<https://cloud.google.com/artifact-registry/docs/docker/authentication>).
 const GOOGLE_USER: &str = "oauth2accesstoken";
 
-/// Registries with the logins of docker and podman, and at Google those of the platform.
+/// Returns registry clients that use docker and podman credentials, and ambient credentials for Google.
 ///
 /// # Errors
-/// The file with certificates cannot be used.
+/// Fails if the CA file cannot be used.
 pub fn registries(
     plain_http: &[String],
     authorities: Option<&Path>,
@@ -43,37 +43,37 @@ pub fn registries(
     registries_with(settings, files)
 }
 
-/// Registries with the logins in these files, and at Google those of the platform.
+/// Returns registry clients that use the credentials in these files, and ambient credentials for Google.
 ///
 /// # Errors
-/// No authority is trusted.
+/// Fails if no CA is trusted.
 pub fn registries_with(settings: Settings, files: LoginFiles) -> Result<Registries, Failure> {
     let logins: Vec<Arc<dyn Logins>> = vec![Arc::new(files), Arc::new(AtGoogle)];
     Registries::new(settings, Arc::new(logins)).map_err(bad_input)
 }
 
-/// The folder with the advisories: this one, or the usual one.
+/// Returns the advisories directory: `named`, or else the default.
 ///
 /// # Errors
-/// Nobody says where the home folder is.
+/// Fails if the default is needed and the home directory is unknown.
 pub fn advisories(named: Option<&Path>) -> Result<PathBuf, Failure> {
     let usual = || system::default_cache().map(|folder| folder.join("advisories"));
     named.map(Path::to_owned).or_else(usual).ok_or_else(|| {
         let what =
-            "it is not said where the advisories are, and there is no home folder to keep them in";
+            "cannot locate the advisories: no directory is specified, and there is no home directory";
         Failure::text(Kind::BadInput, what)
     })
 }
 
-/// By this Google's own tools are told of another Container Analysis.
+/// The variable with which Google's tools override the Container Analysis endpoint.
 const ANALYSIS: &str = "CLOUDSDK_API_ENDPOINT_OVERRIDES_CONTAINERANALYSIS";
-/// No image has so many vulnerabilities: there are up to 1000 on a page.
+/// The page limit. A page holds up to 1000 vulnerabilities, so no image reaches it.
 const MOST_PAGES: usize = 20;
 
-/// What Google knows of an image that is in these places (`HOST/REPOSITORY`), of which it is asked about those in its registries.
+/// Returns Google's findings for an image. Queries only the `places` (`HOST/REPOSITORY`) in Google's registries.
 ///
 /// # Errors
-/// Why Google does not say it, in one line. The image can be judged without.
+/// Returns a one-line reason. The image can still be evaluated without these findings.
 async fn known_to_google(places: &[String], image: Digest) -> Result<Vec<Finding>, String> {
     let is_there = |place: &&String| {
         place.split_once('/').is_some_and(|(host, _)| is_registry_of_google(host))
@@ -111,7 +111,7 @@ async fn all_pages(
     Err(format!("Google Container Analysis has more than {MOST_PAGES} pages about {name}"))
 }
 
-/// The platform's account, where no file has a login.
+/// Ambient Google credentials, used if no file has credentials for the registry.
 struct AtGoogle;
 
 #[async_trait]
@@ -121,7 +121,7 @@ impl Logins for AtGoogle {
             return Ok(None);
         }
         let Ok(account) = Account::ambient().map_err(failed) else { return Ok(None) };
-        // Without an account public images can still be had.
+        // Public images can be pulled without an account.
         let Ok(password) = account.token().await else { return Ok(None) };
         Ok(Some(Login::Password { user: GOOGLE_USER.to_owned(), password }))
     }

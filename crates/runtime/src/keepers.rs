@@ -1,4 +1,4 @@
-//! The keepers that both targets run.
+//! The keepers (reconcilers) that both targets run.
 
 pub mod access;
 pub mod existing_certificate;
@@ -17,24 +17,24 @@ pub mod unseal;
 use tokio::sync::watch;
 use vaultyard_model::port::keeper::{Report, Waiting};
 
-/// What wakes a keeper that only its own clock wakes.
+/// Returns a wake-up channel that never fires, for reconcilers that run only on a timer.
 pub fn never() -> watch::Receiver<()> {
     watch::channel(()).1
 }
 
-/// What comes before a keeper's own work, once: what was well a single time is not waited for again.
+/// A one-time dependency on another reconciler. Once that has been healthy, it is not waited for again.
 pub struct After {
-    /// What the other one reports; `None` when it was well, or there is none.
+    /// The other reconciler's report; `None` once it has been healthy, or if there is none.
     pub report: Option<watch::Receiver<Report>>,
-    /// What is said while it is not.
+    /// The reason to report while waiting.
     pub why: &'static str,
 }
 
 impl After {
-    /// Nothing.
+    /// No dependency.
     pub const NOTHING: Self = Self { report: None, why: "" };
 
-    /// Why it is not yet time; `None` when it is.
+    /// Returns the reason to wait, or `None` if the dependency is met.
     fn lacks(&mut self) -> Option<Waiting> {
         if self.report.as_ref()?.borrow().lacks().is_some() {
             return Some(Waiting { reason: self.why.to_owned(), stuck: false });

@@ -1,5 +1,4 @@
-//! Where the keys of a cluster are and what opens them, as its document says; the same on every
-//! target but for what a target keeps by itself.
+//! Opens the key store and key encryption that the document specifies. Each target supplies its built-in ones.
 
 pub mod shut;
 pub mod trial;
@@ -29,36 +28,36 @@ use crate::system::{self, SystemRandom};
 /// The key store and the encryption of a cluster.
 pub type Opened = (Arc<dyn KeyStore>, Arc<dyn KeyEncryption>);
 
-/// Whether a new key-encryption key may be made where a target keeps it.
+/// Whether a missing local key-encryption key may be generated.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Missing {
-    /// Where there are no keys yet.
+    /// Generate one if there are no keys yet.
     Create,
-    /// Never: somebody only looks.
+    /// Never generate one: access is read-only.
     Refuse,
 }
 
-/// What a target keeps by itself.
+/// A target's built-in key store and key encryption.
 #[async_trait]
 pub trait Own: Send + Sync {
-    /// The folder, or the Secrets; `path` is the folder that the document names.
+    /// Opens the directory or the Secrets. `path` is the directory in the document.
     async fn store(&self, path: Option<&Path>) -> Result<Arc<dyn KeyStore>, Failure>;
 
-    /// The key beside the data. None is made in place of one that is lost.
+    /// Opens the local key-encryption key. A lost key is never replaced.
     async fn encryption(&self, store: &dyn KeyStore) -> Result<Arc<dyn KeyEncryption>, Failure>;
 }
 
-/// Opens what the document names. Nothing is asked of a service yet.
+/// Opens the key store and encryption in the document, without contacting any service.
 ///
 /// # Errors
-/// What cannot be opened, where, and what to do.
+/// Reports what cannot be opened, where, and what to do.
 pub async fn open(keys: &Keys, own: &dyn Own) -> Result<Opened, Failure> {
     let store = store(&keys.store, own).await?;
     let encryption = encryption(keys, &*store, own).await?;
     Ok((store, encryption))
 }
 
-/// Opens the place that the document names for the keys.
+/// Opens the key store in the document.
 ///
 /// # Errors
 /// As [`open`].
@@ -72,10 +71,10 @@ pub async fn store(store: &Store, own: &dyn Own) -> Result<Arc<dyn KeyStore>, Fa
     }
 }
 
-/// Opens what the document names, where no target keeps any of it.
+/// Opens the key store and encryption if both are external to the target.
 ///
 /// # Errors
-/// [`open`]'s, and that the target keeps a part.
+/// As [`open`], and if either is built into the target.
 pub fn open_elsewhere(keys: &Keys) -> Result<Opened, Failure> {
     match (elsewhere(&keys.store)?, not_beside(&keys.encryption)?) {
         (Some(store), Some(encryption)) => Ok((store, encryption)),
@@ -83,7 +82,7 @@ pub fn open_elsewhere(keys: &Keys) -> Result<Opened, Failure> {
     }
 }
 
-/// Opens a store that is a service of its own; `None` when the target keeps the keys.
+/// Opens an external key store. Returns `None` if the target stores the keys.
 ///
 /// # Errors
 /// As [`open`].
@@ -97,7 +96,7 @@ pub fn elsewhere(store: &Store) -> Result<Option<Arc<dyn KeyStore>>, Failure> {
     })
 }
 
-/// Where snapshots are kept when that is a service; `None` when it is the target's own folder.
+/// Opens an external snapshot store. Returns `None` if the target uses its own directory.
 pub fn for_snapshots(store: &Store) -> Option<Arc<dyn SnapshotStore>> {
     let opened: Result<Arc<dyn SnapshotStore>, Failure> = match store {
         Store::Directory { .. } | Store::KubernetesSecret => return None,
@@ -155,12 +154,12 @@ async fn encryption(
     Ok(Arc::new(WithFormer { current, former }))
 }
 
-/// What opens the keys and is not kept by the target; `None` when the target keeps it.
+/// Opens an external key encryption. Returns `None` if the target stores the key-encryption key.
 fn not_beside(encryption: &Encryption) -> Result<Option<Arc<dyn KeyEncryption>>, Failure> {
     Ok(Some(match encryption {
         Encryption::Local => return Ok(None),
         Encryption::GoogleKms { key } => {
-            // Google's own tools go there when they are told so.
+            // Google's own tools honour this variable.
             let (account, at) = google("CLOUDSDK_API_ENDPOINT_OVERRIDES_CLOUDKMS")?;
             Arc::new(GoogleKms::new(account, at.as_ref(), key.clone()).map_err(failed)?)
         }
@@ -189,8 +188,7 @@ fn not_beside(encryption: &Encryption) -> Result<Option<Arc<dyn KeyEncryption>>,
     }))
 }
 
-/// The keys that vault-init left in a bucket of Google, opened by the key that it used; `None` when
-/// there are none.
+/// Reads and decrypts the keys that vault-init stored in a Google Cloud Storage bucket, if there are any.
 pub async fn left_by_vault_init(
     bucket: Bucket,
     key: GoogleKey,
@@ -204,8 +202,7 @@ pub async fn left_by_vault_init(
     Takeover { storage: &storage, kms: &kms }.read().await.map_err(failed)
 }
 
-/// Google's service at its own address with the platform's account, or the emulator that a variable
-/// names. A token is never shown to an emulator.
+/// Returns the ambient Google account, or the emulator that `variable` names. A token is never sent to an emulator.
 pub(crate) fn google(variable: &str) -> Result<(GoogleAccount, Option<Web>), Failure> {
     match address(variable, Web::of_emulator)? {
         Some(at) => Ok((GoogleAccount::anonymous(), Some(at))),
@@ -217,7 +214,7 @@ fn account(region: &AwsRegion) -> Result<vaultyard_aws::Account, Failure> {
     vaultyard_aws::Account::ambient(region).map_err(failed)
 }
 
-/// Where a service of AWS is: as the document says, else as the variables say that all programs heed.
+/// Returns an AWS service's endpoint from the document, or else from the standard environment variables.
 fn aws(variable: &str, endpoint: Option<&Web>) -> Result<Option<Web>, Failure> {
     if let Some(endpoint) = endpoint {
         return Ok(Some(endpoint.clone()));
@@ -228,7 +225,7 @@ fn aws(variable: &str, endpoint: Option<&Web>) -> Result<Option<Web>, Failure> {
     }
 }
 
-/// The address in a variable of the environment.
+/// Parses the address in an environment variable.
 fn address(variable: &str, read: fn(&str) -> Option<Web>) -> Result<Option<Web>, Failure> {
     let Some(text) = system::variable(variable) else { return Ok(None) };
     let wrong = || {

@@ -1,6 +1,6 @@
-//! What the loops of both targets need: documents, key stores, certificates of ours, the keepers, HTTP between parts, metrics.
+//! Code shared by both targets: documents, key stores, client certificates, reconcilers, internal HTTP and metrics.
 //!
-//! Nothing here knows Kubernetes, the command line or a terminal.
+//! Nothing here depends on Kubernetes, the command line or a terminal.
 
 pub mod acme;
 pub mod background;

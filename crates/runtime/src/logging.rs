@@ -1,5 +1,5 @@
-//! Vaultyard's own log: a file in the state directory, and with `-v` standard error; in a pod always
-//! standard error.
+//! Vaultyard's own log. It goes to a file in the state directory and, with `-v`, to standard error. In a pod it always
+//! goes to standard error.
 
 use std::fs::OpenOptions;
 use std::os::unix::fs::OpenOptionsExt;
@@ -12,17 +12,17 @@ use tracing_subscriber::{Layer, Registry, fmt};
 
 use crate::failure::{Failure, cannot};
 
-/// Above this size, in bytes, the log of earlier runs is set aside at a start.
+/// The size in bytes above which the log is rotated at startup.
 const LONGEST: u64 = 16 << 20;
 
-/// Begins to log. `verbose`: 0 nothing on standard error, 1 what is done, 2 and more why.
+/// Starts logging. `verbose` sets the level on standard error: 0 is off, 1 is info, 2 or more is debug.
 ///
 /// # Errors
-/// The file system's, when the log cannot be opened.
+/// Fails if the log file cannot be opened.
 pub fn start(verbose: u8, file: &Path) -> Result<(), Failure> {
     if std::fs::metadata(file).is_ok_and(|log| log.len() > LONGEST) {
         let aside = file.with_extension("log.1");
-        std::fs::rename(file, &aside).map_err(cannot("set aside a log as", aside))?;
+        std::fs::rename(file, &aside).map_err(cannot("rotate the log to", aside))?;
     }
     let log = OpenOptions::new().append(true).create(true).mode(0o600).open(file);
     let log = log.map_err(cannot("write", file))?;
@@ -37,20 +37,19 @@ pub fn start(verbose: u8, file: &Path) -> Result<(), Failure> {
     };
     let to_terminal =
         fmt::layer().with_writer(std::io::stderr).with_ansi(false).with_filter(ours(level));
-    // A second start in one program (tests) keeps the first log.
+    // A second call in one process (tests) keeps the first log.
     Registry::default().with(to_file).with(to_terminal).try_init().ok();
     Ok(())
 }
 
-/// Begins to log in a pod, whose standard error is kept for it: one line of JSON each.
+/// Starts logging JSON lines to standard error, for a pod.
 pub fn in_pod(verbose: u8) {
     let level = if verbose > 0 { LevelFilter::DEBUG } else { LevelFilter::INFO };
     let lines = fmt::layer().json().with_writer(std::io::stderr).with_filter(ours(level));
     Registry::default().with(lines).try_init().ok();
 }
 
-/// Only what our own crates say at this level: what libraries say of a request may hold more than
-/// a log should.
+/// Passes only Vaultyard's own events: libraries may log sensitive request data.
 fn ours(level: LevelFilter) -> Targets {
     Targets::new().with_target("vaultyard", level)
 }

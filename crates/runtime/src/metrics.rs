@@ -25,14 +25,14 @@ use crate::http1;
 
 const OPEN_METRICS: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 
-/// Listens.
+/// Binds the metrics listener.
 pub async fn bind(address: SocketAddr) -> Result<TcpListener, Failure> {
-    let (place, whom) = (address.to_string(), "the metrics".to_owned());
+    let (place, whom) = (address.to_string(), "metrics".to_owned());
     let taken = |error| failed(RuntimeError::CannotListen { place, whom, error });
     TcpListener::bind(address).await.map_err(taken)
 }
 
-/// Answers for ever.
+/// Serves `/metrics` forever.
 pub async fn serve(listener: TcpListener, registry: Registry) {
     let registry = Arc::new(registry);
     let answer = move |request: Request<Incoming>| {
@@ -44,7 +44,7 @@ pub async fn serve(listener: TcpListener, registry: Registry) {
     http1::serve(listener, answer).await;
 }
 
-/// The conditions of the cluster as they are when somebody asks, in the words of the status:
+/// A collector that exports the cluster's current conditions:
 /// `vaultyard_condition{type="RolledOut",status="False",reason="Frozen"} 1`.
 #[derive(Debug)]
 pub struct Conditions(pub watch::Receiver<Option<Status>>);
@@ -65,12 +65,12 @@ impl Collector for Conditions {
             let status = if *holds { "True" } else { "False" };
             all.get_or_create(&Labels { r#type: kind, status, reason }).set(1);
         }
-        let help = "The conditions of the status, each as it is now";
+        let help = "The current status conditions of the cluster";
         all.encode(encoder.encode_descriptor("condition", help, None, MetricType::Gauge)?)
     }
 }
 
-/// Everything that is counted, as an answer.
+/// Encodes all metrics as a response.
 pub fn text(registry: &Registry) -> Response<Full<Bytes>> {
     let mut response = Response::new(Full::default());
     let mut text = String::new();

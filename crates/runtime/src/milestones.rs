@@ -1,34 +1,34 @@
-//! From one status to the next: which steps of bringing up are done. Pure.
+//! Derives startup milestones from successive statuses. Pure.
 
 use vaultyard_api::Status;
 use vaultyard_model::status::{Phase, Role};
 
-/// What a person is told once, in this order.
+/// A startup step. Each is reported once, in this order.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Milestone {
-    /// Every server's process answers.
+    /// Every server responds.
     Answering(usize),
     /// The first server is initialised.
     Initialised(String),
-    /// Somebody leads.
+    /// There is a leader.
     Leads(String),
-    /// Logins work and the root token is gone.
+    /// Logins work and the root token is revoked.
     Access,
     /// Every server is unsealed.
     Unsealed(usize),
-    /// All is proven.
+    /// The cluster is ready.
     Ready(String),
 }
 
 impl std::fmt::Display for Milestone {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
-            Self::Answering(1) => f.write_str("the server answers"),
-            Self::Answering(count) => write!(f, "all {count} servers answer"),
+            Self::Answering(1) => f.write_str("the server is responding"),
+            Self::Answering(count) => write!(f, "all {count} servers are responding"),
             Self::Initialised(server) => {
                 write!(f, "{server} is initialised; its keys are stored and tested")
             }
-            Self::Leads(server) => write!(f, "{server} is unsealed and leads"),
+            Self::Leads(server) => write!(f, "{server} is unsealed and is the leader"),
             Self::Access => f.write_str("logins work, and the first root token is revoked"),
             Self::Unsealed(1) => f.write_str("the server is unsealed"),
             Self::Unsealed(count) => write!(f, "all {count} servers are unsealed"),
@@ -37,14 +37,14 @@ impl std::fmt::Display for Milestone {
     }
 }
 
-/// Every milestone that this status shows to be behind us.
+/// Returns the milestones that this status has passed.
 pub fn passed(status: &Status) -> Vec<Milestone> {
     let servers = &status.servers;
     let mut all = Vec::new();
     if servers.iter().all(|server| server.sealed.is_some()) {
         all.push(Milestone::Answering(servers.len()));
     }
-    // Keys are proven to be kept before anything is unsealed with them.
+    // The stored keys are verified before any server is unsealed with them.
     if let Some(first) = servers.iter().find(|server| server.sealed == Some(false)) {
         all.push(Milestone::Initialised(first.name.clone()));
     }
@@ -64,12 +64,12 @@ pub fn passed(status: &Status) -> Vec<Milestone> {
     all
 }
 
-/// Tells each kind of milestone once, however the statuses jump.
+/// Tracks reported milestones, so that each kind is reported once.
 #[derive(Default)]
 pub struct Told(Vec<std::mem::Discriminant<Milestone>>);
 
 impl Told {
-    /// Those of `passed` that were not told yet.
+    /// Returns the passed milestones that have not been reported yet.
     pub fn news(&mut self, status: &Status) -> Vec<Milestone> {
         let mut news = passed(status);
         news.retain(|milestone| !self.0.contains(&std::mem::discriminant(milestone)));

@@ -1,4 +1,4 @@
-//! The zone at a DNS provider that the document names, and who answers for it.
+//! Opens the document's DNS provider: the zone and its authoritative servers.
 
 use std::net::Ipv4Addr;
 use std::path::Path;
@@ -26,20 +26,20 @@ use crate::failure::{Failure, bad_input, failed};
 use crate::key_store;
 use crate::system::SystemRandom;
 
-/// By this Google's own tools are told of another Cloud DNS.
+/// The variable with which Google's tools override the Cloud DNS endpoint.
 const EMULATOR: &str = "CLOUDSDK_API_ENDPOINT_OVERRIDES_DNS";
 
-/// A zone of somebody else.
+/// A zone at an external DNS provider.
 #[derive(Clone)]
 pub struct Provider {
-    /// Reads and changes it.
+    /// The client for the zone.
     pub zone: Arc<dyn DnsZone>,
-    /// Who answers for it.
+    /// The zone's authoritative servers.
     pub servers: NameServers,
 }
 
 impl Provider {
-    /// The provider of the document; `None` where Vaultyard answers itself.
+    /// Opens the document's provider. Returns `None` for the embedded DNS server.
     pub fn of(dns: &Dns, clock: Arc<dyn Clock>) -> Result<Option<Self>, Failure> {
         let host = dns.host.clone();
         let (zone, first): (Arc<dyn DnsZone>, _) = match &dns.provider {
@@ -70,7 +70,7 @@ impl Provider {
         Ok(Some(Self { zone, servers }))
     }
 
-    /// Writes proofs for authorities there.
+    /// Returns a responder that writes ACME challenges to the zone.
     pub fn challenges(&self) -> DnsChallenges {
         DnsChallenges { zone: self.zone.clone(), servers: self.servers.clone() }
     }
@@ -103,7 +103,7 @@ pub async fn withdraw(
     let Some(Provider { zone, .. }) = Provider::of(dns, clock)? else { return Ok(None) };
     let host = RecordName::of(&dns.host);
     let records = zone.records().await.map_err(failed)?;
-    // Texts say whose a record is.
+    // TXT records hold the ownership.
     let concerned = |set: &&RecordSet| set.name == host || set.kind == RecordKind::Txt;
     let records: Vec<_> = records.iter().filter(concerned).cloned().collect();
     let mut at_host = records.iter().filter(|set| set.name == host && set.kind != RecordKind::Txt);
@@ -120,8 +120,8 @@ pub async fn withdraw(
     }
     Ok(match dns.policy {
         DnsPolicy::Sync if !steps.is_empty() || at_host.next().is_none() => None,
-        DnsPolicy::Sync => Some("because it is not this cluster's"),
-        _ => Some("as spec.dns.policy says"),
+        DnsPolicy::Sync => Some("because this cluster does not own it"),
+        _ => Some("because of spec.dns.policy"),
     })
 }
 
@@ -135,7 +135,7 @@ fn odd(path: &Path, what: &'static str) -> Failure {
     bad_input(RuntimeError::UnusableFile { path: path.to_owned(), what })
 }
 
-/// The key of ownership texts, from this file.
+/// Reads the encryption key for ownership records from this file.
 pub fn text_key(path: Option<&Path>) -> Result<Option<TextKey>, Failure> {
     let key = |path| {
         let bytes = read_private(path).map_err(bad_input)?;
@@ -144,7 +144,7 @@ pub fn text_key(path: Option<&Path>) -> Result<Option<TextKey>, Failure> {
     path.map(key).transpose()
 }
 
-/// Where ownership records lie, and how they are read. The rest of the document was checked.
+/// Returns the naming and encryption of ownership records. The other fields are already validated.
 pub fn naming(ownership: &Ownership) -> Result<Naming, Failure> {
     let Ownership { prefix, suffix, wildcard, encryption_key_file, .. } = ownership;
     let naming = Naming::new(prefix, suffix, wildcard).unwrap_or_default();

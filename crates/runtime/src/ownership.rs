@@ -14,10 +14,10 @@ use vaultyard_model::port::custody::{CustodyError, KeyStore};
 
 use crate::key_store;
 
-/// How long a store may take to tell or record its owner.
+/// The timeout for reading or recording a store's owner.
 const DEADLINE: Duration = Duration::from_secs(10);
 
-/// Returns the instance that this cluster is; `None` while that is not known yet.
+/// Returns this cluster's instance, or `None` while it is unknown.
 pub type Identify = Arc<dyn Fn() -> Option<Instance> + Send + Sync>;
 
 /// What a store holds.
@@ -69,7 +69,7 @@ impl std::error::Error for Foreign {}
 pub struct Stores {
     us: Identify,
     keys: Arc<dyn KeyStore>,
-    /// Those that other clusters can name too, the key store first.
+    /// The stores that other clusters could also use, key store first.
     outside: Vec<(Role, Arc<dyn KeyStore>)>,
 }
 
@@ -131,7 +131,7 @@ impl Stores {
         Ok(None)
     }
 
-    /// Takes over the stores that another instance owns, and says which.
+    /// Takes over the stores that another instance owns, and returns a report.
     ///
     /// # Errors
     /// [`CustodyError`] of a store. The call can be repeated.

@@ -1,5 +1,5 @@
-//! Puts the programs of plugins where servers find them. Nothing gets its name there before its checksum is right, and what is there is
-//! not fetched again.
+//! Installs plugin binaries in the servers' plugin directory. A file gets its final name only after its checksum is
+//! verified, and installed plugins are not fetched again.
 
 mod search;
 
@@ -20,18 +20,18 @@ use crate::failure::{Failure, Kind, bad_input, cannot, failed};
 use crate::images::{registries, registries_with};
 use crate::progress::Progress;
 
-/// Whose logins a registry is asked with.
+/// The source of registry credentials.
 pub enum Logins {
-    /// Those of docker and podman.
+    /// The user's docker and podman credentials.
     OfPerson,
-    /// Those in these files.
+    /// The credentials in these files.
     In(Vec<PathBuf>),
 }
 
-/// Makes sure that the program of each plugin is in `folder`.
+/// Ensures that each plugin's binary is in `folder`.
 ///
 /// # Errors
-/// [`Kind::BadInput`] when the source does not have that program; another kind when that could not be found out.
+/// [`Kind::BadInput`] if the source does not have the binary, or another kind if the source cannot be read.
 pub async fn place(
     plugins: &[Plugin],
     folder: &Path,
@@ -41,43 +41,43 @@ pub async fn place(
     for plugin in plugins {
         let path = folder.join(plugin.file());
         if !is_in(folder, plugin) {
-            durable::make_private_folder(folder).map_err(cannot("make", folder))?;
+            durable::make_private_folder(folder).map_err(cannot("create", folder))?;
             let program = fetch(plugin, folder, logins, progress).await?;
             keep(program, &path).map_err(cannot("write", &path))?;
         }
         std::fs::set_permissions(&path, Permissions::from_mode(0o700))
-            .map_err(cannot("change", &path))?;
+            .map_err(cannot("set the permissions of", &path))?;
     }
     Ok(())
 }
 
-/// Fetches a plugin to see that it is as declared, and keeps nothing.
+/// Fetches a plugin to verify its checksum, then discards it.
 ///
 /// # Errors
-/// As of [`place`].
+/// As [`place`].
 pub async fn check(plugin: &Plugin, progress: &Progress) -> Result<(), Failure> {
     fetch(plugin, &std::env::temp_dir(), &Logins::OfPerson, progress).await.map(drop)
 }
 
-/// Whether its program is in `folder`, and undamaged.
+/// Returns whether the plugin's binary is in `folder` with the right checksum.
 pub fn is_in(folder: &Path, plugin: &Plugin) -> bool {
     let found =
         File::open(folder.join(plugin.file())).and_then(|mut it| checksum(&mut it, io::sink()));
     found.is_ok_and(|found| found == plugin.checksum.as_str())
 }
 
-/// Its program, as a file without a name on the disk of `folder`.
+/// Fetches the binary into an unnamed file on the file system of `folder`.
 async fn fetch(
     plugin: &Plugin,
     folder: &Path,
     logins: &Logins,
     progress: &Progress,
 ) -> Result<File, Failure> {
-    progress.waiting(format!("the plugin {plugin} is being fetched"));
+    progress.waiting(format!("fetching the plugin {plugin}"));
     let room = tempfile::tempfile_in(folder).map_err(cannot("write in", folder))?;
     let found = from_source(plugin, Search::new(plugin.checksum.clone(), room), logins).await;
     let program = found.map_err(|why| {
-        Failure::text(why.kind(), format!("the plugin {plugin}: {}", why.message()))
+        Failure::text(why.kind(), format!("cannot fetch the plugin {plugin}: {}", why.message()))
     })?;
     progress.done(format!("the plugin {plugin} has the declared checksum"));
     Ok(program)
@@ -90,7 +90,7 @@ async fn from_source(
 ) -> Result<File, Failure> {
     match &plugin.source {
         PluginSource::File(path) => {
-            // A pipe would be waited for.
+            // Opening a pipe would block.
             if !path.is_file() {
                 return Err(Failure::text(
                     Kind::BadInput,

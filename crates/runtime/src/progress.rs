@@ -1,60 +1,60 @@
-//! How far work is, as whoever does it tells. Who shows it to people is decided elsewhere.
+//! Progress reporting, independent of how it is displayed.
 
 use std::fmt::Display;
 
-/// Shows it.
+/// A progress display.
 pub trait Show: Send + Sync {
-    /// A step is done.
+    /// Reports a completed step.
     fn done(&self, what: &str);
 
-    /// What is waited for now.
+    /// Reports what is being waited for.
     fn waiting(&self, what: String);
 
-    /// Something that is not a step.
+    /// Prints a message that is not a step.
     fn say(&self, what: &str);
 
-    /// Nothing moves on the terminal until [`resume`](Self::resume).
+    /// Pauses terminal animation until [`resume`](Self::resume).
     fn end(&self);
 
-    /// It may move again.
+    /// Resumes terminal animation.
     fn resume(&self);
 }
 
-/// Where progress is told.
+/// A handle for reporting progress.
 pub struct Progress(Option<Box<dyn Show>>);
 
 impl Progress {
-    /// Told to this one.
+    /// Reports to this display.
     pub fn to(show: impl Show + 'static) -> Self {
         Self(Some(Box::new(show)))
     }
 
-    /// Told to nobody.
+    /// Discards all reports.
     pub fn quiet() -> Self {
         Self(None)
     }
 
-    /// A step is done.
+    /// Reports a completed step.
     pub fn done(&self, what: impl Display) {
         self.with(|show| show.done(&what.to_string()));
     }
 
-    /// What is waited for now.
+    /// Reports what is being waited for.
     pub fn waiting(&self, what: impl Display) {
         self.with(|show| show.waiting(what.to_string()));
     }
 
-    /// Says something that is not a step.
+    /// Prints a message that is not a step.
     pub fn say(&self, what: impl Display) {
         self.with(|show| show.say(&what.to_string()));
     }
 
-    /// Nothing moves on the terminal until [`resume`](Self::resume).
+    /// Pauses terminal animation until [`resume`](Self::resume).
     pub fn end(&self) {
         self.with(|show| show.end());
     }
 
-    /// It may move again.
+    /// Resumes terminal animation.
     pub fn resume(&self) {
         self.with(|show| show.resume());
     }

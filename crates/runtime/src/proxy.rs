@@ -1,7 +1,6 @@
-//! The proxy on a thread of its own.
+//! Runs the proxy on its own thread.
 //!
-//! A runtime of one thread spares every request the wake-up of another thread; and whatever the
-//! loops of the engine do, requests go on.
+//! A single-threaded runtime saves each request a cross-thread wake-up, and isolates requests from the engine's loops.
 
 use std::net::TcpListener;
 use std::sync::Arc;
@@ -19,36 +18,36 @@ use crate::error::RuntimeError;
 use crate::failure::{Failure, cannot, failed};
 use crate::system;
 
-/// How requests were held, as programs read it.
+/// Converts the statistics of held requests to their API form.
 pub fn waits(waits: &vaultyard_proxy::Waits) -> Waits {
     Waits { held: waits.count, longest_seconds: waits.longest.as_secs_f64() }
 }
 
-/// A proxy that runs.
+/// A running proxy.
 pub struct RunningProxy {
-    /// What can be asked of it.
+    /// The control handle.
     pub handle: Handle,
-    /// Is closed when the proxy has ended, however it did.
+    /// Closes when the proxy exits for any reason.
     pub alive: watch::Receiver<()>,
     stop: oneshot::Sender<Ending>,
     thread: JoinHandle<()>,
 }
 
-/// What a proxy is made of.
+/// The dependencies of a proxy.
 pub struct Parts {
-    /// Where clients come in.
+    /// The listener for clients.
     pub listener: TcpListener,
     /// The limits, and the servers.
     pub config: Config,
-    /// What clients see.
+    /// The certificate presented to clients.
     pub certificate: Arc<dyn ResolvesServerCert>,
-    /// Which servers are believed.
+    /// The TLS settings that verify servers.
     pub trust: Arc<ClientConfig>,
-    /// Where it counts.
+    /// The proxy's metrics.
     pub metrics: Metrics,
 }
 
-/// What the proxy must know of these servers. `certificates` is the header in which they take those of clients from it.
+/// Returns the proxy's settings for these servers. `certificates` is the header that forwards client certificates.
 pub fn serving(servers: &Servers, certificates: Option<HeaderName>) -> Serving {
     Serving {
         request: servers.longest_request(),
@@ -94,7 +93,7 @@ fn serve(
             Ok(proxy) => {
                 let proxy = proxy.with_connections(system::most_connections());
                 tell.send(Ok(proxy.handle())).ok();
-                // Its sender's end means the same as its word.
+                // A dropped sender also means stop.
                 proxy.run(async { stopped.await.unwrap_or_default() }).await;
             }
             Err(error) => {
@@ -105,11 +104,11 @@ fn serve(
 }
 
 impl RunningProxy {
-    /// Ends it as `ending` says, and returns when it has.
+    /// Stops the proxy as `ending` specifies, and waits for it to exit.
     pub async fn stop(self, ending: Ending) {
         self.stop.send(ending).ok();
         let thread = self.thread;
-        // A panic of the proxy was told when it happened.
+        // A panic was already reported when it happened.
         tokio::task::spawn_blocking(move || thread.join().ok()).await.ok();
     }
 }

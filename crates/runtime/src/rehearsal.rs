@@ -1,4 +1,4 @@
-//! The document, the data and the load of a copy on which a release is rehearsed; the same on every target.
+//! Prepares the document, data and load of the copy on which a release is rehearsed, on any target.
 
 use std::fs::File;
 use std::io::{BufReader, Write};
@@ -22,7 +22,8 @@ use crate::error::RuntimeError;
 use crate::failure::{Failure, bad_input, cannot, failed};
 use crate::progress::Progress;
 
-/// What a copy must not have: it would speak for the original, or change what that uses. Of each part the named fields stay.
+/// The sections removed from a copy, which would otherwise impersonate the original or change its resources. The
+/// listed fields of each are kept.
 const OUTSIDE: [(&str, &[&str]); 9] = [
     ("/spec/certificates/public", &["privateCa"]),
     ("/spec/certificates/servers", &["privateCa"]),
@@ -35,8 +36,8 @@ const OUTSIDE: [(&str, &[&str]); 9] = [
     ("/spec/snapshots", &[]),
 ];
 
-/// The document of a copy in this namespace. Its keys stay encrypted by what encrypts those of the original, and its
-/// servers reach the `seal` that the document declares.
+/// Returns the document of a copy in this namespace. It uses the original's key encryption, and its servers can reach
+/// the declared `seal`.
 #[must_use]
 pub fn declared(mut document: Value, namespace: &str, seal: Option<&Seal>) -> Value {
     for (path, kept) in OUTSIDE {
@@ -57,9 +58,9 @@ pub fn declared(mut document: Value, namespace: &str, seal: Option<&Seal>) -> Va
     document
 }
 
-/// Not every network enforces a NetworkPolicy, and the unsealer in the same pod may need a cloud's KMS. So servers and their plugins also
-/// get a proxy that is not there, for all but each other, Kubernetes and their seal. Go prefers these names to those in lower case
-/// (`httpproxy.FromEnvironment`), and kubelet fills in `$(...)`.
+/// Returns variables that point servers and plugins at a nonexistent proxy, except for each other, Kubernetes and the
+/// seal. Not every network enforces NetworkPolicy, and the unsealer in the same pod may need a cloud KMS. Go prefers
+/// the upper-case names (`httpproxy.FromEnvironment`), and the kubelet expands `$(...)`.
 fn without_http(namespace: &str, seal: Option<&Seal>) -> [(&'static str, String); 3] {
     const NOWHERE: &str = "http://127.0.0.1:0";
     const KUBERNETES: &str = "$(KUBERNETES_SERVICE_HOST),kubernetes.default,kubernetes.default.svc,kubernetes.default.svc.cluster.local";
@@ -72,25 +73,26 @@ fn without_http(namespace: &str, seal: Option<&Seal>) -> [(&'static str, String)
     ]
 }
 
-/// The same of what a cluster follows now.
+/// Returns the document of a copy of `original`.
 ///
 /// # Errors
-/// Such a cluster cannot be copied.
+/// Fails if the cluster cannot be copied.
 pub fn copy_of(original: &Document, namespace: &str, target: Target) -> Result<Document, Failure> {
     crate::snapshots::refuse_a_bucket(&original.cluster)?;
-    let name = "the document of the copy";
+    let name = "the copy's document";
     let read = vaultyard_manifest::overlaid((name, original.text.as_bytes()), None, target);
     let read = read.map_err(|findings| bad_input(RuntimeError::Document(findings)))?;
     let copy = declared(read.document, namespace, original.cluster.asked_seal());
     document::parse(name, format!("{copy:#}"), target)
 }
 
-/// A snapshot of now that reaches nothing elsewhere, in a file without a name. The administrator's login ends with it.
+/// Takes a snapshot into an unnamed file, without data that reaches external systems. Revokes the administrator's
+/// token.
 ///
 /// # Errors
-/// The leader gives none.
+/// Fails if the leader does not return a snapshot.
 pub async fn data(leader: Authorised<'_>, progress: &Progress) -> Result<File, Failure> {
-    progress.waiting("the leader gives a snapshot");
+    progress.waiting("taking a snapshot from the leader");
     let (to, mut pieces) = mpsc::channel::<bytes::Bytes>(16);
     let written = spawn_blocking(move || {
         let mut file = tempfile::tempfile()?;
@@ -106,25 +108,25 @@ pub async fn data(leader: Authorised<'_>, progress: &Progress) -> Result<File, F
     let engines = mounts.map_err(failed)?.into_iter().filter(|it| it.purpose == Purpose::Secrets);
     let (kept, emptied): (Vec<_>, Vec<_>) = engines.partition(|it| keeps_to_itself(&it.kind));
     for mount in emptied {
-        progress.done(format!("{mount} is empty in the copy, which must revoke nothing elsewhere"));
+        progress.done(format!("{mount} is empty in the copy, so that it cannot revoke external credentials"));
     }
     let kept = kept.into_iter().map(|it| it.uuid).collect();
     let isolated = spawn_blocking(move || isolate(archive, &kept)).await.map_err(failed)?;
     isolated.map_err(cannot("copy", "the snapshot"))
 }
 
-/// The last reads of clients in this audit file.
+/// Returns the latest client reads in this audit file.
 ///
 /// # Errors
-/// It cannot be read.
+/// Fails if the file cannot be read.
 pub fn reads(audit: &Path) -> Result<Vec<Read>, Failure> {
     growing::recent(audit).map(BufReader::new).and_then(last_reads).map_err(cannot("read", audit))
 }
 
-/// These reads with tokens of the copy, as the JSON that the pipeline replays. The administrator's login ends with it.
+/// Returns these reads with tokens for the copy, as JSON for the pipeline to replay. Revokes the administrator's token.
 ///
 /// # Errors
-/// The copy does not answer.
+/// Fails if the copy does not respond.
 pub async fn load(copy: Authorised<'_>, reads: Vec<Read>) -> Result<String, Failure> {
     serde_json::to_string(&copy.revoke_after(with_tokens(copy, reads)).await.map_err(failed)?)
         .map_err(failed)

@@ -1,4 +1,4 @@
-//! Puts a snapshot into a temporary server, to see that it can be done; the same wherever that server stands.
+//! Tests a snapshot by restoring it into a temporary server, on any target.
 
 pub mod logins;
 mod server;
@@ -24,7 +24,7 @@ use crate::system::SystemClock;
 
 pub use server::TemporaryServer;
 
-/// The longest that a login may take.
+/// The login timeout.
 pub const LOGIN: Duration = Duration::from_secs(10);
 const PAUSE: Duration = Duration::from_millis(100);
 
@@ -33,9 +33,8 @@ pub fn refuse_a_seal(cluster: &Cluster) -> Result<(), Failure> {
     cluster.seal.as_ref().map_or(Ok(()), |_| Err(bad_input(RuntimeError::Sealed)))
 }
 
-/// Refuses where a copy of the cluster would reach what belongs to it: one that becomes active ends the
-/// leases that have run out since the snapshot, wherever these were made. `token` is the administrator's at the
-/// running cluster, and ends here.
+/// Refuses the test if a copy could reach external systems: once active, it would revoke the leases that have expired
+/// since the snapshot. `token` is the administrator's token for the running cluster, and is revoked here.
 pub async fn refuse_reaching_out(client: &Client, token: &Secret) -> Result<(), Failure> {
     let leader = client.with_token(token);
     let kinds = leader.revoke_after(leader.mount_kinds()).await;
@@ -46,19 +45,18 @@ pub async fn refuse_reaching_out(client: &Client, token: &Secret) -> Result<(), 
     }
 }
 
-/// The way into a server with data from before another authority of certificates came, or the one before was lost: it believes
-/// the earlier one.
+/// Administrator access to a server whose data trusts an earlier CA that was since replaced or lost.
 pub struct WayIn {
-    /// The server's unix socket, where it makes root tokens.
+    /// The server's unix socket, for generating root tokens.
     pub socket: Client,
-    /// Notes those.
+    /// The record of generated root tokens.
     pub record: RootRecord,
-    /// What is to be believed, PEM.
+    /// The CAs to trust, as PEM.
     pub client_authorities: String,
 }
 
 impl WayIn {
-    /// A root token from these shares, noted in the record.
+    /// Generates and records a root token from these shares.
     pub async fn generate_root(
         &self,
         client: &Client,
@@ -68,7 +66,7 @@ impl WayIn {
         generate_root(ways, keys, &self.record, SystemClock.now()).await.map_err(failed)
     }
 
-    /// The administrator's token; where it takes one, by a root token from the shares that `opened` the server.
+    /// Logs in as the administrator. If that is denied, updates the trusted CAs with a root token from `opened`.
     pub async fn log_in(&self, client: &Client, opened: &Keys) -> Result<Secret, Failure> {
         let log_in = || client.log_in(Identity::Administrator.as_str(), LOGIN);
         match log_in().await {
@@ -84,7 +82,7 @@ impl WayIn {
         Ok(log_in().await.map_err(failed)?.token)
     }
 
-    /// The same in a cluster that was given the data just now, with whichever of `keys` open it.
+    /// Retries the login on a cluster that was just restored, with each of `keys`.
     pub async fn log_in_soon(&self, client: &Client, keys: &[&Keys]) -> Result<Secret, Failure> {
         let began = Instant::now();
         loop {
@@ -103,7 +101,7 @@ impl WayIn {
     }
 }
 
-/// Those of the snapshot's time, then others: it may have been taken while a rekey went on.
+/// Returns the keys of the snapshot's rekey first, then the others: it may have been taken during a rekey.
 pub fn candidates(ring: &KeyRing, rekey: Option<u32>) -> Vec<&Keys> {
     let others = ring.newest_first().iter().filter(|keys| keys.header.rekey != rekey);
     ring.of_rekey(rekey).into_iter().chain(others).collect()

@@ -1,4 +1,4 @@
-//! What `vaultyard rollback` goes back to; the same on every target.
+//! Determines what `vaultyard rollback` returns to, on any target.
 
 pub mod restore;
 
@@ -11,16 +11,15 @@ use crate::document::Document;
 use crate::error::RuntimeError;
 use crate::failure::{Failure, bad_input, refused};
 
-/// What undoes the last change.
+/// The target of a rollback.
 pub enum Back {
-    /// The document of before.
+    /// The previous document.
     Document(Box<Document>),
-    /// Only the version was another one.
+    /// The previous version: nothing else changed.
     Version(Version),
 }
 
-/// What undoes the last change: `change` is that of the version, and `former` the document before the one that is
-/// `declared`.
+/// Returns the target of a rollback. `change` is the last version change, and `former` is the previous document.
 pub fn back(
     change: Option<&VersionChange>,
     declared: &Cluster,
@@ -37,7 +36,7 @@ pub fn back(
     }
 }
 
-/// The version that undoes the last change of version.
+/// Returns the version that undoes the last version change.
 fn version_before(change: Option<&VersionChange>, declared: &Cluster) -> Result<Version, Failure> {
     let servers = &declared.servers;
     let change = change.ok_or_else(|| bad_input(RuntimeError::NothingToUndo))?;

@@ -1,6 +1,6 @@
-//! Words for shells.
+//! Shell quoting.
 
-/// A word that a shell takes as it is (POSIX Shell Command Language, 2.2.2).
+/// Quotes `text` as one literal shell word (POSIX Shell Command Language, 2.2.2).
 pub fn quoted(text: &str) -> String {
     let plain = |c: char| c.is_ascii_alphanumeric() || "/._-:@%+,=".contains(c);
     if !text.is_empty() && text.chars().all(plain) {

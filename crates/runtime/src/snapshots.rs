@@ -1,4 +1,4 @@
-//! Takes a snapshot of the server that leads, and gives it one back; the same on every target.
+//! Takes and restores snapshots on the leader, on any target.
 
 use std::fs::File;
 use std::io::{self, BufReader};
@@ -26,17 +26,17 @@ use crate::error::RuntimeError;
 use crate::failure::{Failure, Kind, bad_input, failed};
 use crate::system::SystemRandom;
 
-/// How many pieces may wait for whoever takes them.
+/// The number of chunks that can be buffered.
 const PIECES: usize = 16;
-/// The longest that a server may take until what it was given is in place.
+/// The timeout for a server to finish a restore.
 pub const IN_PLACE: Duration = Duration::from_secs(300);
-/// The same while the server is too busy to answer.
+/// The timeout while the server is too busy to respond.
 const LONGEST_RESTORE: Duration = Duration::from_hours(1);
 
 const PAUSE: Duration = Duration::from_millis(200);
 const SECOND: Duration = Duration::from_secs(1);
 
-/// One that is kept, as programs read of it.
+/// Converts a stored snapshot to its API form.
 pub fn listed(kept: Kept) -> Listed {
     let (fault, header) = match kept.header {
         Ok(header) => (None, Some(header)),
@@ -55,46 +55,46 @@ pub fn listed(kept: Kept) -> Listed {
     }
 }
 
-/// The server that leads, with a login of the administrator.
+/// The leader, with an administrator's token.
 pub struct Leader<'a> {
-    /// Which cluster.
+    /// The cluster.
     pub cluster: &'a ClusterName,
-    /// Which server it is of.
+    /// The leader's name.
     pub server: &'a ServerName,
-    /// How it is asked.
+    /// The client for the leader.
     pub client: &'a Client,
-    /// It ends with the snapshot.
+    /// The token. It is revoked once the snapshot is taken.
     pub token: &'a Secret,
 }
 
-/// When one is taken, and who wants it.
+/// The time and trigger of a snapshot.
 #[derive(Debug, Clone, Copy)]
 pub struct Moment {
-    /// The moment.
+    /// The current time.
     pub now: Timestamp,
-    /// Nobody does: it is taken by itself.
+    /// Whether the schedule triggered it.
     pub scheduled: bool,
 }
 
 impl Moment {
-    /// Somebody asks for it now.
+    /// Describes a snapshot that was requested at `now`.
     pub fn asked(now: Timestamp) -> Self {
         Self { now, scheduled: false }
     }
 }
 
-/// The name that a person wrote.
+/// Parses a snapshot name from user input.
 pub fn named(text: &str) -> Result<Name, Failure> {
     Name::parse(text).ok_or_else(|| bad_input(RuntimeError::NotASnapshot(text.to_owned())))
 }
 
-/// Refuses a cluster of which there are none.
+/// Rejects a cluster with bucket storage, which does not support snapshots.
 pub fn refuse_a_bucket(cluster: &Cluster) -> Result<(), Failure> {
     let Some(bucket) = &cluster.servers.bucket else { return Ok(()) };
     Err(bad_input(RuntimeError::DataInBucket(bucket.to_string())))
 }
 
-/// Takes one that is kept there; `keys` open what is restored from it.
+/// Takes a snapshot and stores it in `repository`. `keys` identifies the keys that unseal its data.
 pub async fn take(
     leader: Leader<'_>,
     keys: envelope::Header,
@@ -120,7 +120,7 @@ pub async fn take(
         let taken =
             take::take(header_now, sending, pieces, repository, encryption, &SystemRandom).await;
         match taken {
-            // Names are seconds.
+            // Names have a resolution of one second.
             Err(TakeError::Exists(_)) => {
                 tokio::time::sleep(SECOND).await;
                 header.taken += SECOND;
@@ -128,12 +128,12 @@ pub async fn take(
             taken => break taken,
         }
     };
-    // Nobody needs the token any more; it would end by itself.
+    // If revocation fails, the token expires anyway.
     client.with_token(token).revoke_self().await.ok();
     taken.map_err(failed)
 }
 
-/// What is told of a snapshot of this name.
+/// Converts a verification result to its API form.
 pub fn found(name: &Name, verified: Verified, restored: Option<Restored>) -> Found {
     let Verified { header, meta } = verified;
     Found {
@@ -151,22 +151,22 @@ pub fn found(name: &Name, verified: Verified, restored: Option<Restored>) -> Fou
     }
 }
 
-/// An archive that is read on a thread for that, and comes piece by piece.
+/// The chunks of an archive, and the blocking task that reads them.
 pub(crate) type Pieces = (mpsc::Receiver<io::Result<Bytes>>, JoinHandle<()>);
 
-/// Those of a snapshot that is kept encrypted.
+/// Streams an encrypted snapshot.
 pub fn pieces(unlocked: Unlocked<BufReader<File>>) -> Pieces {
     let (to, pieces) = mpsc::channel(PIECES);
     (pieces, spawn_blocking(move || restore::send(unlocked, &to)))
 }
 
-/// Those of one as a server gave it.
+/// Streams a raw archive from a server.
 pub fn pieces_of_archive(archive: File) -> Pieces {
     let (to, pieces) = mpsc::channel(PIECES);
     (pieces, spawn_blocking(move || restore::send_archive(archive, &to)))
 }
 
-/// One that is whole and of this cluster, and whose keys are there.
+/// Verifies that a snapshot is intact, belongs to this cluster, and that its keys are available.
 pub async fn sound(
     name: &Name,
     repository: &SnapshotRepository,
@@ -181,12 +181,12 @@ pub async fn sound(
     Ok(verified)
 }
 
-/// Why a cluster could not be restored from one.
+/// Wraps a verification error.
 pub fn not_sound(error: VerifyError) -> Failure {
     failed(RuntimeError::NotSound(error))
 }
 
-/// The keys that open what is restored from one of this rekey.
+/// Returns the keys that unseal a snapshot from this rekey.
 pub(crate) fn keys_of<'a>(
     ring: &'a KeyRing,
     name: &Name,
@@ -201,8 +201,8 @@ pub(crate) fn keys_of<'a>(
     })
 }
 
-/// Gives the server one in place of all data, and waits until it has it. `keys` are all that the cluster
-/// has and had; those of the snapshot must be among them, or nobody opens a server any more.
+/// Replaces all data with a snapshot and waits for the restore. `keys` are the cluster's current and former keys. They
+/// must include the snapshot's, or no server could be unsealed afterwards.
 pub async fn put_in_place(
     leader: Leader<'_>,
     keys: &KeyRing,
@@ -210,7 +210,7 @@ pub async fn put_in_place(
 ) -> Result<(), Failure> {
     let authorised = leader.client.with_token(leader.token);
     let (pieces, reading) = pieces(unlocked);
-    // The server refuses data under other shares than its own unless it is told that they are known.
+    // The server rejects data from other shares unless the restore is forced.
     let given = if keys.newest_first().len() > 1 {
         authorised.restore_of_other_keys(pieces).await
     } else {
@@ -229,7 +229,7 @@ pub(crate) async fn until_forgotten(authorised: Authorised<'_>) -> Result<(), Fa
     loop {
         match authorised.look_up_self().await {
             Err(CallError::Refused { status: 403, .. }) => return Ok(()),
-            // It answers nothing while it restores. The watchdog ends it if it makes no progress.
+            // The server does not respond during a restore. The watchdog restarts it if it makes no progress.
             Err(CallError::NoAnswer(_)) => last_busy = Instant::now(),
             _ => {}
         }

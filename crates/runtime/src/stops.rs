@@ -1,22 +1,22 @@
-//! What asks the program, or a part of it, to stop.
+//! Stop requests for the process or one of its tasks.
 
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::watch;
 
 use crate::failure::{Failure, cannot};
 
-/// A signal that asks to stop.
+/// A signal that requests a stop.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Stop {
-    /// SIGINT: Ctrl-C, which the terminal sends to the whole foreground.
+    /// SIGINT: Ctrl-C, which the terminal sends to the whole foreground process group.
     Interrupt,
     /// SIGTERM.
     Terminate,
-    /// SIGHUP: the terminal is gone.
+    /// SIGHUP: the terminal closed.
     Hangup,
 }
 
-/// Takes what asks to stop.
+/// A receiver of stop requests.
 pub struct Stops(Source);
 
 enum Source {
@@ -25,23 +25,23 @@ enum Source {
 }
 
 impl Stops {
-    /// Takes the signals over from their defaults.
+    /// Installs the signal handlers.
     pub fn listen() -> Result<Self, Failure> {
         let kinds = [SignalKind::interrupt(), SignalKind::terminate(), SignalKind::hangup()];
         let [interrupt, terminate, hangup] = kinds.map(signal);
         Ok(Self(Source::Signals([
-            interrupt.map_err(cannot("take", "signals"))?,
-            terminate.map_err(cannot("take", "signals"))?,
-            hangup.map_err(cannot("take", "signals"))?,
+            interrupt.map_err(cannot("handle", "signals"))?,
+            terminate.map_err(cannot("handle", "signals"))?,
+            hangup.map_err(cannot("handle", "signals"))?,
         ])))
     }
 
-    /// For a part of the program: it is to stop when the other end says so or is gone.
+    /// Creates a receiver for a task, which stops when the sender sends `true` or is dropped.
     pub fn told(stop: watch::Receiver<bool>) -> Self {
         Self(Source::Told(stop))
     }
 
-    /// Returns when one more of them came.
+    /// Waits for the next stop request.
     pub async fn next(&mut self) -> Stop {
         let [interrupt, terminate, hangup] = match &mut self.0 {
             Source::Signals(signals) => signals,

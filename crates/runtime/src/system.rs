@@ -1,4 +1,4 @@
-//! The ambient things that everything else takes as arguments: clock, randomness, environment.
+//! The clock, randomness and environment, which all other code takes as arguments.
 
 use std::ffi::OsString;
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
@@ -35,7 +35,7 @@ impl Random for SystemRandom {
     }
 }
 
-/// Prints lines of data. A reader that went away (`| head`) is no failure.
+/// Prints to standard output. A closed pipe (`| head`) is not an error.
 pub fn print(text: impl std::fmt::Display) -> Result<(), Failure> {
     use std::io::Write;
     match writeln!(std::io::stdout().lock(), "{text}") {
@@ -51,32 +51,32 @@ pub fn home() -> Option<PathBuf> {
     std::env::var_os("HOME").filter(|home| !home.is_empty()).map(PathBuf::from)
 }
 
-/// Where this program lay when it was started; what stands there now is what the next call will start. The kernel tells
-/// where a file has gone since: `pip install --upgrade` moves the old one away first. So `main` asks here before all else.
+/// Returns this executable's path at startup. The kernel follows renames, and `pip install --upgrade` moves the old
+/// file away first, so `main` calls this before anything else.
 pub fn own_program() -> Option<PathBuf> {
     static STARTED: LazyLock<Option<PathBuf>> = LazyLock::new(|| {
         let path = std::env::current_exe().ok()?;
-        // The mark of one that was replaced already.
+        // The kernel adds this suffix if the file was already replaced.
         let text = path.to_str().and_then(|text| text.strip_suffix(" (deleted)"));
         Some(text.map(PathBuf::from).unwrap_or(path))
     });
     STARTED.clone()
 }
 
-/// Starts what goes on when this program has ended. It holds nothing of the shell that we were started from but what `command`
-/// names: a lock or a pipe that a script has open would else last as long as that does.
+/// Spawns a process that outlives this one. It inherits only the file descriptors that `command` specifies, so it
+/// does not hold a calling script's locks or pipes open.
 pub fn start_in_background(command: &mut Command) -> std::io::Result<Child> {
-    // All that this program opens itself is closed in others already.
+    // Descriptors that this process opens are already close-on-exec.
     close_fds::set_fds_cloexec_threadsafe(3, &[]);
     command.spawn()
 }
 
-/// The same, or that it cannot be started once more.
+/// Returns this executable's path at startup, or an error if it is unknown.
 pub fn own_program_or_refuse() -> Result<PathBuf, Failure> {
     own_program().ok_or_else(|| failed(RuntimeError::NoOwnProgram))
 }
 
-/// Whether the program that lies where this one did when it was started can be executed.
+/// Checks that the binary now at this executable's path can run.
 pub async fn own_program_runs() -> Result<(), Failure> {
     let program = own_program_or_refuse()?;
     let asked = tokio::process::Command::new(&program).arg("--version").output().await;
@@ -88,7 +88,7 @@ pub async fn own_program_runs() -> Result<(), Failure> {
     Err(failed(RuntimeError::ProgramDoesNotRun { program, why }))
 }
 
-/// The program that lies where this one did when it was started, to be called as this one was.
+/// Returns a command that runs the binary now at this executable's path with the same arguments.
 pub fn own_call() -> std::io::Result<Command> {
     let program = own_program().ok_or(std::io::ErrorKind::NotFound)?;
     let mut call = Command::new(program);
@@ -96,61 +96,60 @@ pub fn own_call() -> std::io::Result<Command> {
     Ok(call)
 }
 
-/// Has this program begin anew in the same process, as it was called. Returns only why that cannot be.
+/// Re-executes this process with the same arguments. Returns only on error.
 pub fn begin_anew() -> std::io::Error {
     own_call().map_or_else(|error| error, |mut call| call.exec())
 }
 
-/// A variable of the environment; `None` also when it is empty.
+/// Returns an environment variable, or `None` if it is unset or empty.
 pub fn variable(name: &str) -> Option<String> {
     std::env::var(name).ok().filter(|value| !value.is_empty())
 }
 
-/// Removes a folder with all that is in it, if it is there.
+/// Removes a directory recursively, if it exists.
 pub fn remove_folder(folder: &Path) -> Result<(), Failure> {
     absent(std::fs::remove_dir_all(folder)).map(drop).map_err(cannot("remove", folder))
 }
 
-/// The text of a file.
+/// Reads a file as text.
 pub fn read_text(file: &Path) -> Result<String, Failure> {
     std::fs::read_to_string(file).map_err(cannot("read", file))
 }
 
-/// What starts servers, in a thread of its own.
+/// Starts the server spawner on its own thread.
 pub fn spawner() -> std::io::Result<Spawner> {
     Spawner::start().map(telling)
 }
 
-/// Does `work` in another thread while the calling one starts servers, which is to be the first of this program.
+/// Runs `work` on another thread while the calling thread, which should be the main one, spawns servers.
 pub fn spawning<T: Send>(work: impl FnOnce(Spawner) -> T + Send) -> std::io::Result<T> {
     Spawner::here(|spawner| work(telling(spawner)))
 }
 
-/// Servers are told what Go's runtime is told here.
+/// Passes this process's Go runtime variables on to servers.
 fn telling(spawner: Spawner) -> Spawner {
     faults::spawner(spawner).with_environment(of_go())
 }
 
-/// How many processors and how much memory a program in Go takes (its package "runtime", "Environment
-/// Variables").
+/// Returns the variables that limit a Go program's CPU and memory use (package "runtime", "Environment Variables").
 fn of_go() -> impl Iterator<Item = (OsString, OsString)> {
-    // GODEBUG could have it write tokens into its log.
+    // GODEBUG is excluded: it could make a server log tokens.
     let names = ["GOMAXPROCS", "GOMEMLIMIT", "GOGC"];
     names.into_iter().filter_map(|name| Some((name.into(), std::env::var_os(name)?)))
 }
 
-/// The search path for programs.
+/// Returns the search path for executables.
 pub fn search_path() -> OsString {
     std::env::var_os("PATH").unwrap_or_default()
 }
 
-/// Where a local cluster keeps its state when nothing else is said (XDG Base Directory
+/// Returns the default state directory of a local cluster (XDG Base Directory
 /// Specification 0.8: `$XDG_STATE_HOME`, else `~/.local/state`).
 pub fn default_state() -> Option<PathBuf> {
     own_folder("XDG_STATE_HOME", ".local/state")
 }
 
-/// Where that is kept which can be had again (the same: `$XDG_CACHE_HOME`, else `~/.cache`).
+/// Returns the default cache directory (`$XDG_CACHE_HOME`, else `~/.cache`).
 pub fn default_cache() -> Option<PathBuf> {
     own_folder("XDG_CACHE_HOME", ".cache")
 }
@@ -162,7 +161,7 @@ fn own_folder(variable: &str, below_home: &str) -> Option<PathBuf> {
     Some(base.join("vaultyard"))
 }
 
-/// This port on all addresses of both families, or on those of IPv4 where there is no IPv6.
+/// Returns the dual-stack wildcard address with this port, or the IPv4 one if IPv6 is unavailable.
 pub fn everywhere(port: u16) -> SocketAddr {
     match std::net::TcpListener::bind((Ipv6Addr::UNSPECIFIED, 0)) {
         Ok(_) => (Ipv6Addr::UNSPECIFIED, port).into(),
@@ -170,27 +169,26 @@ pub fn everywhere(port: u16) -> SocketAddr {
     }
 }
 
-/// Descriptors that everything beside clients' connections may need: servers, files, sockets.
+/// File descriptors reserved for everything except client connections: servers, files and sockets.
 const RESERVED_DESCRIPTORS: u64 = 200;
 
-/// How many clients' connections the limit on open files leaves room for. Raises the limit to what
-/// the system allows first.
+/// Raises the open file limit to its maximum, and returns the number of client connections that it allows.
 pub(crate) fn most_connections() -> u64 {
     use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
     let limit = getrlimit(Resource::Nofile);
-    // Where it cannot be raised, the present one stands.
+    // On failure, the current limit applies.
     setrlimit(Resource::Nofile, Rlimit { current: limit.maximum, ..limit }).ok();
     let files = getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX);
     files.saturating_sub(RESERVED_DESCRIPTORS).clamp(64, Proxy::CONNECTIONS)
 }
 
-/// Whether moving lines and colours are welcome on standard error.
+/// Returns whether to use animation and colours on standard error.
 pub fn fancy_terminal() -> bool {
     use std::io::IsTerminal;
     std::io::stderr().is_terminal() && colours_are_welcome()
 }
 
-/// Whether the person has not asked for plain text (<https://no-color.org>).
+/// Returns whether the user allows colours (<https://no-color.org>).
 pub fn colours_are_welcome() -> bool {
     std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty())
 }

@@ -1,4 +1,4 @@
-//! Folders for the time of one command, where the system keeps such.
+//! Temporary directories that last for one command.
 
 use std::fs::File;
 use std::os::unix::fs::MetadataExt;
@@ -12,25 +12,25 @@ use crate::error::RuntimeError;
 use crate::failure::{Failure, cannot, failed};
 use crate::system;
 
-/// What their names begin with.
+/// The prefix of their names.
 const PREFIX: &str = "vaultyard.";
-/// A folder that is younger may have been made and not be held yet.
+/// The age below which a directory may not have been locked yet.
 const YOUNG: Duration = Duration::from_secs(60);
 
-/// A folder that goes when this is dropped. Who is killed leaves it, and the next one to make such a folder removes it.
+/// A directory that is removed on drop. One left by a killed process is removed when the next is created.
 pub struct TemporaryFolder {
     folder: TempDir,
-    /// Says that somebody uses it.
+    /// The lock that marks it as in use.
     _held: File,
 }
 
 impl TemporaryFolder {
-    /// A new one.
+    /// Creates a temporary directory.
     ///
     /// # Errors
-    /// The file system's.
+    /// Fails on a file system error.
     pub fn make() -> Result<Self, Failure> {
-        // An empty variable would be the present folder.
+        // An empty variable would mean the current directory.
         let place = system::variable("TMPDIR").map_or_else(|| PathBuf::from("/tmp"), PathBuf::from);
         Self::make_in(&place, SystemTime::now())
     }
@@ -46,22 +46,22 @@ impl TemporaryFolder {
         made.map_err(|error| failed(RuntimeError::NoTemporaryFolder { place, error }))
     }
 
-    /// Where it is.
+    /// Returns its path.
     pub fn path(&self) -> &Path {
         self.folder.path()
     }
 
-    /// Removes it with all that is in it.
+    /// Removes it recursively.
     ///
     /// # Errors
-    /// The file system's.
+    /// Fails on a file system error.
     pub fn remove(self) -> Result<(), Failure> {
         let place = self.path().to_owned();
         self.folder.close().map_err(cannot("remove", place))
     }
 }
 
-/// Removes the folders of programs of this user that were killed. What cannot be removed stays: nobody needs it gone now.
+/// Removes the directories left by this user's killed processes, ignoring errors.
 fn remove_left(place: &Path, now: SystemTime) {
     for entry in std::fs::read_dir(place).into_iter().flatten().flatten() {
         let ours = entry.file_name().to_str().is_some_and(|name| name.starts_with(PREFIX));
@@ -69,7 +69,7 @@ fn remove_left(place: &Path, now: SystemTime) {
             let seen = entry.metadata().ok()?;
             let old = now.duration_since(seen.modified().ok()?).is_ok_and(|age| age >= YOUNG);
             let left = seen.is_dir() && seen.uid() == geteuid().as_raw() && old;
-            // Held until it is gone, so that two programs do not remove it at once.
+            // Hold the lock during removal, so that two processes do not remove it at once.
             let held = File::open(entry.path()).ok().filter(|_| left)?;
             held.try_lock().ok().map(|()| held)
         };

@@ -1,9 +1,8 @@
-//! How clients waited while servers were changed, in words.
+//! Summarises the requests that were held while servers were replaced.
 
 use vaultyard_api::Waits;
 
-/// What clients noticed since the proxies had held so many requests; `None` where that is not known, since one of them
-/// has begun to count anew.
+/// Describes the requests held since each proxy's earlier count. Returns `None` if a proxy's counter was reset.
 pub fn said(proxies: impl IntoIterator<Item = (u64, Waits)>) -> Option<String> {
     let (mut held, mut longest) = (0, 0_f64);
     for (before, now) in proxies {

@@ -1,4 +1,4 @@
-//! Images held against a policy, and the way out for one that is refused.
+//! Checks images against a policy, and finds an allowed replacement for a rejected one.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -19,27 +19,27 @@ use super::known_to_google;
 use crate::failure::{Failure, bad_input, failed};
 use crate::progress::Progress;
 
-/// For so long a refusal waits for the name of a better image.
+/// The timeout for finding a replacement image.
 const SEARCH: Duration = Duration::from_secs(120);
 
-/// What an image holds.
+/// The inventory of an image.
 #[derive(Clone)]
 pub struct Listed {
-    /// Where its name has led: to an index, if it is for several platforms.
+    /// The resolved digest: that of the index for a multi-platform image.
     pub digest: Digest,
-    /// For each platform.
+    /// The inventory of each platform.
     pub platforms: Arc<[Examined]>,
 }
 
-/// The images that were read. What a digest names cannot change, so none is read twice.
+/// A cache of inventories by digest.
 #[derive(Default)]
 pub struct Inventories(BTreeMap<Digest, Arc<[Examined]>>);
 
 impl Inventories {
-    /// What this one holds.
+    /// Returns the inventory of an image.
     ///
     /// # Errors
-    /// It cannot be read.
+    /// Fails if the image cannot be read.
     pub async fn of(&mut self, image: &Image) -> Result<Listed, Failure> {
         let digest = match &image.version {
             Some(Version::Digest(digest) | Version::Tag(_, Some(digest))) => *digest,
@@ -55,9 +55,9 @@ impl Inventories {
     }
 }
 
-/// An image that the policy allows, in the place of one that it refuses.
+/// An allowed image that can replace a rejected one.
 pub struct Fixed {
-    /// Of the software in it.
+    /// The server version in the image.
     pub version: vaultyard_model::Version,
     /// `REPOSITORY@sha256:DIGEST`
     pub image: String,
@@ -69,7 +69,7 @@ impl std::fmt::Display for Fixed {
     }
 }
 
-/// A policy with all that it judges by, at one moment.
+/// A policy and its inputs at one point in time.
 pub struct Gate<'a> {
     policy: &'a ImagePolicy,
     papers: Papers,
@@ -79,10 +79,10 @@ pub struct Gate<'a> {
 }
 
 impl<'a> Gate<'a> {
-    /// With the advisories in this folder.
+    /// Loads the policy's files, and uses the advisories in this directory.
     ///
     /// # Errors
-    /// A file that the policy names cannot be used.
+    /// Fails if a file that the policy refers to cannot be used.
     pub fn open(
         policy: &'a ImagePolicy,
         advisories: &Path,
@@ -93,11 +93,11 @@ impl<'a> Gate<'a> {
         Ok(Self { policy, papers, database: Database::at(advisories), now, progress })
     }
 
-    /// The verdict on the first platform that is refused, else on the last one: pods may run on any of them. The image lies in `store`
-    /// with its signatures; Google may know more of it at its `origin`.
+    /// Returns the verdict for the first rejected platform, or else the last: pods may run on any of them. The image
+    /// and its signatures are in `store`. Google may have further findings for its `origin`.
     ///
     /// # Errors
-    /// Advisories or signatures cannot be read, or the image is for no platform.
+    /// Fails if advisories or signatures cannot be read, or the image has no platform.
     pub async fn judge(
         &self,
         listed: &Listed,
@@ -118,8 +118,8 @@ impl<'a> Gate<'a> {
         last.ok_or_else(|| failed(NoPlatform(format!("{}@{}", store.place(), listed.digest))))
     }
 
-    /// Looks among the tags of these repositories for a release that the policy allows. What goes wrong on the way is no news: the
-    /// image is refused anyway.
+    /// Searches the tags of these repositories for a release that the policy allows. Errors are ignored, because the
+    /// image is rejected either way.
     pub async fn fixed(
         &self,
         (listed, verdict): (&Listed, &Verdict),
@@ -132,7 +132,7 @@ impl<'a> Gate<'a> {
                 let Store::Registry(repository) = store else { continue };
                 let tags = repository.tags().await.unwrap_or_default();
                 for (version, tag) in fix::candidates(tags, &least) {
-                    self.progress.waiting(format!("looking at the image {}:{tag}", store.place()));
+                    self.progress.waiting(format!("checking the image {}:{tag}", store.place()));
                     let image =
                         Image { store: store.clone(), version: Some(Version::Tag(tag, None)) };
                     let Ok(other) = inventories.of(&image).await else { continue };
@@ -149,5 +149,5 @@ impl<'a> Gate<'a> {
 }
 
 #[derive(Debug, thiserror::Error)]
-#[error("{0} holds no image for any platform")]
+#[error("{0} has no image for any platform")]
 struct NoPlatform(String);

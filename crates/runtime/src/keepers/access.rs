@@ -1,5 +1,5 @@
-//! Sets up logins with the first root token and revokes it. Afterwards it reports whether the logins
-//! still work, and whether a root token that was generated from the stored keys is still valid.
+//! Sets up auth methods with the first root token and revokes it. Afterwards it reports whether logins still work,
+//! and whether a root token that was generated from the stored keys is still valid.
 
 mod damage;
 
@@ -26,16 +26,16 @@ use vaultyard_vault::{Client, Session};
 use self::damage::Damage;
 use crate::faults;
 
-/// Between two looks, which cost next to nothing, while somebody else has to do something first.
+/// The poll interval while waiting for another component. These polls are very cheap.
 const SOON: Duration = Duration::from_millis(5);
-/// Between two looks while a server leads that somebody else takes care of.
+/// The poll interval while another instance is responsible for the leader.
 const ELSEWHERE: Duration = Duration::from_millis(200);
-/// Between two looks whether a root token lives.
+/// The interval between checks for a live root token.
 const CALM: Duration = Duration::from_secs(2);
 /// A server that joined becomes a voter this soon, instead of after ten seconds.
 const STABILIZATION_TIME: &str = "1s";
 
-/// Returns what is set up in a cluster on one machine. `built_in` is whether no file declares it.
+/// Returns the access settings of a local cluster. `built_in` is whether it uses the built-in document.
 pub fn settings(cluster: &Cluster, built_in: bool, client_authorities: &str) -> Settings {
     Settings {
         audit_file: (!cluster.servers.software.declares_audit()).then(|| AUDIT_FILE.to_owned()),
@@ -47,7 +47,7 @@ pub fn settings(cluster: &Cluster, built_in: bool, client_authorities: &str) -> 
     }
 }
 
-/// One server, asked in every way that setting up access needs.
+/// The clients for one server that access setup needs.
 pub struct Ways {
     /// With Vaultyard's certificate.
     pub vaultyard: Arc<Client>,
@@ -58,7 +58,7 @@ pub struct Ways {
 }
 
 impl Ways {
-    /// Returns this server as the leader that access is set up at.
+    /// Returns these clients as the leader on which to set up access.
     pub fn leader(&self) -> Leader<'_> {
         Leader {
             vaultyard: &self.vaultyard,
@@ -68,50 +68,50 @@ impl Ways {
     }
 }
 
-/// What access to a cluster is kept with.
+/// The dependencies of [`AccessKeeper`].
 pub struct Parts {
     /// The cluster.
     pub cluster: ClusterName,
-    /// What its servers are.
+    /// The server software.
     pub software: Software,
-    /// What is set up.
+    /// The settings to apply.
     pub settings: Settings,
-    /// Where the keys are.
+    /// The key store.
     pub store: Arc<dyn KeyStore>,
-    /// What opens them.
+    /// The key encryption.
     pub encryption: Arc<dyn KeyEncryption>,
-    /// Which root tokens were made.
+    /// The record of generated root tokens.
     pub record: RootRecord,
-    /// The servers that can be asked. While another one leads, nothing is done.
+    /// The reachable servers. Nothing is done while any other server is the leader.
     pub ways: watch::Receiver<Arc<BTreeMap<ServerName, Ways>>>,
     /// Vaultyard's own login.
     pub session: Arc<Session>,
-    /// Who leads.
+    /// The latest observation, which identifies the leader.
     pub observed: watch::Receiver<Option<Observed>>,
-    /// Says that a root token lives, for `status`.
+    /// Reports a live root token to `status`.
     pub root_token: watch::Sender<Option<String>>,
 }
 
-/// The keeper of access to a cluster.
+/// The reconciler for access to a cluster.
 pub struct AccessKeeper {
     parts: Parts,
-    /// What is set up, once the keys are there.
+    /// The setup state, once the keys are loaded.
     access: Option<Access>,
     established: bool,
     damage: Damage,
 }
 
 impl AccessKeeper {
-    /// A keeper that has done nothing yet.
+    /// Creates the reconciler.
     pub fn new(parts: Parts) -> Self {
         Self { parts, access: None, established: false, damage: Damage::default() }
     }
 
-    /// Sets up, or goes on setting up.
+    /// Starts or resumes the setup.
     async fn set_up(&mut self, now: Timestamp) -> Round {
         let leader = self.parts.observed.borrow().as_ref().and_then(Observed::leader).cloned();
         let Some(leader) = leader else {
-            return waits("logins are set up as soon as a server leads", SOON);
+            return waits("waiting for a leader before setting up auth methods", SOON);
         };
         let all = self.parts.ways.borrow().clone();
         let Some(ways) = all.get(&leader) else {
@@ -127,7 +127,7 @@ impl AccessKeeper {
                     self.access = Some(access);
                 }
                 Err(LoadError::NoKeys { .. }) => {
-                    return waits("logins are set up as soon as the cluster is initialised", SOON);
+                    return waits("waiting for initialisation before setting up auth methods", SOON);
                 }
                 Err(LoadError::Store { error, .. }) if error.is_retryable() => {
                     return waits(&error.to_string(), CALM);
@@ -138,7 +138,7 @@ impl AccessKeeper {
                 }
             }
         }
-        let Some(access) = self.access.as_mut() else { return waits("it begins anew", SOON) };
+        let Some(access) = self.access.as_mut() else { return waits("restarting the setup", SOON) };
         let round = access.round(ways.leader(), now).await;
         self.established = round.established.is_some();
         // Without the first root token, a step cannot create what an earlier one left missing.
@@ -149,13 +149,13 @@ impl AccessKeeper {
             false => None,
         };
         if let Some(Reason::Failed { step: Step::ProveLogins | Step::Sweep, .. }) = &round.held {
-            // The root token was refused, and so were the logins: were these the right keys?
+            // Both the root token and the logins were rejected, so reload the keys.
             self.access = None;
         }
         let reason = match (self.established, round.held) {
             (true, _) => None,
             (false, Some(reason)) => Some(reason.to_string()),
-            (false, None) => Some("logins are being set up and tested".to_owned()),
+            (false, None) => Some("setting up and testing auth methods".to_owned()),
         };
         let next = match (self.established, &damage) {
             (true, _) => Duration::ZERO,
@@ -169,7 +169,7 @@ impl AccessKeeper {
         Round { did: round.did.map(|step| step.name()), waiting, next }
     }
 
-    /// Returns what the logins lack, if the leader is a server that this keeper can ask.
+    /// Returns what the auth methods are missing, if this reconciler can reach the leader.
     async fn look_for_damage(&mut self, now: Timestamp) -> Option<Waiting> {
         let (leader, refused) = {
             let observed = self.parts.observed.borrow();
@@ -180,7 +180,7 @@ impl AccessKeeper {
         self.damage.check(all.get(&leader)?, &self.parts.settings, refused, now).await
     }
 
-    /// Whether a root token lives that was made from the shares, or by one of those.
+    /// Describes the live root tokens that were generated from the shares or created by such a token.
     async fn look_for_root(&self) -> Result<Option<String>, String> {
         let tokens = self.parts.record.tokens().map_err(|error| error.to_string())?;
         if tokens.is_empty() {
@@ -209,7 +209,7 @@ impl AccessKeeper {
             (format!("{count} root tokens are valid"), "them")
         };
         Ok(Some(format!(
-            "{what} that was made by generate-root (accessor {}); revoke {them} with \
+            "{what}, created by generate-root (accessor {}); revoke {them} with \
              `{} token revoke -accessor ACCESSOR`",
             living.join(", "),
             self.parts.software.program()
@@ -228,7 +228,7 @@ impl Keeper for AccessKeeper {
         if !self.established {
             return self.set_up(now).await;
         }
-        // While nobody can be asked, what was known before stands.
+        // Keep the previous result if the leader cannot be reached.
         if let Ok(found) = self.look_for_root().await {
             self.parts.root_token.send_if_modified(|known| {
                 let changed = *known != found;

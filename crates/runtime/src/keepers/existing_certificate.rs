@@ -1,4 +1,4 @@
-//! Has clients see the certificate that somebody else renews, and each new one of it.
+//! Serves an externally managed certificate and picks up its renewals.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,37 +10,37 @@ use vaultyard_certificates::inspect::San;
 use vaultyard_model::DnsName;
 use vaultyard_model::port::keeper::{Keeper, Round, Waiting};
 
-/// Between two looks: whoever renews it does so weeks before its end.
+/// The poll interval. Renewals happen weeks before expiry.
 const CALM: Duration = Duration::from_secs(10);
-/// The same while clients do not see it.
+/// The poll interval while the certificate is not served.
 const BUSY: Duration = Duration::from_secs(1);
 
-/// Where the certificate lies, and who shows it.
+/// The source of the certificate, and the component that serves it.
 #[async_trait]
 pub trait Existing: Send + Sync {
-    /// Where it lies, for people.
+    /// Describes the source for messages.
     fn describe(&self) -> String;
 
-    /// What lies there now: the certificate and its issuers (PEM).
+    /// Returns the current certificate chain as PEM.
     ///
     /// # Errors
-    /// Why it cannot be read.
+    /// Returns why it cannot be read.
     async fn chain(&self) -> Result<Option<String>, String>;
 
-    /// Has it shown to clients, and looks whether they see it.
+    /// Installs the certificate and checks that it is served.
     ///
     /// # Errors
-    /// Where they do not, and what they see instead.
+    /// Returns where it is not served, and what is served instead.
     async fn shown(&self, chain: &str, certificate: &Certificate) -> Result<(), String>;
 }
 
-/// See above.
+/// The reconciler for an externally managed certificate.
 pub struct ExistingCertificate {
-    /// The name by which clients come.
+    /// The host name that clients connect to.
     pub host: DnsName,
     /// The certificate.
     pub of: Arc<dyn Existing>,
-    /// What was served last, for `status`.
+    /// The last served certificate, for `status`.
     pub served: Option<String>,
 }
 
@@ -68,14 +68,14 @@ impl ExistingCertificate {
         let certificate = certificate.map_err(|error| stuck(error.to_string()))?;
         if !is_for(&certificate, &self.host) {
             let names: Vec<_> = certificate.sans.iter().map(ToString::to_string).collect();
-            return Err(stuck(format!("it is for {}, not for {}", names.join(", "), self.host)));
+            return Err(stuck(format!("the certificate is for {}, not for {}", names.join(", "), self.host)));
         }
         if certificate.not_after <= now {
-            return Err(stuck(format!("it ended at {}; renew it", certificate.not_after)));
+            return Err(stuck(format!("the certificate expired at {}; renew it", certificate.not_after)));
         }
         if now < certificate.not_before {
             let reason = format!(
-                "{place}: it is not valid before {}, and is served from then on",
+                "{place}: the certificate is not valid before {}, and will be served from then on",
                 certificate.not_before
             );
             return Err(Waiting { reason, stuck: false });
@@ -88,7 +88,7 @@ impl ExistingCertificate {
     }
 }
 
-/// Whether it is for this name: by the name itself, or by a wildcard in place of its first part.
+/// Returns whether the certificate covers `host`, exactly or with a wildcard for the first label.
 fn is_for(certificate: &Certificate, host: &DnsName) -> bool {
     let wildcard = host.as_str().split_once('.').map(|(_, rest)| format!("*.{rest}"));
     certificate.sans.iter().any(|san| match san {

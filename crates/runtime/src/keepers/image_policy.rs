@@ -1,5 +1,5 @@
-//! Holds the server's program against the policy for images, again whenever the advisories change. Nothing is ever stopped for it:
-//! that is for a person to decide.
+//! Checks the server binary against the image policy whenever the advisories change. A violation never stops a server:
+//! that is the operator's decision.
 
 mod words;
 
@@ -23,29 +23,29 @@ use vaultyard_model::{Cluster, Version, chain};
 
 use crate::failure::{Failure, cannot, failed};
 
-/// Between two looks whether advisories have changed.
+/// The interval between checks for changed advisories.
 const CALM: Duration = Duration::from_secs(60);
-/// The same until a server has been started.
+/// The poll interval until a server has been started.
 const SOON: Duration = Duration::from_secs(1);
 
-/// The programs that servers were last started with, and their versions.
+/// Returns the binaries that servers were last started with, and their versions.
 pub type Programs = Box<dyn Fn() -> Result<BTreeMap<PathBuf, Version>, String> + Send + Sync>;
 
-/// The keeper.
+/// The reconciler for the image policy.
 pub struct ImagePolicyKeeper {
     cluster: watch::Receiver<Cluster>,
     programs: Programs,
-    /// Where the advisories are; `None`: nobody says.
+    /// The advisories directory, if known.
     folder: Option<PathBuf>,
-    /// What programs are made of, so that each is read once.
+    /// A cache of the binaries' inventories.
     listed: BTreeMap<Stamp, Arc<Inventory>>,
     judged: Option<Judged>,
 }
 
-/// A file as it was when it was read.
+/// A file's path, size and modification time.
 type Stamp = (PathBuf, u64, SystemTime);
 
-/// What a verdict depends on.
+/// The inputs of a verdict.
 #[derive(PartialEq)]
 struct Basis {
     policy: ImagePolicy,
@@ -55,13 +55,13 @@ struct Basis {
 
 struct Judged {
     of: Basis,
-    /// When it can change by itself.
+    /// When the verdict can change even if its inputs do not.
     again: Option<Timestamp>,
     told: Result<String, Waiting>,
 }
 
 impl ImagePolicyKeeper {
-    /// Nothing was looked at yet.
+    /// Creates the reconciler.
     pub fn new(
         cluster: watch::Receiver<Cluster>,
         programs: Programs,
@@ -84,7 +84,7 @@ impl ImagePolicyKeeper {
         if programs.is_empty() {
             return Err(words::unknown("no server has been started yet".to_owned()));
         }
-        // What is not there has no stamp, and is told of by who reads it.
+        // A missing file has no stamp. The error is reported when it is read.
         let named = policy.statements.iter().chain(programs.keys()).cloned();
         let files = advisories(&folder).into_iter().chain(named);
         let files = files.filter_map(|path| stamp(&path)).collect();
@@ -99,7 +99,7 @@ impl ImagePolicyKeeper {
             tokio::task::spawn_blocking(work).await.map_err(|it| words::unknown(it.to_string()))?;
         self.listed = listed;
         let (again, told) = match verdicts {
-            // Who may read a file can change without a trace in it.
+            // Permissions can change without changing the stamp.
             Err(why) => (Some(now), Err(words::unknown(why))),
             Ok(verdicts) => {
                 let again = verdicts.iter().filter_map(|(_, verdict)| verdict.again).min();
@@ -114,7 +114,7 @@ impl ImagePolicyKeeper {
 type Listed = BTreeMap<Stamp, Arc<Inventory>>;
 type Verdicts = Vec<(Version, Verdict)>;
 
-/// Reads files for up to some seconds. What was listed before and runs no more is forgotten.
+/// Evaluates all binaries, blocking for up to a few seconds. Drops cached inventories that are not in use.
 fn judge(
     of: Basis,
     folder: &Path,
@@ -124,7 +124,7 @@ fn judge(
     let (database, mut listed) = (Database::at(folder), Listed::new());
     let mut one = |path: &PathBuf, version: &Version| {
         let wrong = |why: &dyn std::fmt::Display| format!("{}: {why}", path.display());
-        let stamp = stamp(path).ok_or_else(|| wrong(&"it cannot be read"))?;
+        let stamp = stamp(path).ok_or_else(|| wrong(&"cannot read the file"))?;
         let inventory = match before.remove(&stamp) {
             Some(known) => known,
             None => Arc::new(list(path, stamp.1, version).map_err(|why| wrong(&why))?),
@@ -137,10 +137,10 @@ fn judge(
     (of, listed, verdicts)
 }
 
-/// Lists and judges one program, once.
+/// Evaluates one binary against the policy, without caching.
 ///
 /// # Errors
-/// It or the advisories cannot be read.
+/// Fails if the binary or the advisories cannot be read.
 pub fn judge_program(
     path: &Path,
     version: &Version,
@@ -158,11 +158,11 @@ fn list(path: &Path, size: u64, version: &Version) -> Result<Inventory, String> 
     let file = File::open(path).map_err(|error| error.to_string())?;
     let inventory = read_program(&path.to_string_lossy(), size, file);
     let mut inventory = inventory.map_err(|error| error.to_string())?;
-    // HashiCorp's programs do not say their version themselves.
+    // HashiCorp's binaries do not record their own version.
     inventory.take_version(&version.to_string());
     if inventory.packages.is_empty() {
-        let why = inventory.unread.first().map_or("it is no program in Go", |(_, why)| why);
-        return Err(format!("it does not say what it was built of ({why})"));
+        let why = inventory.unread.first().map_or("not a Go binary", |(_, why)| why);
+        return Err(format!("the binary has no build information ({why})"));
     }
     Ok(inventory)
 }
@@ -172,7 +172,7 @@ fn stamp(path: &Path) -> Option<Stamp> {
     Some((path.to_owned(), metadata.len(), metadata.modified().ok()?))
 }
 
-/// The files with advisories in this folder, sorted.
+/// Returns the advisory files in this directory, sorted.
 fn advisories(folder: &Path) -> Vec<PathBuf> {
     let entries = fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path());
     let mut all: Vec<_> =
@@ -196,7 +196,7 @@ impl Keeper for ImagePolicyKeeper {
     fn found(&self) -> Option<String> {
         match &self.judged {
             Some(judged) => judged.told.as_ref().ok().cloned(),
-            None => Some("the document has no policy for images any more".to_owned()),
+            None => Some("the document no longer has an image policy".to_owned()),
         }
     }
 }

@@ -1,5 +1,5 @@
-//! Looks again and again whether the keys still lie where they are kept and can be opened. Servers that
-//! are unsealed do not need them, so nobody else would notice before the first one stays sealed.
+//! Periodically checks that the keys are still stored and can be decrypted. Unsealed servers do not need them, so a
+//! loss would otherwise go unnoticed until a server restarts.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,43 +17,43 @@ use vaultyard_model::port::custody::{KeyEncryption, KeyStore};
 use vaultyard_model::port::keeper::{Keeper, Round, Waiting};
 use vaultyard_model::{ClusterName, ServerName};
 
-/// How often it is looked while all is well, and while it is not. A look is four requests to the API
-/// server, or three to a store and two to a KMS that may cost something.
+/// The check intervals while healthy and while failing. A check costs four API server requests, or three store
+/// requests and two possibly billed KMS requests.
 const EVERY: SignedDuration = SignedDuration::from_secs(600);
 const AGAIN: SignedDuration = SignedDuration::from_secs(5);
-/// How soon it is looked again whether anything is due.
+/// The interval between polls for a due check.
 const LOOK: Duration = Duration::from_secs(1);
-/// How long one look may take.
+/// The timeout of one check.
 const DEADLINE: Duration = Duration::from_secs(30);
 
-/// Where the keys are, and whose.
+/// The dependencies of [`KeyCheck`].
 pub struct Parts {
     /// The cluster.
     pub cluster: ClusterName,
-    /// Where the keys are.
+    /// The key store.
     pub store: Arc<dyn KeyStore>,
-    /// What opens them.
+    /// The key encryption.
     pub encryption: Arc<dyn KeyEncryption>,
     /// Randomness.
     pub random: Arc<dyn Random>,
-    /// Only while this one leads is it this program's to look; whoever leads, where there is only one program.
+    /// The server that must be the leader for this instance to check; `None` if there is only one instance.
     pub server: Option<ServerName>,
-    /// What the watcher has seen.
+    /// The watcher's latest observation.
     pub observed: watch::Receiver<Option<Observed>>,
 }
 
-/// The keeper.
+/// The reconciler that checks the stored keys.
 pub struct KeyCheck {
     parts: Parts,
     looked: Option<Timestamp>,
-    /// What they are; `None` until they were found.
+    /// The header of the keys; `None` until they are loaded.
     keys: Option<Header>,
-    /// Why a server that ends now would stay sealed.
+    /// Why a restarted server would stay sealed.
     lacks: Option<String>,
 }
 
 impl KeyCheck {
-    /// Has not looked yet.
+    /// Creates the reconciler.
     pub fn new(parts: Parts) -> Self {
         Self { parts, looked: None, keys: None, lacks: None }
     }
@@ -63,8 +63,7 @@ impl KeyCheck {
         self.looked.is_none_or(|looked| now.duration_since(looked).abs() >= pause)
     }
 
-    /// What is wrong with the keys for good. A store or a KMS that is away for a while says nothing of
-    /// them.
+    /// Returns a permanent problem with the keys. A temporary store or KMS outage does not count.
     async fn look(&mut self) -> Option<String> {
         let Self { parts: Parts { cluster, store, encryption, random, .. }, keys, .. } = self;
         let look = async {
@@ -76,7 +75,7 @@ impl KeyCheck {
                 Ok(loaded) => *keys = Some(loaded.header),
                 Err(error) => return (!error.is_retryable()).then(|| error.to_string()),
             }
-            // Also that the key that opens them stands where it is kept, and not in memory alone.
+            // Also check that the key-encryption key is still stored, not just cached.
             let probed = probe::encryption(&**encryption, &**random).await.err()?;
             (!probed.is_retryable()).then(|| probed.to_string())
         };
@@ -94,7 +93,7 @@ impl Keeper for KeyCheck {
         } else if self.is_due(now) {
             let lacks = self.look().await;
             if let Some(lacks) = lacks.as_ref().filter(|_| lacks != self.lacks) {
-                warn!("the keys: {lacks}");
+                warn!("cannot use the stored keys: {lacks}");
             }
             (self.looked, self.lacks) = (Some(now), lacks);
         }
@@ -106,7 +105,7 @@ impl Keeper for KeyCheck {
 
 fn sentence(lacks: &str) -> String {
     format!(
-        "the keys: {lacks}. Running servers continue; a server that restarts stays sealed, so restart nothing before the keys are restored"
+        "cannot use the stored keys: {lacks}. Running servers continue, but a restarted server stays sealed, so restart nothing until the keys are restored"
     )
 }
 

@@ -1,4 +1,4 @@
-//! Keeps the cluster's names at a DNS provider, and looks whether every server that answers for the zone has them.
+//! Reconciles the cluster's DNS records at a provider, and checks that every authoritative server returns them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -19,70 +19,70 @@ use vaultyard_model::port::zone::{DnsZone, RecordKind, RecordName, RecordSet, Zo
 
 use super::After;
 
-/// Between two looks while all is well: a question for the zone's serial number, and one for each record.
+/// The poll interval while healthy. A poll queries the zone's serial number and each record.
 const CALM: Duration = Duration::from_secs(30);
-/// The same while something is not as it should be.
+/// The poll interval while something is wrong.
 const BUSY: Duration = Duration::from_secs(5);
-/// How long servers may take to hand a record on to each other before that is told.
+/// How long a record may take to propagate before it is reported.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// How many records are told of, those that are wrong first.
+/// The maximum number of records to report, failing ones first.
 const MOST_TOLD: usize = 200;
-/// How many records are asked for at once.
+/// The number of concurrent record queries.
 const AT_ONCE: usize = 16;
 
-/// What is to be in the zone.
+/// The desired content of the zone.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Desired {
     /// The records.
     pub records: Vec<Wanted>,
-    /// Why not all of them are known: then nothing is deleted.
+    /// Why the list is incomplete. Nothing is deleted while this is set.
     pub lacks: Option<String>,
     /// Whether the cluster is being destroyed, so that its records are left to a successor.
     pub leaving: bool,
 }
 
-/// See above.
+/// The reconciler for DNS records.
 pub struct Names {
     /// The zone.
     pub zone: Arc<dyn DnsZone>,
-    /// Who answers for it.
+    /// Its authoritative servers.
     pub servers: NameServers,
-    /// What is to be there.
+    /// The desired records.
     pub desired: watch::Receiver<Desired>,
-    /// The cluster's own name. Only what is wrong with that is a matter of the cluster.
+    /// The cluster's host name. Only problems with this name affect the cluster's status.
     pub host: RecordName,
-    /// Who we are.
+    /// The owner id.
     pub owner: String,
-    /// Which of the clusters with that owner id we are.
+    /// This cluster's instance among those with that owner id.
     pub instance: Instance,
-    /// Which changes are made.
+    /// The kinds of change that are allowed.
     pub policy: DnsPolicy,
-    /// Where ownership records lie.
+    /// The naming scheme of ownership records.
     pub naming: Naming,
-    /// The deletions that a person has approved, by their hash.
+    /// The hash of the deletions that the user approved.
     pub approved: watch::Receiver<Option<String>>,
-    /// What must be well before the cluster's name leads here.
+    /// The precondition for publishing the host name.
     pub after: After,
-    /// How each name is.
+    /// Publishes the state of each record.
     pub told: watch::Sender<Vec<Record>>,
-    /// What was found last.
+    /// The results of the previous round.
     pub before: Before,
 }
 
-/// What a round remembers of the one before, so that it asks only for what may have changed.
+/// The results of the previous round, which avoid repeating unchanged queries.
 #[derive(Default)]
 pub struct Before {
-    /// What was right when it was asked for last.
+    /// The records that were correct when last queried.
     right: BTreeMap<(RecordName, RecordKind), Record>,
-    /// How it was when nothing was left to do.
+    /// The state when there was last nothing to do.
     calm: Option<Calm>,
 }
 
 struct Calm {
     found: Arc<[RecordSet]>,
     approved: Option<String>,
-    /// The records of the cluster's own name, and what was answered.
+    /// The records of the host name, with their answers.
     own: Vec<(Wanted, Record)>,
 }
 
@@ -115,8 +115,8 @@ impl Keeper for Names {
 }
 
 impl Names {
-    /// Whether all is as it was when nothing was left to do: what is wanted, the zone, and what is answered to the cluster's own
-    /// name.
+    /// Returns whether the desired records, the zone and the answers for the host name are unchanged since there was
+    /// last nothing to do.
     async fn is_calm(&mut self, found: &Arc<[RecordSet]>) -> bool {
         let lacks = self.after.lacks().is_some();
         let Some(calm) = &self.before.calm else { return false };
@@ -135,7 +135,7 @@ impl Names {
         true
     }
 
-    /// Brings the zone up to date and looks who answers what: a row for each record, also when that fails.
+    /// Updates the zone and queries its servers. Adds a row for each record, even on failure.
     async fn keep(
         &mut self,
         found: Result<Arc<[RecordSet]>, ZoneError>,
@@ -149,7 +149,7 @@ impl Names {
             let own = records.extract_if(.., |one| is_own(one));
             rows.extend(own.map(|one| row(&one, None, Err(early.reason.clone()))));
         }
-        // What is not known, or not yet to be there, is no word that something is to go.
+        // Do not delete records while the desired set is incomplete.
         let policy = match self.policy {
             DnsPolicy::Sync if waiting.is_some() => DnsPolicy::UpsertOnly,
             policy => policy,
@@ -159,7 +159,7 @@ impl Names {
             Err(error) => {
                 let all = records.iter().map(|one| row(one, None, Err(error.to_string())));
                 rows.extend(all);
-                // It may still be there, though it is to go.
+                // The record may still exist although it should be deleted.
                 if rows.iter().all(|row| row.name != self.host.as_str()) {
                     rows.push(unwanted(&self.host, RecordKind::A, None, error.to_string()));
                 }
@@ -179,7 +179,7 @@ impl Names {
         let plan = plan(&found, &records, &rules);
         let mut refused = BTreeMap::new();
         for step in &plan.steps {
-            // One that cannot be changed keeps no other waiting.
+            // One failing change does not block the others.
             if let Err(error) = self.zone.change(&step.change).await {
                 refused.extend(step.names().map(|name| (name.clone(), error.clone())));
             }
@@ -202,7 +202,7 @@ impl Names {
             };
             ready.push((one, row, is_own(one) && changed.contains(&one.name)));
         }
-        // A few at once: there may be thousands.
+        // Query in batches: there may be thousands.
         let (mut ready, mut answered) = (ready.into_iter().peekable(), Vec::new());
         while ready.peek().is_some() {
             let few = ready.by_ref().take(AT_ONCE).map(|(one, row, patience)| match row {
@@ -236,11 +236,11 @@ impl Names {
             self.before.calm = Some(Calm { found: found.clone(), approved: approved.clone(), own });
         }
         rows.extend(answered);
-        // What nobody wants any more and yet stays.
+        // Report records that are not desired but remain.
         let wanted: BTreeSet<_> = records.iter().map(|one| &one.name).collect();
         for held in plan.withheld.iter().filter(|held| !wanted.contains(&held.name)) {
             rows.push(unwanted(&held.name, held.kind, Some(owner.clone()), held.why.clone()));
-            // What the policy never deletes is no reason to wait.
+            // Do not wait for records that the policy never deletes.
             if plan.waits_for.is_some() {
                 waiting = waiting.or(Some(Waiting { reason: held.why.clone(), stuck: true }));
             }
@@ -253,8 +253,7 @@ impl Names {
     }
 }
 
-/// What each server says, and what is wrong with the first that says something else. With `patience` they are given time to
-/// hand a change on to each other.
+/// Returns each server's answer and the first mismatch. With `patience`, waits for the change to propagate.
 async fn answers(
     servers: &NameServers,
     one: &Wanted,
@@ -281,7 +280,7 @@ async fn answers(
     (answers.into_iter().map(answered).collect(), lacking)
 }
 
-/// How a record is: what its servers answer and what is wrong with that, or why they were not asked.
+/// Builds a record's status from its servers' answers, or from the reason why they were not queried.
 fn row(
     one: &Wanted,
     owner: Option<String>,
@@ -297,7 +296,7 @@ fn row(
     }
 }
 
-/// A record that is to go, and why it stays or may stay.
+/// Builds the status of a record that should be deleted but may remain.
 fn unwanted(name: &RecordName, kind: RecordKind, owner: Option<String>, why: String) -> Record {
     Record {
         name: name.to_string(),

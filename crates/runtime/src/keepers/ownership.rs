@@ -16,13 +16,13 @@ use crate::ownership::Stores;
 /// The time between two checks while all is well, and while it is not.
 const EVERY: SignedDuration = SignedDuration::from_mins(10);
 const AGAIN: SignedDuration = SignedDuration::from_secs(10);
-/// The time between two looks whether a check is due.
+/// The interval between polls for a due check.
 const LOOK: Duration = Duration::from_secs(1);
 
-/// The keeper.
+/// The reconciler for store ownership.
 pub struct OwnershipKeeper {
     stores: watch::Receiver<Arc<Stores>>,
-    /// The server that must lead for this keeper to act; `None` where there is only one keeper.
+    /// The server that must be the leader for this instance to act; `None` if there is only one instance.
     server: Option<ServerName>,
     observed: watch::Receiver<Option<Observed>>,
     /// When the stores were last checked, and what was wrong.
@@ -30,7 +30,7 @@ pub struct OwnershipKeeper {
 }
 
 impl OwnershipKeeper {
-    /// Returns a keeper that has not checked yet.
+    /// Creates the reconciler.
     pub fn new(
         stores: watch::Receiver<Arc<Stores>>,
         server: Option<ServerName>,
@@ -39,7 +39,7 @@ impl OwnershipKeeper {
         Self { stores, server, observed, checked: None }
     }
 
-    /// A cluster that serves has proven that the stored keys are its own.
+    /// A check is due only while the cluster is serving, which shows that the stored keys are its own.
     fn is_due(&self, now: Timestamp) -> bool {
         let observed = self.observed.borrow();
         let Some(seen) = observed.as_ref().filter(|seen| seen.serves()) else { return false };

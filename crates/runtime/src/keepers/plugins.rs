@@ -1,5 +1,5 @@
-//! Keeps the catalog and the mounts as `spec.servers.plugins` says. Only the leader runs plugins for mounts; the next one starts what
-//! they are tuned to, so nothing is changed before every server has the programs.
+//! Reconciles the plugin catalog and mounts with `spec.servers.plugins`. Only the leader runs plugins for mounts, but
+//! any server may be the next leader, so nothing changes until every server has the binaries.
 
 mod steps;
 
@@ -19,49 +19,49 @@ use vaultyard_vault::{Authorised, Client};
 
 pub use self::steps::{PluginError, observe};
 
-/// Between two looks at the [`Situation`], which asks no server.
+/// The poll interval for the [`Situation`], which needs no request.
 const GLANCE: Duration = Duration::from_millis(250);
-/// Between two looks for mounts that were added or removed.
+/// The interval between checks for added or removed mounts.
 const LOOK: Duration = Duration::from_secs(60);
 const AGAIN: Duration = Duration::from_secs(1);
-/// What fails so often in a row is no election.
+/// The number of consecutive failures that an election cannot explain.
 const TRIES: u32 = 30;
 const LOGIN: Duration = Duration::from_secs(5);
 
-/// What the keeper goes by.
+/// The reconciler's inputs.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Situation {
-    /// What the document says.
+    /// The plugins in the document.
     pub declared: Vec<Plugin>,
-    /// Who leads; `None` also where another keeper is beside that server.
+    /// The leader; `None` if there is none, or another instance is responsible for it.
     pub leader: Option<ServerName>,
-    /// Whether every server was started as the document says.
+    /// Whether every server matches the document.
     pub rolled_out: bool,
 }
 
-/// Where the servers run.
+/// The target that runs the servers.
 pub trait Site: Send + Sync {
-    /// How things are; `None` where the cluster has never had a plugin.
+    /// Returns the current inputs, or `None` if the cluster has never had a plugin.
     fn situation(&self) -> Option<Situation>;
 
-    /// This server, asked with the administrator's certificate.
+    /// Returns a client for this server that presents the administrator's certificate.
     fn administrator(&self, server: &ServerName) -> Option<Arc<Client>>;
 }
 
-/// The keeper.
+/// The reconciler for plugins.
 pub struct PluginKeeper<S> {
     site: S,
-    /// In which situation the leader was last asked, and when it is again.
+    /// The inputs of the last check, and when the next is due.
     looked: Option<(Situation, Instant)>,
     waiting: Option<Waiting>,
     found: Option<String>,
     failures: u32,
-    /// Why plugins have failed at a mount under this leader, by their files. Clients would feel each further try.
+    /// Errors of plugins that failed at a mount under this leader, by file. Each retry would disrupt clients.
     given_up: BTreeMap<String, String>,
 }
 
 impl<S: Site> PluginKeeper<S> {
-    /// One that has not looked yet.
+    /// Creates the reconciler.
     pub fn new(site: S) -> Self {
         Self {
             site,
@@ -73,14 +73,14 @@ impl<S: Site> PluginKeeper<S> {
         }
     }
 
-    /// Asks the leader and does what is due; when to ask again.
+    /// Reconciles against the leader, and returns the delay until the next check.
     async fn look(&mut self, now: &Situation) -> Duration {
         let same_leader = self.looked.as_ref().is_some_and(|(then, _)| then.leader == now.leader);
         self.given_up
             .retain(|file, _| same_leader && now.declared.iter().any(|it| it.file() == *file));
         let Some(client) = now.leader.as_ref().and_then(|it| self.site.administrator(it)) else {
             self.waiting =
-                now.declared.first().and(waits("the leader's plugins have not been looked at yet"));
+                now.declared.first().and(waits("the leader's plugins have not been checked yet"));
             return LOOK;
         };
         let kept = async {
@@ -105,10 +105,10 @@ impl<S: Site> PluginKeeper<S> {
         now: &Situation,
     ) -> Result<Option<Waiting>, PluginError> {
         let mut failed = self.given_up.clone();
-        // The last look sees that nothing is left to do.
+        // The last pass confirms that nothing is left to do.
         for _ in 0..3 {
             let seen = match observe(leader).await {
-                // Only the catalog would be tidied, which can wait for a sealed namespace.
+                // Only catalog cleanup remains, which can wait while a namespace is sealed.
                 Err(PluginError::Mounts(_)) if now.declared.is_empty() => return Ok(None),
                 seen => seen?,
             };
@@ -124,7 +124,7 @@ impl<S: Site> PluginKeeper<S> {
                     .map(|reason| Waiting { reason, stuck: true }));
             }
             if !now.rolled_out {
-                return Ok(waits("plugins are registered when every server has them"));
+                return Ok(waits("waiting until every server has the plugins before registering them"));
             }
             for step in due {
                 let Some(refusal) = steps::execute(leader, &step).await? else { continue };
@@ -145,7 +145,7 @@ fn waits(reason: &str) -> Option<Waiting> {
 #[async_trait]
 impl<S: Site> Keeper for PluginKeeper<S> {
     async fn round(&mut self, _: Timestamp) -> Round {
-        // The first plugin comes with a document, which wakes it, or with another pod.
+        // Adding the first plugin changes the document, which wakes this reconciler, or replaces the pod.
         let Some(now) = self.site.situation() else {
             return Round { did: None, waiting: None, next: LOOK };
         };

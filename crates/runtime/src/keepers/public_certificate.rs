@@ -1,4 +1,4 @@
-//! Keeps the certificate of an authority that the world trusts: ordered, renewed in time, and seen by clients.
+//! Orders and renews the publicly trusted certificate, and checks that it is served.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -21,51 +21,51 @@ use vaultyard_model::{DnsName, chain};
 use super::After;
 use super::served_certificate::{self, Shown};
 
-/// Between two looks while all is well.
+/// The poll interval while healthy.
 const CALM: Duration = Duration::from_secs(30);
-/// Between two looks while it is not served yet.
+/// The poll interval while the certificate is not served yet.
 const BUSY: Duration = Duration::from_millis(200);
-/// The longest pause before it is looked again whether an order may be made.
+/// The longest delay before checking again whether an order is allowed.
 const HELD: Duration = Duration::from_secs(60);
 
-/// For how long clients may not see a new certificate until the one before is put back. On Kubernetes it takes minutes to come to them.
+/// How long a new certificate may go unserved before the previous one is restored. Kubernetes takes minutes.
 const UNSEEN: SignedDuration = SignedDuration::from_mins(15);
-/// When another one is ordered then.
+/// The delay before the next order in that case.
 const NEXT_TRY: SignedDuration = SignedDuration::from_hours(6);
 
-/// How long an authority's word about a renewal holds: at least and at most, whatever it says (RFC 9773, section 4.3), and where
-/// it says nothing.
+/// How long renewal information is cached: the minimum and maximum (RFC 9773, section 4.3), and the time if the ACME
+/// server returns none.
 const SOONEST: Duration = Duration::from_secs(60);
 const LATEST: Duration = Duration::from_secs(24 * 3_600);
 const SILENT: Duration = Duration::from_secs(6 * 3_600);
 
-/// Where the certificate lies, and who shows it.
+/// The storage of the certificate, and the component that serves it.
 #[async_trait]
 pub trait PublicStore: Memory {
-    /// What is kept now.
+    /// Returns the stored certificate.
     ///
     /// # Errors
-    /// Why it cannot be read.
+    /// Returns why it cannot be read.
     async fn certificate(&self) -> Result<Option<Issued>, String>;
 
-    /// Keeps another one.
+    /// Stores a new certificate.
     ///
     /// # Errors
-    /// Why it cannot be kept; the one of before is then still there.
+    /// Returns why it cannot be stored. The previous one then remains.
     async fn keep_certificate(&self, issued: &Issued) -> Result<(), String>;
 
-    /// Has it shown to clients, and looks whether they see it.
+    /// Installs the certificate and checks that it is served.
     ///
     /// # Errors
-    /// Where they do not, and what they see instead.
+    /// Returns where it is not served, and what is served instead.
     async fn shown(&self, issued: &Issued, certificate: &Certificate) -> Result<(), String>;
 }
 
-/// Whether clients who come to this address by the host name are shown this certificate. Whether the world believes it
-/// is for clients to say; here it is enough that it comes from its own issuer.
+/// Checks that `address` serves this certificate for `host`. It is verified only against its own issuer: public trust
+/// is for clients to decide.
 ///
 /// # Errors
-/// What they are shown instead.
+/// Returns what is served instead.
 pub async fn is_shown(
     address: SocketAddr,
     host: &DnsName,
@@ -82,51 +82,51 @@ pub async fn is_shown(
     }
 }
 
-/// See above.
+/// The reconciler for the ACME certificate.
 pub struct PublicCertificate {
     /// The names that it must be valid for.
     pub names: Vec<DnsName>,
-    /// The URL of the authority's directory.
+    /// The URL of the ACME directory.
     pub directory: String,
-    /// The authority.
+    /// The ACME client.
     pub acme: Acme,
-    /// How it is shown that the names are ours.
+    /// The challenge type.
     pub challenge: Challenge,
-    /// Where that is shown.
+    /// The challenge responder.
     pub challenges: Arc<dyn Challenges>,
-    /// What is kept.
+    /// The storage of the certificate and the ACME state.
     pub store: Arc<dyn PublicStore>,
-    /// What must be well before the authority is asked.
+    /// The precondition for contacting the ACME server.
     pub after: After,
-    /// What the rounds before have found.
+    /// State from earlier rounds.
     pub found: Found,
 }
 
-/// See [`PublicCertificate::found`].
+/// State that [`PublicCertificate`] carries between rounds.
 #[derive(Default)]
 pub struct Found {
-    /// What was served last, for `status`.
+    /// The last served certificate, for `status`.
     served: Option<String>,
-    /// What the authority has said of the renewal.
+    /// The cached renewal information.
     asked: Option<Asked>,
-    /// What clients saw before the last renewal, until they see the new one.
+    /// The previous certificate, until the new one is served.
     before: Option<Before>,
-    /// Whether `status` says that the first certificate is being ordered.
+    /// Whether `status` has reported that the first certificate is being ordered.
     announced: bool,
 }
 
 /// A certificate that was renewed.
 pub struct Before {
     issued: Issued,
-    /// The serial number of the one in its place, and since when that is there.
+    /// The serial number of its replacement, and when that was stored.
     renewed: (String, Timestamp),
 }
 
-/// What an authority has said of a certificate's renewal.
+/// The ACME server's renewal information for a certificate.
 pub struct Asked {
     serial: String,
     window: Option<(Timestamp, Timestamp)>,
-    /// When it is asked again.
+    /// When to fetch it again.
     until: Timestamp,
 }
 
@@ -146,7 +146,7 @@ impl Keeper for PublicCertificate {
     }
 }
 
-/// Why clients do not see the certificate that they should.
+/// The reason why the right certificate is not served.
 struct Lacking {
     reason: String,
     stuck: bool,
@@ -171,12 +171,12 @@ impl PublicCertificate {
         let Some((issued, certificate)) = kept else {
             // An order can take minutes.
             if self.after.lacks().is_none() && !std::mem::replace(&mut self.found.announced, true) {
-                let reason = format!("the certificate is being ordered from {}", self.directory);
+                let reason = format!("ordering the certificate from {}", self.directory);
                 return Err(Lacking::of(reason, Duration::ZERO));
             }
             return self.order(None, now).await.map(|()| Some("ordered"));
         };
-        // The one of before is shown as long as it lasts, whatever becomes of the next.
+        // Serve the current certificate while it is valid, even if renewal fails.
         let shown = self.show(&issued, &certificate).await;
         match &shown {
             Ok(()) => self.found.before = None,
@@ -188,7 +188,7 @@ impl PublicCertificate {
         }
         let replaces = window.is_some().then_some(issued.chain.as_str());
         let ordered = self.order(replaces, now).await;
-        // Also where clients do not see the new one yet.
+        // Record the renewal even if the new certificate is not served yet.
         if let Ok(Some(new)) = self.store.certificate().await
             && new.chain != issued.chain
             && let Ok(new) = Certificate::from_pem(new.chain.as_bytes())
@@ -198,8 +198,8 @@ impl PublicCertificate {
         ordered.map(|()| Some("ordered"))
     }
 
-    /// Has the certificate of before shown again, when clients have not seen the new one for long: whoever shows it, such as a load
-    /// balancer, may not take it.
+    /// Restores the previous certificate if the new one has gone unserved for too long. A load balancer, for example,
+    /// may have rejected it.
     async fn put_back(
         &mut self,
         certificate: &Certificate,
@@ -212,7 +212,7 @@ impl PublicCertificate {
         };
         let Some(Before { issued, .. }) = self.found.before.take_if(is_late) else { return Ok(()) };
         let reason =
-            format!("clients never saw the new certificate, and the one before is back: {why}");
+            format!("the new certificate was never served, so the previous one was restored: {why}");
         tracing::warn!("{reason}");
         let failed = |why: String| Lacking::of(why, HELD);
         let until = now + NEXT_TRY;
@@ -222,7 +222,7 @@ impl PublicCertificate {
         Err(failed(reason))
     }
 
-    /// The time that the authority names for the renewal, asked for anew when that is over.
+    /// Returns the renewal window that the ACME server suggests, fetching it again once the cached one expires.
     async fn window(
         &mut self,
         issued: &Issued,
@@ -258,7 +258,7 @@ impl PublicCertificate {
         if let Some(held) = hold(&record, &self.directory, &self.names, now) {
             let left = Duration::try_from(held.until.duration_since(now)).unwrap_or_default();
             let last = record.last_failure().map(|why| format!(": {why}")).unwrap_or_default();
-            let reason = format!("{}{last}; the next try is at {}", held.why, held.until);
+            let reason = format!("{}{last}; the next attempt is at {}", held.why, held.until);
             return Err(Lacking {
                 stuck: record.is_refused(),
                 ..Lacking::of(reason, left.min(HELD))
@@ -288,7 +288,7 @@ impl PublicCertificate {
     }
 }
 
-/// Between 0 and 1, always the same for one certificate: when it is renewed must not change from look to look.
+/// Maps a serial number to a value between 0 and 1, so that a certificate's renewal time is stable across rounds.
 fn moment(serial: &str) -> f64 {
     let last = serial.get(serial.len().saturating_sub(4)..).unwrap_or_default();
     u16::from_str_radix(last, 16).map_or(0.5, |number| f64::from(number) / f64::from(u16::MAX))
@@ -307,7 +307,7 @@ mod tests {
     use super::*;
     use crate::acme::Standing;
 
-    /// Its clients see one certificate, whatever is kept.
+    /// A store that always serves one certificate, whatever is stored.
     struct Stubborn {
         sees: String,
         kept: Mutex<(String, Vec<u8>)>,
@@ -388,7 +388,7 @@ mod tests {
         assert!(keeper.round(now).await.waiting.is_some());
         assert_eq!(store.kept.lock().unwrap().0, new.chain, "clients may take a while");
         let said = keeper.round(now + UNSEEN).await.waiting.unwrap().reason;
-        assert!(said.contains("the one before is back: an older one"), "{said}");
+        assert!(said.contains("the previous one was restored: an older one"), "{said}");
         assert_eq!(keeper.round(now + UNSEEN).await.waiting, None);
         let record = Record::load(store.as_ref()).await.unwrap();
         let held = hold(&record, &keeper.directory, &keeper.names, now + UNSEEN).unwrap();

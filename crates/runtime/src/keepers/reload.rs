@@ -1,5 +1,5 @@
-//! Has a running server take over what the document says of its configuration by now, where no new start is needed for
-//! it. Which settings these are stands in [`vaultyard_model::cluster::reloaded`].
+//! Applies configuration changes to a running server if they need no restart. [`vaultyard_model::cluster::reloaded`]
+//! lists these settings.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,40 +11,40 @@ use vaultyard_model::ServerName;
 use vaultyard_model::port::host::{Host, HostError};
 use vaultyard_model::port::keeper::{Keeper, Round, Waiting};
 
-/// Between two looks, and before one that failed is tried again.
+/// The poll and retry interval.
 const LOOK: Duration = Duration::from_secs(5);
 
 /// The configuration of one server.
 #[async_trait]
 pub trait Configuration: Send + Sync {
-    /// What is declared, written where the server reads it, if it was last told otherwise and takes that over without a
-    /// new start. It is asked for again until it is noted to have been told.
+    /// Writes and returns the declared configuration if it has changed and can be reloaded. Keeps returning it until
+    /// the reload is recorded.
     ///
     /// # Errors
     /// [`HostError`]; the call can be repeated.
     async fn write(&self) -> Result<Option<String>, HostError>;
 
-    /// Notes that the server was told this.
+    /// Records that the server was signalled to load this configuration.
     ///
     /// # Errors
-    /// [`HostError`]; the server is then told once more.
+    /// [`HostError`]; the server is then signalled again.
     async fn note_told(&self, configuration: String) -> Result<(), HostError>;
 }
 
-/// The keeper.
+/// The reconciler for a server's reloadable configuration.
 pub struct ConfigurationKeeper {
     /// The server.
     pub server: ServerName,
-    /// Where its configuration is.
+    /// Its configuration.
     pub configuration: Arc<dyn Configuration>,
     /// Its process.
     pub host: Arc<dyn Host>,
-    /// Why it could not be told the last time.
+    /// The error of the last reload, if it failed.
     pub failed: Option<String>,
 }
 
 impl ConfigurationKeeper {
-    /// The keeper of this server's configuration.
+    /// Creates the reconciler for this server.
     pub fn new(
         server: ServerName,
         configuration: Arc<dyn Configuration>,
@@ -57,7 +57,7 @@ impl ConfigurationKeeper {
         let Some(text) = self.configuration.write().await? else { return Ok(None) };
         self.host.reload().await?;
         self.configuration.note_told(text).await?;
-        info!(server = %self.server, "the server reloads its configuration");
+        info!(server = %self.server, "reloading the server's configuration");
         Ok(Some("reload"))
     }
 }
@@ -68,7 +68,7 @@ impl Keeper for ConfigurationKeeper {
         let (did, failed) = match self.advance().await {
             Ok(did) => (did, None),
             Err(error) => {
-                (None, Some(format!("{} does not reload its configuration: {error}", self.server)))
+                (None, Some(format!("cannot reload the configuration of {}: {error}", self.server)))
             }
         };
         if let Some(failed) = failed.as_ref().filter(|it| self.failed.as_ref() != Some(it)) {
@@ -89,7 +89,7 @@ mod tests {
 
     use super::*;
 
-    /// What is declared, and what the server was told.
+    /// The declared and the last loaded configuration.
     struct Texts(Mutex<(String, String)>);
 
     #[async_trait]
@@ -115,7 +115,7 @@ mod tests {
         fake.set_dead(0, true);
         let round = keeper.round(Timestamp::UNIX_EPOCH).await;
         let why =
-            "vault-0 does not reload its configuration: reload vault-0: its process has ended";
+            "cannot reload the configuration of vault-0: reload vault-0: its process has ended";
         assert_eq!(round.waiting.map(|waiting| waiting.reason).as_deref(), Some(why));
         fake.set_dead(0, false);
         let round = keeper.round(Timestamp::UNIX_EPOCH).await;

@@ -1,5 +1,5 @@
-//! Restores the newest snapshot into a temporary server as often as the document says. That takes longer than a round may,
-//! so it is done on a task beside the rounds, which ends without a trace when the keeper does.
+//! Restores the newest snapshot into a temporary server on the document's schedule. A restore outlasts a round, so it
+//! runs in a separate task, which stops and cleans up when the reconciler is dropped.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,42 +19,41 @@ use super::snapshot_schedule::Taking;
 use crate::failure::{Failure, failed};
 use crate::stops::Stops;
 
-/// Between two looks while one is restored.
+/// The poll interval during a restore.
 const LOOK: Duration = Duration::from_secs(1);
-/// The longest between two looks whether one is due.
+/// The longest interval between checks for a due test.
 const LOOK_AGAIN: Duration = Duration::from_secs(60);
-/// The longest before one that failed is tried again.
+/// The longest delay before a failed test is retried.
 const TRY_AGAIN: Duration = Duration::from_secs(3600);
-/// Both are shorter where one is due more often: so many fit into the interval.
+/// Both are capped at the test interval divided by this.
 const PART: u32 = 10;
 
-/// Where snapshots of one cluster are restored to see that it can be done.
+/// The target that runs a cluster's restore tests.
 #[async_trait]
 pub trait Restoring: Send + Sync {
-    /// Restores this one into a temporary server, and notes that it was proven. Nothing is left of it, also when it is
-    /// `stopped`.
+    /// Restores a snapshot into a temporary server and records it as verified. Cleans up even when `stopped`.
     async fn restore(&self, name: &Name, stopped: Stops) -> Result<(), Failure>;
 
-    /// Whether another keeper takes over when the leader changes.
+    /// Returns whether another instance takes over when the leader changes.
     fn is_one_of_several(&self) -> bool {
         true
     }
 }
 
-/// The keeper.
+/// The reconciler for scheduled restore tests.
 pub struct RestoreTestKeeper {
     wanted: watch::Receiver<Snapshots>,
     taking: Arc<dyn Taking>,
     restoring: Arc<dyn Restoring>,
-    /// The keys of the cluster, once they had to be known: to read them may cost a call to a service.
+    /// The cluster's key generation, cached because reading it may call a service.
     ours: Option<Generation>,
     under_way: Option<UnderWay>,
-    /// When the last one failed, and why.
+    /// The time and error of the last failed test.
     failed: Option<(Timestamp, String)>,
     found: Option<String>,
 }
 
-/// A restore that goes on; it stops when this is dropped.
+/// A running restore test. Dropping this stops it.
 struct UnderWay {
     name: Name,
     done: JoinHandle<Result<(), Failure>>,
@@ -62,7 +61,7 @@ struct UnderWay {
 }
 
 impl RestoreTestKeeper {
-    /// Nothing was restored yet, as far as it knows.
+    /// Creates the reconciler.
     pub fn new(
         wanted: watch::Receiver<Snapshots>,
         taking: Arc<dyn Taking>,
@@ -71,7 +70,7 @@ impl RestoreTestKeeper {
         Self { wanted, taking, restoring, ours: None, under_way: None, failed: None, found: None }
     }
 
-    /// Why no snapshot is known to come back, if that is so.
+    /// Advances the test, and returns why no snapshot is verified, if none is.
     async fn advance(
         &mut self,
         interval: Duration,
@@ -85,15 +84,15 @@ impl RestoreTestKeeper {
             (Some((_, why)), ..) => Some(why.clone()),
             (None, Some(_), _) => None,
             (None, None, Some(UnderWay { name, .. })) => {
-                Some(format!("the snapshot {name} is being restored into a temporary server"))
+                Some(format!("restoring snapshot {name} into a temporary server"))
             }
             (None, None, None) => {
-                Some("there is no snapshot yet that could be restored".to_owned())
+                Some("there is no snapshot to restore yet".to_owned())
             }
         })
     }
 
-    /// Looks at what there is, and begins with the newest when one is due.
+    /// Lists the snapshots, and starts testing the newest if a test is due.
     async fn look(&mut self, interval: Duration, now: Timestamp) -> Result<(), Failure> {
         let ours = match self.ours.take() {
             Some(known) => known,
@@ -103,16 +102,16 @@ impl RestoreTestKeeper {
         let all = of_generation(self.taking.repository().list().await.map_err(failed)?, ours);
         let proven = last_proven(&all, now);
         self.found = proven.map(|(name, at)| {
-            format!("the snapshot {name} was restored at {at}, and the data read from it")
+            format!("snapshot {name} was restored at {at}, and its data was read")
         });
-        // Somebody may have asked for a test since.
+        // A manual test may have succeeded since the failure.
         self.failed.take_if(|(failed, _)| proven.is_some_and(|(_, at)| at > *failed));
         let tried = self.failed.as_ref().map(|(at, _)| *at);
         let due = is_due(proven.map(|(_, at)| at), interval, now)
             && is_due(tried, TRY_AGAIN.min(interval / PART), now);
         if let Some(newest) = all.last().filter(|_| due) {
             let name = newest.name.clone();
-            info!(%name, "it is restored into a temporary server, to see that it can be");
+            info!(%name, "testing the snapshot by restoring it into a temporary server");
             self.under_way = Some(self.begin(name));
         }
         Ok(())
@@ -125,7 +124,7 @@ impl RestoreTestKeeper {
         UnderWay { name, done: tokio::spawn(restore), _stop: stop }
     }
 
-    /// Notes what came of a restore that has ended.
+    /// Records the result of a finished restore.
     async fn note_end(&mut self, now: Timestamp) {
         let Some(UnderWay { name, done, .. }) =
             self.under_way.take_if(|under_way| under_way.done.is_finished())
@@ -134,11 +133,11 @@ impl RestoreTestKeeper {
         };
         match done.await.map_err(failed).and_then(|done| done) {
             Ok(()) => {
-                info!(%name, "it was restored, and the data read from it");
+                info!(%name, "the snapshot was restored, and its data was read");
                 self.failed = None;
             }
             Err(failure) => {
-                let why = format!("the snapshot {name} was not restored: {}", failure.in_full());
+                let why = format!("cannot restore snapshot {name}: {}", failure.in_full());
                 warn!("{why}");
                 self.failed = Some((now, why));
             }
@@ -151,17 +150,17 @@ impl Keeper for RestoreTestKeeper {
     async fn round(&mut self, now: Timestamp) -> Round {
         let interval = self.wanted.borrow().restore_test;
         let Some(interval) = interval.filter(|_| self.taking.is_mine()) else {
-            // Whoever leads now has it done. An only keeper goes on: a moment without a known leader is no reason to begin again.
+            // The new leader's instance takes over. A sole instance continues through a brief loss of the leader.
             let stops = interval.is_none() || self.restoring.is_one_of_several();
             self.under_way.take_if(|it| stops || it.done.is_finished());
             self.found = None;
-            let reason = "it waits until the server leads".to_owned();
+            let reason = "waiting for the server to become the leader".to_owned();
             let waiting = interval.map(|_| Waiting { reason, stuck: false });
             return Round { did: None, waiting, next: LOOK };
         };
         let why = match self.advance(interval, now).await {
             Ok(why) => why,
-            Err(failure) => Some(format!("no snapshot can be restored: {}", failure.message())),
+            Err(failure) => Some(format!("cannot run a restore test: {}", failure.message())),
         };
         let next = if self.under_way.is_some() { LOOK } else { LOOK_AGAIN.min(interval / PART) };
         let waiting = why.map(|reason| Waiting { reason, stuck: false });

@@ -1,5 +1,4 @@
-//! What a server shows at a handshake, beside what it should: only that proves that a renewed
-//! certificate is served.
+//! Checks which certificate a server presents. Only a handshake confirms that a renewed certificate is served.
 
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
@@ -12,30 +11,30 @@ use vaultyard_model::chain;
 use vaultyard_model::port::host::Host;
 use vaultyard_model::status::CertificateStatus;
 
-/// A server loads its certificate within milliseconds; one that has not by then is told again.
+/// The delay before signalling a server again. It normally loads its certificate within milliseconds.
 const TELL_AGAIN: Duration = Duration::from_secs(2);
 /// How long a handshake may take.
 const DEADLINE: Duration = Duration::from_secs(2);
 
-/// What a handshake showed.
+/// The result of a handshake.
 pub enum Shown {
     /// The certificate that should be served.
     Fresh(Certificate),
-    /// Another one, or one that cannot be verified any more: it has expired, or the clock jumped.
+    /// Another certificate, or one that fails verification because it expired or the clock jumped.
     Stale(Option<Certificate>, String),
-    /// Nobody answered.
+    /// There was no response.
     Nobody(String),
 }
 
 impl Shown {
-    /// The certificate that was shown, as `status` tells it.
+    /// Returns the presented certificate in the form that `status` reports.
     pub fn status(&self) -> Option<CertificateStatus> {
         let (Self::Fresh(shown) | Self::Stale(Some(shown), _)) = self else { return None };
         Some(CertificateStatus { serial: shown.serial.clone(), not_after: shown.not_after })
     }
 }
 
-/// What is shown at an address where the certificate with this serial number should be.
+/// Checks whether `address` presents the certificate with this serial number.
 pub async fn look(
     address: SocketAddr,
     name: TlsName<'static>,
@@ -52,15 +51,15 @@ pub async fn look(
     }
 }
 
-/// Has a server load the certificate that lies ready for it.
+/// Makes a server load its new certificate.
 #[derive(Default)]
 pub struct Loading {
-    /// When it was last told to, while it has not done it yet.
+    /// When the server was last signalled, while the reload is pending.
     told: Option<Instant>,
 }
 
 impl Loading {
-    /// Tells the server to load it, when what it shows is not the fresh one.
+    /// Signals the server to reload if it presents a stale certificate.
     pub async fn go_on(&mut self, shown: Shown, host: &dyn Host) -> Result<(), String> {
         match shown {
             Shown::Fresh(_) => {

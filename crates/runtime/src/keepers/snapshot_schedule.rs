@@ -1,4 +1,4 @@
-//! Takes snapshots by itself as often as the document says, and removes those that are too many.
+//! Takes snapshots on the document's schedule, and deletes those beyond the retention limit.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,36 +17,36 @@ use vaultyard_snapshots::take::Taken;
 
 use crate::failure::{Failure, failed};
 
-/// Between two looks whether one is due, or asked for.
+/// The interval between checks for a due or requested snapshot.
 const LOOK: Duration = Duration::from_secs(1);
-/// The same where a service has to be asked; less, when one is due more often.
+/// The interval for a remote store. It is shorter if snapshots are more frequent.
 const LOOK_ELSEWHERE: Duration = Duration::from_secs(60);
-/// Before something that failed is tried again.
+/// The retry delay.
 const AGAIN: Duration = Duration::from_secs(30);
 
-/// Where snapshots of one cluster are taken and kept.
+/// The target that takes and stores a cluster's snapshots.
 #[async_trait]
 pub trait Taking: Send + Sync {
-    /// Whether it is this program's to take them now.
+    /// Returns whether this process is currently responsible for taking snapshots.
     fn is_mine(&self) -> bool;
 
-    /// Where they are kept.
+    /// Returns the snapshot repository.
     fn repository(&self) -> Arc<SnapshotRepository>;
 
-    /// The keys that the cluster has, which open what belongs to it.
+    /// Returns the cluster's key generation, which identifies its snapshots.
     async fn generation(&self) -> Result<Generation, Failure>;
 
-    /// Takes one that nobody has asked for.
+    /// Takes a scheduled snapshot.
     async fn take_scheduled(&self, now: Timestamp) -> Result<Taken, Failure>;
 }
 
-/// The keeper.
+/// The reconciler for scheduled snapshots.
 pub struct ScheduleKeeper {
-    /// What the document says.
+    /// The snapshot settings in the document.
     pub wanted: watch::Receiver<Snapshots>,
-    /// How one is taken.
+    /// The target.
     pub taking: Arc<dyn Taking>,
-    /// The cluster's own, once it had to be known.
+    /// The cluster's key generation, cached on first use.
     pub ours: Option<Generation>,
 }
 
@@ -64,12 +64,12 @@ impl Keeper for ScheduleKeeper {
     }
 }
 
-/// The round of a keeper that takes snapshots; one that failed is tried `again` after this time.
+/// Converts a snapshot result into a round. A failure is retried after `again`.
 pub fn round_of(advanced: Result<Option<&'static str>, Failure>, again: Duration) -> Round {
     match advanced {
         Ok(did) => Round { did, waiting: None, next: LOOK },
         Err(failure) => {
-            let reason = format!("no snapshot can be taken: {}", failure.message());
+            let reason = format!("cannot take a snapshot: {}", failure.message());
             warn!("{reason}");
             let waiting = Some(Waiting { reason, stuck: false });
             Round { did: None, waiting, next: again }
@@ -82,7 +82,7 @@ impl ScheduleKeeper {
         let Snapshots { interval, retain, .. } = self.wanted.borrow().clone();
         let Some(interval) = interval else { return Ok(None) };
         let (repository, is_mine) = (self.taking.repository(), self.taking.is_mine());
-        // What lies elsewhere is everybody's, and one of them looks after it.
+        // A remote store is shared, and only one instance manages it.
         if repository.is_elsewhere() && !is_mine {
             return Ok(None);
         }
@@ -109,7 +109,7 @@ impl ScheduleKeeper {
     ) -> Result<(), Failure> {
         for name in surplus(all, usize::from(retain)) {
             repository.remove(&name).await.map_err(failed)?;
-            info!(%name, "a snapshot was removed: there are enough newer ones");
+            info!(%name, "deleted a snapshot beyond the retention limit");
         }
         Ok(())
     }

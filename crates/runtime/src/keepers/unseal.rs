@@ -1,4 +1,4 @@
-//! Runs the unsealer of one server, and explains its troubles when another cluster owns a store.
+//! Runs the unsealer of one server, and explains its errors when another cluster owns a store.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,7 +16,7 @@ use crate::ownership::{Role, Stores};
 /// The time until the owner of a foreign store is read again.
 const AGAIN: Duration = Duration::from_secs(2);
 
-/// The keeper.
+/// The reconciler that initialises and unseals one server.
 pub struct UnsealKeeper {
     unsealer: Unsealer,
     stores: Arc<Stores>,
@@ -26,7 +26,7 @@ pub struct UnsealKeeper {
 }
 
 impl UnsealKeeper {
-    /// Returns the keeper for an unsealer that writes to this log.
+    /// Creates the reconciler for an unsealer that writes to this log.
     pub fn new(
         unsealer: Unsealer,
         cluster: &Cluster,
@@ -49,7 +49,7 @@ impl UnsealKeeper {
         };
         let reason = match (foreign, reason) {
             (Some(foreign), Reason::Stuck(DataLost(_))) => format!(
-                "stuck: {foreign}. Here no server has any data; to recover the data of that cluster, \
+                "stuck: {foreign}. No server here has any data; to recover the data of that cluster, \
                  run `vaultyard snapshot restore NAME`"
             ),
             (Some(foreign), _) => format!("stuck: {foreign}"),

@@ -1,5 +1,4 @@
-//! A place for snapshots that cannot be opened. Whoever wants to use it is told why; a cluster can be without it
-//! for a while, and unseals all the same.
+//! A stand-in for a snapshot store that cannot be opened, so that the cluster can still run and unseal.
 
 use async_trait::async_trait;
 use vaultyard_model::cluster::Store;
@@ -8,7 +7,7 @@ use vaultyard_model::port::snapshots::{Pieces, SnapshotStore, Stored};
 
 use crate::failure::Failure;
 
-/// See above.
+/// A snapshot store whose operations all return the error from opening it.
 pub(super) struct Shut {
     place: String,
     why: String,

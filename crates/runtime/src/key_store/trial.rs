@@ -1,6 +1,5 @@
-//! Whether the services that a document names for its keys and snapshots do their part, found out before they
-//! are needed: a probe is created, read and deleted in the stores, and a key of no use encrypted and
-//! decrypted.
+//! Preflight checks of the services that a document uses for keys and snapshots. A probe object is created, read and
+//! deleted in each store, and a throwaway key is encrypted and decrypted.
 
 use std::time::Duration;
 
@@ -12,33 +11,33 @@ use super::{elsewhere, for_snapshots, not_beside};
 use crate::failure::Failure;
 use crate::system::SystemRandom;
 
-/// The longest that a service may take.
+/// The timeout for each service.
 const PATIENCE: Duration = Duration::from_secs(20);
 
-/// What came of a trial.
+/// The result of one check.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Outcome {
-    /// The target keeps it by itself, and there is nothing to try.
+    /// It is built into the target, so there is nothing to check.
     Own,
-    /// It does its part.
+    /// The service works.
     Works,
-    /// It cannot be tried from here, and why.
+    /// It cannot be checked from here, for this reason.
     NotTried(String),
-    /// It does not, and why.
+    /// The check failed with this error.
     Fails(String),
 }
 
-/// All trials.
+/// The results of all checks.
 pub struct Trial {
-    /// Of where the keys will be kept.
+    /// The key store.
     pub store: Outcome,
-    /// Of what will open them.
+    /// The key encryption.
     pub encryption: Outcome,
-    /// Of where the snapshots will be kept.
+    /// The snapshot store.
     pub snapshots: Outcome,
 }
 
-/// Tries all of them, as whoever runs this program.
+/// Runs all checks with the current user's credentials.
 pub async fn run(keys: &Keys, snapshots: &Store) -> Trial {
     let store = async {
         match elsewhere(&keys.store) {
@@ -51,7 +50,7 @@ pub async fn run(keys: &Keys, snapshots: &Store) -> Trial {
         let absent = |path: &std::path::Path| !path.exists();
         let mut files = keys.encryptions().flat_map(Encryption::files);
         if let Some(file) = files.find(|file| absent(file.path)) {
-            return Outcome::NotTried(format!("{} is not here", file.path.display()));
+            return Outcome::NotTried(format!("{} does not exist here", file.path.display()));
         }
         match not_beside(&keys.encryption) {
             Ok(None) => Outcome::Own,
@@ -77,12 +76,12 @@ async fn within(trial: impl Future<Output = Result<(), CustodyError>>) -> Outcom
     match tokio::time::timeout(PATIENCE, trial).await {
         Ok(Ok(())) => Outcome::Works,
         Ok(Err(error)) => Outcome::Fails(error.to_string()),
-        Err(_) => Outcome::Fails(format!("there was no answer within {PATIENCE:?}")),
+        Err(_) => Outcome::Fails(format!("no response within {PATIENCE:?}")),
     }
 }
 
 impl Trial {
-    /// Lines for eyes, each with what it is about. `works` says what a success means.
+    /// Returns labelled lines for display. `works` is the text for a success.
     pub fn lines(
         &self,
         keys: &Keys,
@@ -92,30 +91,30 @@ impl Trial {
         let line = |what: &str, outcome: &Outcome| match outcome {
             Outcome::Own => what.to_owned(),
             Outcome::Works => format!("{what}: {works}"),
-            Outcome::NotTried(why) => format!("{what}: not tried, since {why}"),
+            Outcome::NotTried(why) => format!("{what}: not tested because {why}"),
             Outcome::Fails(why) => format!("{what}: {why}"),
         };
         let mut lines = vec![
-            ("keys", line(&format!("kept in {}", keys.store), &self.store)),
-            ("", line(&format!("opened by {}", keys.encryption), &self.encryption)),
+            ("keys", line(&format!("stored in {}", keys.store), &self.store)),
+            ("", line(&format!("encrypted with {}", keys.encryption), &self.encryption)),
         ];
         if self.snapshots != Outcome::Own {
-            lines.push(("snapshots", line(&format!("kept in {snapshots}"), &self.snapshots)));
+            lines.push(("snapshots", line(&format!("stored in {snapshots}"), &self.snapshots)));
         }
         lines
     }
 
-    /// What does not do its part where this program runs, in a sentence.
+    /// Describes the first check that failed or could not run.
     pub fn in_the_way(&self, keys: &Keys, snapshots: &Store) -> Option<String> {
         let of = |what: String, outcome: &Outcome| match outcome {
             Outcome::Fails(why) | Outcome::NotTried(why) => Some(format!("{what}: {why}")),
             Outcome::Own | Outcome::Works => None,
         };
-        let store = of(format!("the keys cannot be kept in {}", keys.store), &self.store);
+        let store = of(format!("cannot store the keys in {}", keys.store), &self.store);
         let encryption =
-            || of(format!("nothing opens the keys by {}", keys.encryption), &self.encryption);
+            || of(format!("cannot encrypt the keys with {}", keys.encryption), &self.encryption);
         let snapshots =
-            || of(format!("the snapshots cannot be kept in {snapshots}"), &self.snapshots);
+            || of(format!("cannot store snapshots in {snapshots}"), &self.snapshots);
         store.or_else(encryption).or_else(snapshots)
     }
 }
@@ -140,7 +139,7 @@ mod tests {
         assert_eq!(trial.in_the_way(&keys, &snapshots), None);
         let lines = trial.lines(&keys, &snapshots, "works");
         assert_eq!(lines.len(), 2);
-        assert_eq!(lines[1].1, "opened by a key of its own beside the data");
+        assert_eq!(lines[1].1, "encrypted with a key of its own beside the data");
     }
 
     #[tokio::test]
@@ -151,10 +150,10 @@ mod tests {
         });
         let snapshots = Store::Directory { path: None };
         let trial = run(&keys, &snapshots).await;
-        let why = "/nowhere/identity is not here";
+        let why = "/nowhere/identity does not exist here";
         assert_eq!(trial.encryption, Outcome::NotTried(why.to_owned()));
         let lines = trial.lines(&keys, &snapshots, "works");
-        assert_eq!(lines[1].1, format!("opened by age: not tried, since {why}"));
+        assert_eq!(lines[1].1, format!("encrypted with age: not tested because {why}"));
         assert!(trial.in_the_way(&keys, &snapshots).unwrap().ends_with(why));
     }
 }

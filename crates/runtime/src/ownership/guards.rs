@@ -1,4 +1,4 @@
-//! Puts the check of the owner in front of every write to the key store and the snapshot store.
+//! Checks ownership before every write to the key store and the snapshot store.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -71,7 +71,7 @@ impl Tenancy for Stores {
         if has_owner && snapshots.is_none() {
             return Ok(None);
         }
-        // Without an owner of its own, the store counts as that of the keys' owner.
+        // An unowned snapshot store belongs to the owner of the keys.
         let keys = self.foreign_of(Role::Keys).await?;
         let owns_keys = keys.is_none();
         let Some(foreign) = snapshots.or(keys) else { return Ok(None) };

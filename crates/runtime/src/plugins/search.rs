@@ -1,4 +1,4 @@
-//! Finds the file with a checksum. Nothing is unpacked by its name, so no name in an image leads anywhere.
+//! Finds a plugin binary by its checksum. Nothing is unpacked by name, so paths in an image cannot escape.
 
 use std::cmp::Reverse;
 use std::fs::File;
@@ -12,12 +12,12 @@ use vaultyard_registry::digest::Digesting;
 use vaultyard_registry::manifest::{Descriptor, Index, Manifest};
 use vaultyard_registry::store::{Feed, Image, StoreError};
 
-/// The largest program, in MiB. It is written to the volume of the server's data.
+/// The size limit of a binary in MiB. It is written to the server's data volume.
 const LARGEST_MIB: u64 = 512;
-/// So many of the files that were not it are named.
+/// The number of non-matching files that an error lists.
 const NAMED: usize = 2;
 
-/// Why the program was not found.
+/// The reason why the binary was not found.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum SearchError {
     #[error(transparent)]
@@ -26,23 +26,23 @@ pub(super) enum SearchError {
     Layer(#[from] LayerError),
     #[error("cannot unpack its image")]
     Unpack(#[from] io::Error),
-    #[error("its manifest is not that of an image")]
+    #[error("its manifest is not an image manifest")]
     NoImage(#[from] serde_json::Error),
     #[error(transparent)]
     Thread(#[from] JoinError),
-    #[error("its image has no file for Linux, or none that is called as binaryName says")]
+    #[error("its image has no Linux file, or none that matches binaryName")]
     NoFile,
-    #[error("sha256sum is {wanted}, but {found}; compare both with what its makers publish")]
+    #[error("sha256sum is {wanted}, but {found}; compare both with the publisher's checksum")]
     Other { wanted: Checksum, found: String },
 }
 
-/// A search that is under way.
+/// The state of a search.
 pub(super) struct Search {
     wanted: Checksum,
-    /// Holds the file that was looked at last.
+    /// Holds the last file that was checked.
     room: File,
     found: bool,
-    /// What is said of the largest other files.
+    /// Descriptions of the largest non-matching files.
     others: Vec<(Reverse<u64>, String)>,
 }
 
@@ -51,7 +51,7 @@ impl Search {
         Self { wanted, room, found: false, others: Vec::new() }
     }
 
-    /// Looks at one more file.
+    /// Checks one file.
     pub(super) fn look(&mut self, name: &str, contents: &mut dyn Read) -> io::Result<()> {
         self.room.set_len(0)?;
         self.room.rewind()?;
@@ -64,7 +64,7 @@ impl Search {
         Ok(())
     }
 
-    /// Looks at the files of an image, or `only` at those of this name.
+    /// Checks the files of an image, or `only` those with this name.
     pub(super) async fn in_image(
         mut self,
         image: &Image,
@@ -93,7 +93,7 @@ impl Search {
         Ok(self)
     }
 
-    /// The program.
+    /// Returns the binary, if it was found.
     pub(super) fn end(self) -> Result<File, SearchError> {
         let others: Vec<_> = self.others.into_iter().map(|(_, said)| said).collect();
         match (self.found, others.is_empty()) {
@@ -106,8 +106,8 @@ impl Search {
     }
 }
 
-/// The layers for both architectures that servers have, the uppermost first: whoever checks a document may sit at the other kind of
-/// machine, and the checksum says which one is meant.
+/// Returns the layers for both server architectures, topmost first. The user's machine may have another architecture
+/// than the servers, and the checksum selects the right file.
 async fn layers(image: &Image) -> Result<Vec<Descriptor>, SearchError> {
     let of = |bytes: &[u8]| {
         serde_json::from_slice(bytes).map(|it: Manifest| it.layers.into_iter().rev())
@@ -134,7 +134,7 @@ fn last_part(path: &str) -> &str {
     path.rsplit('/').next().unwrap_or(path)
 }
 
-/// SHA-256 of what is read, which is written to `copy` on the way.
+/// Copies `contents` to `copy` and returns its SHA-256.
 pub(super) fn checksum(contents: &mut dyn Read, mut copy: impl Write) -> io::Result<String> {
     let (mut digest, mut buffer) = (Digesting::default(), vec![0; 64 << 10]);
     let mut limited = contents.take((LARGEST_MIB << 20) + 1);
@@ -143,7 +143,7 @@ pub(super) fn checksum(contents: &mut dyn Read, mut copy: impl Write) -> io::Res
         copy.write_all(&buffer[..read])?;
     }
     match limited.limit() {
-        0 => Err(io::Error::other(format!("a plugin has at most {LARGEST_MIB} MiB"))),
+        0 => Err(io::Error::other(format!("a plugin must not exceed {LARGEST_MIB} MiB"))),
         _ => Ok(digest.finish().hex()),
     }
 }

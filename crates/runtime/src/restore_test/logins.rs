@@ -1,4 +1,4 @@
-//! Logins in a server that has the data of another cluster: set up as in a new one, by a root token from the keys that open it.
+//! Sets up auth methods on a server that has another cluster's data, using a root token generated from its keys.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -14,10 +14,10 @@ use crate::failure::{Failure, failed};
 use crate::faults;
 use crate::system::SystemClock;
 
-/// What cannot be done within this time is given up.
+/// The timeout for the setup.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// Makes them. No root token is left.
+/// Sets up the auth methods and revokes the root token.
 pub async fn make(
     leader: Leader<'_>,
     settings: Settings,

@@ -1,4 +1,4 @@
-//! From an empty temporary server to one that has the data of a snapshot, and is unsealed.
+//! Restores a snapshot into an empty temporary server and unseals it.
 
 use std::fs::File;
 use std::io::BufReader;
@@ -17,23 +17,23 @@ use crate::failure::{Failure, failed};
 use crate::progress::Progress;
 use crate::snapshots::{IN_PLACE, Pieces, pieces, until_forgotten};
 
-/// The longest that the server may take to come to one state.
+/// The timeout for the server to reach each state.
 const STATE: Duration = Duration::from_secs(60);
 
-/// A server without data that was started just now, with the seal of the cluster.
+/// A newly started, empty server with the cluster's seal.
 pub struct TemporaryServer<'a> {
-    /// With the administrator's certificate.
+    /// A client with the administrator's certificate.
     pub client: &'a Client,
-    /// For root tokens, and for data that does not believe that certificate.
+    /// Generates root tokens, and logs in if the data does not trust that certificate.
     pub way_in: WayIn,
-    /// What the keys of the cluster are good for.
+    /// Whether the cluster has unseal keys or recovery keys.
     pub kind: KeyKind,
     /// Returns the last error in its log.
     pub last_error: Box<dyn Fn() -> Option<String> + Send + Sync>,
 }
 
 impl TemporaryServer<'_> {
-    /// Has it hold the snapshot, and logs in; how many secret engines it has.
+    /// Restores the snapshot, logs in, and returns the number of secrets engines.
     pub async fn prove(
         &self,
         keys: &[&Keys],
@@ -43,11 +43,11 @@ impl TemporaryServer<'_> {
         let opened = self.restore(keys, pieces(unlocked), progress).await?;
         let token = self.way_in.log_in(self.client, opened).await?;
         let mounts = self.client.with_token(&token).mounts().await.map_err(failed)?;
-        progress.done("the administrator logs in");
+        progress.done("logged in as the administrator");
         Ok(mounts.len())
     }
 
-    /// Initialises it, gives it the snapshot and has it unsealed; which of the keys belong to that data.
+    /// Initialises the server, restores the snapshot and unseals it. Returns the keys that match the data.
     pub async fn restore<'k>(
         &self,
         keys: &[&'k Keys],
@@ -55,37 +55,38 @@ impl TemporaryServer<'_> {
         progress: &Progress,
     ) -> Result<&'k Keys, Failure> {
         let first = &keys.first().ok_or_else(no_keys)?.header;
-        progress.waiting("a temporary server starts");
+        progress.waiting("starting a temporary server");
         self.until(State::Uninitialised, STATE).await?;
-        // A server goes on counting shares as it was initialised, also when it has other data.
+        // A server keeps the share count from its initialisation even after a restore.
         let (shares, threshold) = (first.shares, first.threshold);
         let own = self.client.initialise(self.kind, shares, threshold).await.map_err(failed)?;
         if self.kind == KeyKind::Unseal {
             self.unseal(&own.shares, threshold).await?;
         }
         self.until(State::Active, STATE).await?;
-        progress.done("a temporary server runs");
-        progress.waiting("it puts the snapshot in place");
+        progress.done("the temporary server is running");
+        progress.waiting("restoring the snapshot");
         let root = self.client.with_token(&own.root_token);
         root.restore_of_other_keys(pieces).await.map_err(failed)?;
         reading.await.map_err(failed)?;
         match self.kind {
             KeyKind::Unseal => self.until(State::Sealed, IN_PLACE).await?,
-            // It asks its seal for the other root key, and seals itself only if that fails (OpenBao, `raftSnapshotRestoreCallback`).
+            // The server asks its seal for the new root key, and seals only if that fails (OpenBao,
+            // `raftSnapshotRestoreCallback`).
             KeyKind::Recovery => tokio::select! {
                 forgotten = until_forgotten(root) => forgotten?,
                 Ok(()) = self.until(State::Sealed, IN_PLACE) => return Err(failed(RuntimeError::OtherSeal)),
             },
         }
-        progress.done("it has the data of the snapshot");
-        progress.waiting("it is given the keys of the cluster");
+        progress.done("the snapshot is restored");
+        progress.waiting("testing the cluster's keys");
         let opened = self.one_of(keys, threshold).await?;
         self.until(State::Active, STATE).await?;
-        progress.done("the keys of the cluster open it");
+        progress.done("the cluster's keys match the restored data");
         Ok(opened)
     }
 
-    /// The first keys that do what they are for.
+    /// Returns the first keys that unseal the server or generate a root token.
     async fn one_of<'k>(&self, keys: &[&'k Keys], threshold: u8) -> Result<&'k Keys, Failure> {
         let mut refused = None;
         for keys in keys {

@@ -27,7 +27,7 @@ pub struct Restore {
     pub taken: Timestamp,
 }
 
-/// What it takes to undo the last upgrade.
+/// The action that undoes the last upgrade.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Decision {
     /// The old version cannot read the current data.
@@ -79,9 +79,9 @@ impl Restore {
         format!(
             "Plan: roll {name} back from {from} to {to}, and restore the snapshot {}.\n\n  \
              Lost      everything written after {taken:.0}: secrets, policies, tokens and leases.\n            \
-             What was deleted or revoked since then is valid again.\n  \
+             Anything deleted or revoked since then becomes valid again.\n  \
              Downtime  all servers stop; requests fail until the restore is complete.\n  \
-             Backup    if a server leads, a snapshot of the current data is taken first. Only {from} can read it.",
+             Backup    if there is a leader, a snapshot of the current data is taken first. Only {from} can read it.",
             self.snapshot_name()
         )
     }

@@ -38,7 +38,7 @@ impl Damage {
         if due || suspected || self.found.is_some() {
             self.checked = Some(now);
             let since = self.found.take().map_or(now, |(_, since)| since);
-            // Other keepers report a leader that cannot be asked.
+            // Other reconcilers report an unreachable leader.
             let missing = diagnose(leader.leader(), settings).await.ok().flatten();
             self.found = missing.map(|missing| (missing, since));
         }

@@ -1,4 +1,4 @@
-//! What is said of a verdict about what runs, with the command that helps.
+//! Status messages for image policy verdicts, with the command that fixes each problem.
 
 use std::path::Path;
 
@@ -8,7 +8,7 @@ use vaultyard_model::{Software, Version};
 
 use crate::shell::quoted;
 
-/// This machine's, as Go names it.
+/// Returns this machine's architecture as Go names it.
 pub(super) fn architecture() -> &'static str {
     match std::env::consts::ARCH {
         "x86_64" => "amd64",
@@ -17,26 +17,26 @@ pub(super) fn architecture() -> &'static str {
     }
 }
 
-/// It cannot be said whether the policy allows it.
+/// Returns the state for a verdict that cannot be determined.
 pub(super) fn unknown(reason: String) -> Waiting {
     Waiting { reason, stuck: false }
 }
 
 pub(super) fn no_folder() -> Waiting {
     unknown(
-        "there is no home folder to look for advisories in; set VAULTYARD_ADVISORIES for `vaultyard up`"
+        "cannot locate the advisories without a home directory; set VAULTYARD_ADVISORIES for `vaultyard up`"
             .to_owned(),
     )
 }
 
-/// What is to be known of programs that may run, or why one may not.
+/// Returns the status message for allowed binaries, or why one is rejected.
 pub(super) fn told(
     software: Software,
     verdicts: &[(Version, Verdict)],
     folder: Option<&Path>,
 ) -> Result<String, Waiting> {
     let refused = verdicts.iter().filter(|(_, verdict)| !verdict.is_allowed());
-    // A vulnerability says more than that others may be unknown.
+    // A known vulnerability matters more than missing advisories.
     let refused =
         refused.min_by_key(|(_, verdict)| !verdict.refusals.iter().any(Refusal::is_vulnerability));
     let Some((version, verdict)) = refused else {
@@ -51,22 +51,22 @@ pub(super) fn told(
     let Some(first) = first else { return Ok(String::new()) };
     let command = match (first, fixed) {
         (_, Some((_, fixed))) => {
-            format!("`vaultyard upgrade --to {fixed}` goes to the release without it")
+            format!("run `vaultyard upgrade --to {fixed}` to fix it")
         }
         (Refusal::Vulnerable { finding, .. }, None) => match &finding.fixed {
             Some(fixed) => {
                 let name = &finding.package.name;
                 let part = if name == "stdlib" { "Go" } else { name };
                 format!(
-                    "take a release that was built with {part} {fixed} or later: `vaultyard upgrade --to VERSION`"
+                    "use a release that was built with {part} {fixed} or later: `vaultyard upgrade --to VERSION`"
                 )
             }
-            None => "no version without it is known".to_owned(),
+            None => "no fixed version is known".to_owned(),
         },
         _ => {
             let folder = folder.map(Path::to_string_lossy).unwrap_or_default();
             let folder = quoted(&folder);
-            format!("`vaultyard images advisories update --advisories {folder}` fetches them")
+            format!("run `vaultyard images advisories update --advisories {folder}` to fetch them")
         }
     };
     let others = match verdict.refusals.len() - 1 {
@@ -136,7 +136,7 @@ mod tests {
             ],
             Err((
                 "openbao 2.7.2: CVE-2 (high) in github.com/openbao/openbao/v2 v2.7.2 is fixable and worse than medium; \
-                 `vaultyard upgrade --to 2.7.10` goes to the release without it; there are 3 more reasons",
+                 run `vaultyard upgrade --to 2.7.10` to fix it; there are 3 more reasons",
                 true,
             )),
         );
@@ -147,7 +147,7 @@ mod tests {
         check(
             vec![vulnerable("CVE-1", "stdlib", Some("1.27.9"))],
             Err((
-                "openbao 2.7.2: CVE-1 (high) in stdlib v2.7.2 is fixable and worse than medium; take a release that was \
+                "openbao 2.7.2: CVE-1 (high) in stdlib v2.7.2 is fixable and worse than medium; use a release that was \
                  built with Go 1.27.9 or later: `vaultyard upgrade --to VERSION`",
                 true,
             )),
@@ -159,8 +159,8 @@ mod tests {
         check(
             vec![Refusal::NoAdvisories { ecosystem: Ecosystem::Go }],
             Err((
-                "openbao 2.7.2: there are no advisories for its Go packages; `vaultyard images advisories update \
-                 --advisories '/a b'` fetches them",
+                "openbao 2.7.2: there are no advisories for its Go packages; run `vaultyard images advisories update \
+                 --advisories '/a b'` to fetch them",
                 false,
             )),
         );

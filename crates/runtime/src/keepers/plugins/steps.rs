@@ -1,4 +1,4 @@
-//! The calls behind each step of `vaultyard_plan::plugins`.
+//! Executes the steps planned by `vaultyard_plan::plugins`.
 
 use tracing::info;
 use vaultyard_model::cluster::{Plugin, PluginKind, Registered};
@@ -9,18 +9,18 @@ use vaultyard_vault::{Authorised, Unseen};
 
 use crate::faults;
 
-/// Why it is not known whether the plugins work.
+/// An error that leaves the state of the plugins unknown.
 #[derive(Debug, thiserror::Error)]
 pub enum PluginError {
-    /// The leader does not answer as it should.
-    #[error("asked about plugins, the leader {0}")]
+    /// A request to the leader failed.
+    #[error("cannot reconcile plugins: the leader {0}")]
     Call(CallError),
     /// A namespace is sealed or locked.
-    #[error("for plugins it must be known {0}")]
+    #[error("cannot reconcile plugins: {0}")]
     Mounts(Unseen),
-    /// Somebody else changes the same.
+    /// Another client is changing the same mounts.
     #[error(
-        "mounts do not stay at their declared plugins; `vaultyard plugins` shows what they run"
+        "mounts keep diverging from their declared plugins; run `vaultyard plugins` to see what they run"
     )]
     Undone,
 }
@@ -35,11 +35,11 @@ impl From<CallError> for PluginError {
 pub(super) struct Refusal {
     pub(super) file: String,
     pub(super) why: String,
-    /// Whether it got as far as a mount that clients use.
+    /// Whether it failed at a mount that clients use.
     pub(super) at_mount: bool,
 }
 
-/// The leader's catalog and mounts.
+/// Reads the leader's catalog and mounts.
 ///
 /// # Errors
 /// [`PluginError`]
@@ -48,7 +48,7 @@ pub async fn observe(leader: Authorised<'_>) -> Result<Seen, PluginError> {
     Ok(Seen { registered: leader.plugins().await?, mounts })
 }
 
-/// Does one step. After an error it is planned anew from what is seen then.
+/// Runs one step. After an error, the caller observes and plans again.
 pub(super) async fn execute(
     leader: Authorised<'_>,
     step: &Step<'_>,
@@ -59,7 +59,7 @@ pub(super) async fn execute(
         Step::Remove(entry) => {
             leader.deregister(entry).await?;
             info!(
-                "the plugin {entry} is no longer declared or used, and was taken out of the catalog"
+                "removed the plugin {entry} from the catalog: it is no longer declared or used"
             );
         }
     }
@@ -72,7 +72,7 @@ async fn deliver(
 ) -> Result<Option<Refusal>, PluginError> {
     let Delivery { plugin, register, mounts, former } = delivery;
     let refusal = |what: String, error: CallError, at_mount| {
-        // Servers answer with lists and paragraphs.
+        // Server errors can span several lines.
         let error = error.to_string().split_whitespace().collect::<Vec<_>>().join(" ");
         let why = format!("the plugin {plugin} {what}: the server {error:.300}");
         Ok(Some(Refusal { file: plugin.file(), why, at_mount }))
@@ -85,18 +85,18 @@ async fn deliver(
     }
     for (number, mount) in mounts.iter().enumerate() {
         let Err(error) = switch(leader, mount, &plugin.tag()).await else { continue };
-        // Where the server has failed and not the plugin, this fails too.
+        // If the server failed rather than the plugin, this fails too.
         roll_back(leader, delivery, &mounts[..=number]).await?;
         let outcome = match delivery.way_back(mount) {
             Some(_) => "and was rolled back",
-            None => "which has no earlier version of it to go back to",
+            None => "which has no earlier version to roll back to",
         };
         return refusal(format!("fails at {mount}, {outcome}"), error, true);
     }
     for entry in former {
         leader.deregister(entry).await?;
     }
-    info!(mounts = mounts.len(), "the plugin {plugin} is delivered");
+    info!(mounts = mounts.len(), "the plugin {plugin} is rolled out");
     Ok(None)
 }
 
@@ -128,7 +128,7 @@ async fn roll_back(
     Ok(())
 }
 
-/// Why it cannot be mounted, if so. A reload stops the old program before it starts the new one, so this is found out elsewhere.
+/// Test-mounts a plugin and returns any error. A reload would stop the old binary before it tried the new one.
 async fn trial(leader: Authorised<'_>, plugin: &Plugin) -> Result<Option<CallError>, CallError> {
     let entry = Registered { name: TRIAL.to_owned(), ..plugin.registered() };
     let mut tried = leader.register(TRIAL, plugin).await;
@@ -139,7 +139,7 @@ async fn trial(leader: Authorised<'_>, plugin: &Plugin) -> Result<Option<CallErr
     Ok(tried.err())
 }
 
-/// The entry goes last: it is how an interrupted trial is noticed.
+/// Removes the test mount, then its catalog entry: a leftover entry reveals an interrupted test.
 async fn end_trial(leader: Authorised<'_>, entry: &Registered) -> Result<(), CallError> {
     leader.unmount_plugin(entry).await?;
     leader.deregister(entry).await
