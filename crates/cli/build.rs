@@ -1,12 +1,12 @@
-//! Gives `vaultyard --version` its commit after `cargo install --git`. Packages get it from `make release`; a working copy gets
-//! none, because each commit would have this crate compiled anew.
+//! Adds the commit to `vaultyard --version` for `cargo install --git`. Packages get it from `make release`. A working
+//! copy gets none, because every commit would recompile this crate.
 
 use std::path::Path;
 use std::process::Command;
 
 fn main() {
     println!("cargo::rerun-if-changed=build.rs");
-    // Cargo marks its own checkouts so, and never changes them.
+    // Cargo marks its own checkouts with this file, and never changes them.
     if !Path::new("../../.cargo-ok").exists() {
         return;
     }

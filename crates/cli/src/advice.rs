@@ -1,5 +1,5 @@
-//! What a person can do about an error: the hints of commands, also where `status` or another Vaultyard tells them. Only here are
-//! the commands known that help.
+//! Hints that tell the user what to do about an error, including errors reported through `status` or by another
+//! Vaultyard process. They are here because only this crate knows the commands.
 
 use std::error::Error;
 
@@ -14,12 +14,12 @@ use vaultyard_plan::versions::NoWayBack;
 use vaultyard_runtime::error::RuntimeError;
 
 const RESTORES: &str =
-    "`vaultyard rollback --restore` returns to the old version and that snapshot; it asks first";
-const WAITS: &str = "`vaultyard why` says what each server waits for";
-/// Where the shares of the data that was put in place could not be kept as the newest.
+    "run `vaultyard rollback --restore` to return to the old version and that snapshot; it asks for confirmation";
+const WAITS: &str = "run `vaultyard why` to see what each server is waiting for";
+/// The hint for when the key shares of the restored data could not be stored as the newest generation.
 const OTHER_SHARES: &str = "the data is restored, but its key shares are not stored as the newest; run `vaultyard keys rekey`";
 
-/// What to do about this error, if it is one of ours that a person can do something about.
+/// Returns the hint for an error, if it is one of ours and the user can act on it.
 pub(crate) fn of(error: &(dyn Error + 'static)) -> Option<String> {
     if let Some(error) = error.downcast_ref::<RuntimeError>() {
         return of_runtime(error);
@@ -32,16 +32,16 @@ pub(crate) fn of(error: &(dyn Error + 'static)) -> Option<String> {
     }
     if let Some(NotApproved { environment, .. }) = error.downcast_ref() {
         return Some(format!(
-            "`vaultyard deliver` brings releases to it, and `vaultyard maintenance {environment}` lets people change it"
+            "run `vaultyard deliver` to deploy a release, or `vaultyard maintenance {environment}` to allow manual changes"
         ));
     }
     if let Some(error) = error.downcast_ref::<ForwardError>() {
         let advice = match error {
             ForwardError::NoProxy { .. } => {
-                "`vaultyard status --target kubernetes` says how the cluster is"
+                "run `vaultyard status --target kubernetes` to check the cluster"
             }
             ForwardError::Forbidden { .. } => {
-                "ask for a Role there with the rule {apiGroups: [\"\"], resources: [pods/portforward], verbs: [get, create]}"
+                "ask for a Role in that namespace with the rule {apiGroups: [\"\"], resources: [pods/portforward], verbs: [get, create]}"
             }
         };
         return Some(advice.to_owned());
@@ -52,19 +52,19 @@ pub(crate) fn of(error: &(dyn Error + 'static)) -> Option<String> {
 fn of_pipeline(error: &PipelineError) -> Option<String> {
     use PipelineError as E;
     let advice = match error {
-        E::NoImages => "write spec.images into the pipeline, or give --image and --server-image",
-        E::NoAuthor => "give --author",
+        E::NoImages => "set spec.images in the pipeline, or pass --image and --server-image",
+        E::NoAuthor => "pass --author",
         E::NoRelease(_) | E::Ambiguous(_) => {
-            "`vaultyard deliver` names the newest, `vaultyard history` earlier ones"
+            "`vaultyard deliver` prints the newest release, and `vaultyard history` lists earlier ones"
         }
         E::DoesNotCount(Refused { why: Refusal::UnknownKey, .. }) => {
-            "a new key counts only after the present approvers have approved the release that adds it"
+            "a new key counts only after the current approvers have approved the release that adds it"
         }
-        E::WhichEnvironment(_) => "name one with --environment",
-        E::NeverVerified { .. } => "`vaultyard promote` brings another release, with its approvals",
+        E::WhichEnvironment(_) => "select one with --environment",
+        E::NeverVerified { .. } => "use `vaultyard promote` to deploy another release; approvals still apply",
         E::NoWayBack { environment, restores: true, .. } => {
             return Some(format!(
-                "run `vaultyard rollback {environment} --restore`; it asks first"
+                "run `vaultyard rollback {environment} --restore`; it asks for confirmation"
             ));
         }
         E::NeedsMaintenance(environment) => {
@@ -74,10 +74,10 @@ fn of_pipeline(error: &PipelineError) -> Option<String> {
             ));
         }
         E::NoMaintenance(..) => {
-            "`vaultyard approve maintenance --key SSH_KEY --reason TEXT --valid-for 1h`"
+            "run `vaultyard approve maintenance --key SSH_KEY --reason TEXT --valid-for 1h`"
         }
         E::Untrusted(_, Untrusted::Unsigned | Untrusted::Stranger(_)) => {
-            "if you have just changed spec.signing or its signers, `vaultyard history sign` vouches for the logs as they are"
+            "if you have just changed spec.signing or its signers, run `vaultyard history sign` to sign the logs as they are"
         }
         _ => return None,
     };
@@ -88,7 +88,7 @@ fn of_runtime(error: &RuntimeError) -> Option<String> {
     use RuntimeError as E;
     let advice = match error {
         E::ChangedMeanwhile(_) => "nothing was changed; try again",
-        E::NotASnapshot(_) => "`vaultyard snapshot list` names those there are",
+        E::NotASnapshot(_) => "run `vaultyard snapshot list` to see the available snapshots",
         E::DataInBucket(_) => {
             "turn on object versioning for the bucket; restore older versions while every server is stopped"
         }
@@ -102,21 +102,21 @@ fn of_runtime(error: &RuntimeError) -> Option<String> {
         E::NotTaken(_) => "the server's data was not changed",
         E::NotInPlace(_) => WAITS,
         E::SharesNotKept(_) => OTHER_SHARES,
-        E::ReachesOut(_) => "restore the snapshot on a machine that reaches nothing else",
-        E::Sealed => "import it without spec.seal, and add that afterwards",
-        E::OtherSeal => "it may be from before spec.seal or its present key; use a newer snapshot",
+        E::ReachesOut(_) => "restore the snapshot on a machine that is isolated from the network",
+        E::Sealed => "import it without spec.seal, and add spec.seal afterwards",
+        E::OtherSeal => "the snapshot may predate spec.seal or its current key; use a newer one",
         E::NothingToUndo => "to change anything else, run `vaultyard apply`",
         E::NoWayBack(NoWayBack::NotChanged { .. }) => {
             "to change to another version, run `vaultyard upgrade --to VERSION`"
         }
         E::NoWayBack(NoWayBack::Passed { snapshot: Some(_), .. }) => RESTORES,
         E::NotOfSnapshot { .. } => "a restore can only undo the last upgrade; nothing was changed",
-        E::KeysBesideCluster => "keep them in googleStorage or s3, encrypted by anything but local",
+        E::KeysBesideCluster => "store the keys in googleStorage or s3, with an encryption other than local",
         E::NoAddress { .. } => {
-            "write scheme, host and port, or unset it; http is for this machine only"
+            "specify scheme, host and port, or unset it; http is allowed only for this machine"
         }
-        E::ProgramDoesNotRun { .. } => "nothing was changed; install a working program there",
-        E::NoTemporaryFolder { .. } => "TMPDIR names another place for temporary files",
+        E::ProgramDoesNotRun { .. } => "nothing was changed; install a working binary at that path",
+        E::NoTemporaryFolder { .. } => "set TMPDIR to use another directory for temporary files",
         E::Unreadable { .. }
         | E::UnusableAuthority { .. }
         | E::UnusableFile { .. }
@@ -136,41 +136,41 @@ fn of_runtime(error: &RuntimeError) -> Option<String> {
 fn of_daemon(error: &DaemonError) -> Option<String> {
     use DaemonError as E;
     let advice = match error {
-        E::NoHome => "name a folder with --state DIR",
+        E::NoHome => "specify a directory with --state DIR",
         E::NeverUp(_) => "run `vaultyard up`",
         E::InUse(_) => {
-            "`vaultyard status` shows how it is, `vaultyard down` stops it; `vaultyard apply -f FILE` has it follow \
+            "run `vaultyard status` to check it, `vaultyard down` to stop it, or `vaultyard apply -f FILE` to apply \
              another document"
         }
         E::AddressesTaken { kept: false, .. } => {
-            "stop what uses them, or choose others: --address auto, or --address 127.0.1.10"
+            "stop the process that uses them, or choose others: --address auto, or --address 127.0.1.10"
         }
         E::AddressesTaken { kept: true, .. } => {
-            "stop what uses them: a cluster stays at the addresses that it has"
+            "stop the process that uses them: an existing cluster cannot change its addresses"
         }
-        E::NobodyWritesProofs => "name a provider in spec.dns.provider",
-        E::NotFetched { .. } => "`vaultyard binaries fetch` downloads it",
+        E::NobodyWritesProofs => "set spec.dns.provider",
+        E::NotFetched { .. } => "run `vaultyard binaries fetch` to download it",
         E::NoProgram { software, fetched, .. } => {
             let fetched = match fetched.as_slice() {
-                // HashiCorp's licence lets nobody hand Vault on with something that competes with it.
+                // HashiCorp's licence forbids distributing Vault with a competing product.
                 [] => format!("install {} of that version", software.program()),
                 versions => format!(
                     "set spec.servers.version to one that can be fetched ({})",
                     versions.join(", ")
                 ),
             };
-            return Some(format!("{fetched}, or name its program in spec.servers.binary"));
+            return Some(format!("{fetched}, or set spec.servers.binary to the path of its binary"));
         }
         E::BeyondServers => {
             "to apply everything, run `vaultyard down` and then `vaultyard up -f FILE`"
         }
         E::NotFollowed(_) => "undo these changes, or create another cluster with another --state",
         E::UnknownVersions(_) => {
-            "start the cluster once with the document as it was; then change the version"
+            "start the cluster once with the previous document, then change the version"
         }
         E::VersionRefused { .. } => "nothing was changed",
         E::WouldLose(lost) if lost.entries.is_empty() => {
-            "their plugins are declared, and do not run them yet; `vaultyard status` says why"
+            "their plugins are declared but do not serve them yet; run `vaultyard status` to see why"
         }
         E::WouldLose(lost) => {
             let entries: String = lost.entries.iter().map(|it| format!("\n  {it}")).collect();
@@ -183,9 +183,9 @@ fn of_daemon(error: &DaemonError) -> Option<String> {
             return Some(format!("first run `vaultyard up -f FILE` with {taken} in the document"));
         }
         E::SettingsRefused { .. } => {
-            "set it as the server's documentation of the configuration file says, or leave it out"
+            "set it as described in the server's configuration reference, or remove it"
         }
-        E::SealFileUnreadable { .. } => "the servers read this file themselves; create it first",
+        E::SealFileUnreadable { .. } => "the servers read this file directly; create it first",
         E::NotAToken { .. } => {
             "the server uses every byte of the file as the token: write it without a newline, as \
              `printf %s TOKEN` does"
@@ -194,18 +194,18 @@ fn of_daemon(error: &DaemonError) -> Option<String> {
             "keep the old encryption in spec.keys.formerEncryption until `vaultyard keys rewrap` has run; nothing was changed"
         }
         E::KeysNotCopied { .. } => {
-            "`vaultyard keys copy -f FILE` copies the keys there; nothing was changed"
+            "run `vaultyard keys copy -f FILE` to copy the keys there; nothing was changed"
         }
         E::LoginDamaged(_) => {
             "run `vaultyard keys repair-login` to restore it with the stored keys"
         }
-        E::NobodyLeads(_) => "`vaultyard status` says how the cluster is",
+        E::NobodyLeads(_) => "run `vaultyard status` to check the cluster",
         E::SecretEnginesUnknown(_) => {
-            "only the running cluster tells whether its secret engines reach others"
+            "the cluster must be running to check whether its secrets engines use external systems"
         }
-        E::NotReplaced(_) => "`vaultyard up` continues where it stopped",
+        E::NotReplaced(_) => "run `vaultyard up` to resume",
         E::TaskEnded(_) | E::TaskFailed(..) => {
-            "this is a fault of Vaultyard; `up` again continues where it stopped"
+            "this is a bug in Vaultyard; run `up` again to resume"
         }
         E::NotBegun
         | E::Interrupted
@@ -224,17 +224,17 @@ fn of_controller(error: &ControllerError) -> Option<&'static str> {
     use ControllerError as E;
     Some(match error {
         E::NoVariable(_) => {
-            "this command runs in pods that `vaultyard up --target kubernetes` makes"
+            "this command runs only in pods created by `vaultyard up --target kubernetes`"
         }
         E::NoTrust(_) => {
-            "the certificates controller writes it; `vaultyard status --target kubernetes` says \
-             how the cluster is, and `vaultyard up` brings an older one up to date"
+            "the certificates controller writes it; run `vaultyard status --target kubernetes` to check \
+             the cluster, or `vaultyard up` to update an older one"
         }
         E::HasData | E::NotAllEmpty(_) => WAITS,
         E::SharesNotKept(_) => OTHER_SHARES,
         E::OlderProgram { .. } => "an older version cannot read data written by a newer one",
-        E::NoRoom { .. } => "make room on the server's volume",
-        E::ThrowAwayServerStays(_) => "`kubectl logs POD -c prover` says why",
+        E::NoRoom { .. } => "free up space on the server's volume",
+        E::ThrowAwayServerStays(_) => "run `kubectl logs POD -c prover` to see why",
         E::NoProviderFile { .. }
         | E::Stranger { .. }
         | E::NobodyWritesProofs

@@ -1,4 +1,4 @@
-//! The command line, as a description: parsing, help and completions come from it.
+//! The definition of the command line, from which parsing, help and completions are derived.
 
 mod certificates;
 mod delivery;
@@ -37,14 +37,14 @@ pub(crate) struct Arguments {
 
 const EXAMPLES: &str = "\
 Examples:
-  vaultyard up                     a three-server cluster on this machine, in the foreground
-  vaultyard up -f vaultyard.yaml   the cluster that this file declares
-  vaultyard status --watch         a picture of it that follows the truth
-  eval \"$(vaultyard env)\"          BAO_ADDR, VAULT_ADDR and the rest, for this shell
-  vaultyard login                  a token for one hour
-  vaultyard run -- make test       a throw-away cluster around one command";
+  vaultyard up                     run a three-server cluster on this machine, in the foreground
+  vaultyard up -f vaultyard.yaml   run the cluster declared in this file
+  vaultyard status --watch         show a live view of the cluster
+  eval \"$(vaultyard env)\"          set BAO_ADDR, VAULT_ADDR and related variables in this shell
+  vaultyard login                  get a token for one hour
+  vaultyard run -- make test       run a command with a temporary cluster";
 
-/// What every command takes.
+/// Options shared by all commands.
 #[derive(Args)]
 pub(crate) struct Common {
     /// The state directory of a cluster on this machine [default: the platform's state
@@ -69,8 +69,8 @@ pub(crate) struct Common {
 pub(crate) enum Command {
     /// Start the cluster, and keep it running
     #[command(after_help = "\
-Stays in the foreground; Ctrl-C stops the servers in order, the leader last. A second Ctrl-C ends \
-everything at once.
+Runs in the foreground. Ctrl-C stops the servers in order, the leader last. A second Ctrl-C stops \
+everything immediately.
 
 Examples:
   vaultyard up
@@ -79,18 +79,18 @@ Examples:
     Up(Up),
     /// Run a command with a temporary cluster
     #[command(after_help = "\
-COMMAND finds BAO_ADDR, BAO_TOKEN, BAO_CACERT and the VAULT_* names of them in its environment. \
-The exit code is COMMAND's.
+COMMAND runs with BAO_ADDR, BAO_TOKEN, BAO_CACERT and their VAULT_* equivalents in its environment. \
+Vaultyard exits with the exit code of COMMAND.
 
 Example:
   vaultyard run -- bao kv put secret/hello name=world")]
     Run(Run),
-    /// Check whether `up` would work: document, program, addresses, state directory; on
-    /// Kubernetes rights, objects, zones, volumes
+    /// Check whether `up` would work: document, binary, addresses and state directory; on
+    /// Kubernetes, permissions, objects, zones and volumes
     Check(Check),
     /// Show what `apply` would change
     #[command(after_help = "\
-On Kubernetes every object is rehearsed by the API server (server-side dry run).
+On Kubernetes, the API server validates every object in a server-side dry run.
 
 Examples:
   vaultyard plan -f vaultyard.yaml
@@ -100,44 +100,44 @@ Examples:
     Plan(Plan),
     /// Change the cluster to match the document, after showing the plan
     #[command(after_help = "\
-On this machine a running `up` replaces one server after another, the leader last, and no request \
-fails. A rollout that was frozen goes on.")]
+On this machine, the running `up` replaces the servers one at a time, the leader last, without failing \
+any request. A frozen rollout resumes.")]
     Apply(Apply),
-    /// Upgrade the servers to another version, and write it into the document
+    /// Upgrade the servers to another version, and update the document
     #[command(after_help = "\
-Comments and layout of the file stay. Where no file is named and there is no vaultyard.yaml, the \
-document that the cluster was brought up with is changed. On Kubernetes the image of that version is named \
-too.
+Comments and layout in the file are preserved. Without --file or a vaultyard.yaml, the document \
+that the cluster was started with is changed. On Kubernetes, also specify the image for that \
+version.
 
 Examples:
   vaultyard upgrade --to 2.7.2 -f vaultyard.yaml
   vaultyard upgrade --to 2.7.2 --target kubernetes --image IMAGE@sha256:... --server-image IMAGE@sha256:...")]
     Upgrade(Upgrade),
-    /// Go back to the document from before the last change, if that is safe
+    /// Return to the previous document, if that is safe
     Rollback(Rollback),
-    /// Take what is written now through the environments of a pipeline
+    /// Create a release from the current files and deploy it through the pipeline
     Deliver(Deliver),
     /// Approve a release, signed with your SSH key
     Approve(Approve),
-    /// Let an environment have a release
+    /// Promote a release to an environment
     Promote(Promote),
-    /// Let people change a protected environment by hand, for an approved time
+    /// Allow manual changes to a protected environment for an approved period
     Maintenance(Maintenance),
-    /// What `deliver` does to the cluster of an environment
+    /// Internal steps that `deliver` runs on an environment's cluster
     #[command(hide = true)]
     Environment(Environment),
-    /// Show what was done in the environments of a pipeline, and check that log
+    /// Show or verify the audit logs of a pipeline's environments
     History(History),
     /// Show the status of the cluster
     Status(Status),
     /// Explain why a server or the cluster is not healthy
     Why {
-        /// A server, for example vault-1; all when left out
+        /// A server, for example vault-1 [default: all]
         server: Option<String>,
     },
     /// Print the servers' logs
     Logs {
-        /// A server, for example vault-1; all when left out
+        /// A server, for example vault-1 [default: all]
         server: Option<String>,
         /// Follow the logs
         #[arg(long, short)]
@@ -148,21 +148,21 @@ Examples:
     },
     /// Print environment variables for your shell (BAO_ADDR, VAULT_ADDR, ...)
     #[command(after_help = "\
-On Kubernetes, where no Ingress or Gateway stands before the proxies, a process in the background \
-carries a port of this machine to them until the shell's session ends.
+On Kubernetes, if the proxies have no Ingress or Gateway, a background process forwards a local port \
+to them until the shell session ends.
 
 Example:
   eval \"$(vaultyard env)\"")]
     Env {
-        /// Set for the process in the background: the process whose end is its end
+        /// Internal: run as the background port forwarder until this process exits
         #[arg(long, hide = true, value_name = "PID")]
         forward_for: Option<u32>,
     },
     /// Log in as the administrator, for one hour
     #[command(after_help = "\
-The token is written where bao and vault look for it (~/.vault-token, mode 0600).
+The token is written to ~/.vault-token (mode 0600), where bao and vault read it.
 
-On Kubernetes it takes the right to create a token of the ServiceAccount NAME-administrator in the \
+On Kubernetes, this requires permission to create a token for the ServiceAccount NAME-administrator in the \
 operations namespace.")]
     Login {
         /// Print the token instead of writing it
@@ -171,45 +171,45 @@ operations namespace.")]
     },
     /// Stop the cluster, and keep its data
     Down,
-    /// Switch to a new Vaultyard program without stopping the servers
+    /// Switch to a new Vaultyard binary without stopping the servers
     #[command(after_help = "\
-For a new version of Vaultyard itself: put its program in the place of the old one, then restart. The servers are not \
-ended, and who asks meanwhile waits. On Kubernetes `up` with the new image does it.")]
+To upgrade Vaultyard itself, replace its binary and then run this command. The servers keep running, and new \
+connections wait until the switch is complete. On Kubernetes, run `up` with the new image instead.")]
     Restart,
-    /// Give a server a new volume when its own is lost (Kubernetes)
+    /// Replace the lost volume of a server with a new one (Kubernetes)
     #[command(after_help = "\
-For a node or a zone that is gone for good. It is refused unless a majority of the other servers has all data and leads on.
+Use this when a node or zone is permanently lost. It is refused unless the other servers are up to date and have quorum.
 
 Example:
   vaultyard replace vault-2 --target kubernetes")]
     Replace {
-        /// Its name
+        /// The name of the server
         #[arg(value_name = "SERVER")]
         server: String,
-        /// Confirm with the cluster's name; without it you are asked
+        /// Skip the confirmation prompt by giving the cluster's name
         #[arg(long, value_name = "NAME")]
         yes: Option<String>,
     },
-    /// Delete the cluster; on this machine with its data and keys
+    /// Delete the cluster; on this machine, also its data and keys
     #[command(after_help = "\
-On Kubernetes the servers' volumes and the unseal keys stay, unless --volumes and --keys ask for them.")]
+On Kubernetes, the servers' volumes and the unseal keys are kept unless you pass --volumes and --keys.")]
     Destroy(Destroy),
-    /// Check, export, rekey or copy the unseal keys; restore logins with them
+    /// Verify, export, rekey or copy the unseal keys; use them to recover access
     #[command(subcommand)]
     Keys(Keys),
     /// Take, list, verify, restore, import or delete snapshots
     #[command(subcommand)]
     Snapshot(Snapshot),
-    /// List the certificates, and whether they are in use; replace the private CA
+    /// List the certificates and whether they are in use; rotate the private CA
     Certificates(Certificates),
-    /// List the DNS records; plan changes of a zone
+    /// List the DNS records; plan changes to a zone
     Dns(Dns),
-    /// Copy images, list what they hold, and check them for known vulnerabilities
+    /// Copy images, list their packages, and scan them for known vulnerabilities
     #[command(subcommand)]
     Images(images::ImageCommand),
     /// List the plugins that are declared, registered and running
     Plugins(Output),
-    /// List or fetch server programs
+    /// List or fetch server binaries
     Binaries(Binaries),
     /// Describe a field of the document
     #[command(
@@ -218,7 +218,7 @@ On Kubernetes the servers' volumes and the unseal keys stay, unless --volumes an
     Explain {
         /// A path, for example spec.servers
         path: Option<String>,
-        /// List all fields below it
+        /// List all nested fields
         #[arg(long)]
         recursive: bool,
     },
@@ -229,35 +229,35 @@ Examples:
   vaultyard render --prerequisites terraform -f vaultyard.yaml
   vaultyard render --target kubernetes -f vaultyard.yaml > all.yaml
 
-All clusters share the definition of VaultCluster, which comes first:
+All clusters share the VaultCluster CRD. Apply it first:
   vaultyard render --definition | kubectl apply --server-side -f -
   kubectl apply --server-side -f all.yaml")]
     Render(Render),
-    /// Run one part of a cluster in its pod on Kubernetes
+    /// Run a component of a cluster in its Kubernetes pod
     #[command(subcommand, hide = true)]
     Controller(Controller),
     /// Print completions for a shell
     Completions {
-        /// Which shell
+        /// The shell
         shell: Shell,
     },
-    /// Write manual pages, for those who package it
+    /// Write manual pages, for packagers
     #[command(hide = true)]
     ManualPages {
-        /// Where
+        /// The output directory
         folder: PathBuf,
     },
-    /// Names of the fault points of a test build
+    /// List the fault points of a test build
     #[cfg(feature = "fault-injection")]
     #[command(hide = true)]
     FaultPoints {
-        /// Who comes by them
+        /// The procedure whose fault points to list
         #[arg(long, value_enum, default_value = "unsealers")]
         of: Steps,
     },
 }
 
-/// Whose steps have fault points.
+/// A procedure that has fault points.
 #[cfg(feature = "fault-injection")]
 #[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Steps {
@@ -269,66 +269,66 @@ pub(crate) enum Steps {
     Rollout,
 }
 
-/// What runs in a pod of its own.
+/// The commands that run inside pods.
 #[derive(Clone, Copy, Subcommand)]
 pub(crate) enum Controller {
-    /// Put a server's files in place and end
+    /// Install a server's files, and exit
     Prepare,
-    /// Unseal the server of this pod, and keep it
+    /// Unseal and maintain the server in this pod
     Unsealer,
-    /// Make a root token of the server of this pod, and end
+    /// Generate a root token on the server in this pod, and exit
     GenerateRoot,
-    /// Restore Vaultyard's own logins at the server of this pod, and exit
+    /// Restore Vaultyard's own auth method on the server in this pod, and exit
     RepairLogin,
     /// Take over the stores that another cluster owns, and exit
     Adopt,
-    /// Print what clients have last read from the server of this pod, and end
+    /// Print the most recent client reads from the server in this pod, and exit
     Reads,
-    /// Keep a snapshot of another cluster, which comes by standard input, and end
+    /// Store another cluster's snapshot from standard input, and exit
     ReceiveSnapshot {
-        /// How long it is
+        /// The size of the snapshot
         #[arg(long)]
         bytes: u64,
     },
-    /// Run temporary servers, into which the unsealer of this pod restores snapshots to prove them
+    /// Run temporary servers for the restore tests of the unsealer in this pod
     Prover,
-    /// Pass requests on to the server that leads
+    /// Forward requests to the leader
     Proxy,
-    /// Keep the certificates of a cluster
+    /// Issue and renew the certificates of a cluster
     Certificates,
-    /// Keep the objects of a cluster, and its status
+    /// Reconcile the objects and the status of a cluster
     Cluster,
-    /// Check the images that run whenever there are new advisories
+    /// Scan the running images whenever there are new advisories
     Images,
 }
 
 /// Where a cluster runs.
 #[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Target {
-    /// Real server processes on this machine.
+    /// Server processes on this machine.
     Local,
-    /// Pods.
+    /// Pods on Kubernetes.
     Kubernetes,
 }
 
-/// The heading of what counts on Kubernetes alone.
+/// The help heading for options that apply only to Kubernetes.
 const KUBERNETES: &str = "Kubernetes";
 
-/// Which API server, and which of the clusters there.
+/// Options that select the API server and the cluster.
 #[derive(Args)]
 pub(crate) struct Kubernetes {
-    /// The kubeconfig [default: those in $KUBECONFIG, else ~/.kube/config]
+    /// The kubeconfig file [default: $KUBECONFIG, else ~/.kube/config]
     #[arg(long, global = true, value_name = "FILE", help_heading = KUBERNETES)]
     pub(crate) kubeconfig: Option<PathBuf>,
-    /// The context within it [default: its current one]
+    /// The kubeconfig context [default: the current context]
     #[arg(long, global = true, value_name = "NAME", help_heading = KUBERNETES)]
     pub(crate) context: Option<String>,
-    /// The namespace of the cluster [default: wherever there is one]
+    /// The namespace of the cluster [default: search all namespaces]
     #[arg(long, short, global = true, value_name = "NAME", help_heading = KUBERNETES)]
     pub(crate) namespace: Option<String>,
 }
 
-/// Which images run. Each by digest: what was approved is what runs.
+/// The images to run. They are pinned by digest, so that exactly the approved images run.
 #[derive(Args)]
 pub(crate) struct Images {
     /// Vaultyard's own image: REPOSITORY@sha256:DIGEST
@@ -343,14 +343,14 @@ pub(crate) struct Images {
     pub(crate) advisories: images::AdvisoryFolder,
 }
 
-/// The document and where it comes from.
+/// Options that select the document.
 #[derive(Args)]
 pub(crate) struct Document {
-    /// The file [default: ./vaultyard.yaml where there is one, else the built-in cluster]
+    /// The document [default: ./vaultyard.yaml if it exists, else the built-in cluster]
     #[arg(long, short, value_name = "FILE")]
     pub(crate) file: Option<PathBuf>,
-    /// The first loopback address, for the proxy; the servers take those behind it. `auto` takes
-    /// a free block [default: the last one, else 127.0.0.10]
+    /// The loopback address of the proxy; the servers use the following ones. `auto` picks a free
+    /// block [default: the last address used, else 127.0.0.10]
     #[arg(long, value_name = "ADDRESS", value_parser = Address::parse)]
     pub(crate) address: Option<Address>,
 }
@@ -360,7 +360,7 @@ pub(crate) struct Document {
 pub(crate) struct Check {
     #[command(flatten)]
     pub(crate) document: Document,
-    /// List what to change before production, each with the field to set
+    /// List what to change before production use, with the fields to set
     #[arg(long)]
     pub(crate) production: bool,
 }
@@ -375,13 +375,13 @@ pub(crate) struct Up {
     /// Take over existing objects with the same names that others created
     #[arg(long, help_heading = KUBERNETES)]
     pub(crate) adopt: bool,
-    /// Delete this ClusterRoleBinding when the cluster is ready: for a Job that has its rights by it
+    /// Delete this ClusterRoleBinding once the cluster is ready, to drop an installer Job's permissions
     #[arg(long, value_name = "NAME", help_heading = KUBERNETES)]
     pub(crate) delete_binding: Option<String>,
     /// Run in the background, and return when the cluster is ready
     #[arg(long)]
     pub(crate) detach: bool,
-    /// Set by `--detach` for the process that goes on
+    /// Internal: set by `--detach` on the background process
     #[arg(long, hide = true, conflicts_with = "detach")]
     pub(crate) in_background: bool,
     /// How long to wait until the cluster is ready
@@ -392,12 +392,12 @@ pub(crate) struct Up {
 /// Arguments of `plan`.
 #[derive(Args)]
 pub(crate) struct Plan {
-    /// The file [default: ./vaultyard.yaml where there is one, else the built-in cluster]
+    /// The document [default: ./vaultyard.yaml if it exists, else the built-in cluster]
     #[arg(long, short, value_name = "FILE")]
     pub(crate) file: Option<PathBuf>,
     #[command(flatten)]
     pub(crate) images: Images,
-    /// Keep the plan in a file, for `vaultyard apply FILE`
+    /// Save the plan to a file, for `vaultyard apply FILE`
     #[arg(long, value_name = "FILE")]
     pub(crate) out: Option<PathBuf>,
     /// Plan as if `--adopt` were given to `apply`
@@ -411,7 +411,7 @@ pub(crate) struct Plan {
 }
 
 impl Plan {
-    /// How `plan` ends when something would change, or nothing would.
+    /// Returns the exit code of `plan`, given whether there are changes.
     pub(crate) fn exit_code(&self, changes: bool) -> ExitCode {
         if self.detailed_exitcode && changes { ExitCode::from(3) } else { ExitCode::SUCCESS }
     }
@@ -420,10 +420,10 @@ impl Plan {
 /// Arguments of `apply`.
 #[derive(Args)]
 pub(crate) struct Apply {
-    /// A plan that `plan --out` has kept: exactly that is applied, without a question, or nothing if the cluster has changed since
+    /// A plan saved by `plan --out`. It is applied without confirmation, or refused if the cluster has changed since
     #[arg(conflicts_with_all = ["file", "adopt"])]
     pub(crate) plan: Option<PathBuf>,
-    /// The file [default: ./vaultyard.yaml where there is one, else the built-in cluster]
+    /// The document [default: ./vaultyard.yaml if it exists, else the built-in cluster]
     #[arg(long, short, value_name = "FILE")]
     pub(crate) file: Option<PathBuf>,
     #[command(flatten)]
@@ -451,10 +451,10 @@ pub(crate) struct Upgrade {
     pub(crate) change: Change,
 }
 
-/// How a change of version is made.
+/// Options for changing the version.
 #[derive(Args)]
 pub(crate) struct Change {
-    /// The file [default: ./vaultyard.yaml where there is one, else the document of the cluster]
+    /// The document [default: ./vaultyard.yaml if it exists, else the cluster's own document]
     #[arg(long, short, value_name = "FILE")]
     pub(crate) file: Option<PathBuf>,
     #[command(flatten)]
@@ -469,10 +469,10 @@ pub(crate) struct Change {
     pub(crate) timeout: std::time::Duration,
 }
 
-/// What comes before another version.
+/// Options for the snapshot before a version change.
 #[derive(Args)]
 pub(crate) struct BeforeVersion {
-    /// Change the version without taking a snapshot first. You cannot go back then. Asks twice
+    /// Change the version without taking a snapshot first. This cannot be undone, so it asks twice
     #[arg(long)]
     pub(crate) without_snapshot: bool,
 }
@@ -480,41 +480,41 @@ pub(crate) struct BeforeVersion {
 /// Arguments of `render`.
 #[derive(Args)]
 pub(crate) struct Render {
-    /// The file; on this machine, as it will lie there [default: the cluster that was last brought
-    /// up, with its document at /etc/vaultyard/NAME.yaml]
+    /// The document; for a systemd unit, its path on the host [default: the cluster that was last
+    /// started, with its document at /etc/vaultyard/NAME.yaml]
     #[arg(long, short, value_name = "FILE")]
     pub(crate) file: Option<PathBuf>,
-    /// Print a systemd unit for every cluster of this machine, vaultyard@.service: vaultyard@NAME
-    /// runs the cluster that /etc/vaultyard/NAME.yaml declares
+    /// Print the systemd template unit vaultyard@.service: vaultyard@NAME runs the cluster declared
+    /// in /etc/vaultyard/NAME.yaml
     #[arg(long, conflicts_with_all = ["file", "prerequisites", "definition"])]
     pub(crate) template: bool,
     #[command(flatten)]
     pub(crate) images: Images,
-    /// Print what an administrator must create beforehand: buckets, keys and identities in a
-    /// cloud; on Kubernetes the objects outside of namespaces
+    /// Print what an administrator must create beforehand: cloud buckets, keys and identities, or
+    /// cluster-scoped Kubernetes objects
     #[arg(long, value_enum, value_name = "TOOL", help_heading = KUBERNETES)]
     pub(crate) prerequisites: Option<Tool>,
-    /// Print the definition of `VaultCluster` and the roles for it. Apply it first, once for
-    /// all clusters. Deleting the definition deletes every `VaultCluster`
+    /// Print the `VaultCluster` CRD and its roles. Apply it first, once for all clusters. Deleting
+    /// the CRD deletes every `VaultCluster`
     #[arg(long, conflicts_with_all = ["file", "prerequisites"], help_heading = KUBERNETES)]
     pub(crate) definition: bool,
 }
 
-/// What makes the things that must be there beforehand.
+/// The tool that creates the prerequisites.
 #[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Tool {
-    /// Commands of Google's own tool.
+    /// Commands for the Google Cloud CLI.
     Gcloud,
     /// A Terraform configuration.
     Terraform,
-    /// Objects for kubectl, which only an administrator of Kubernetes may apply.
+    /// Objects for kubectl, which only a cluster administrator may apply.
     Kubernetes,
 }
 
 /// Arguments of `destroy`.
 #[derive(Args)]
 pub(crate) struct Destroy {
-    /// Confirm with the cluster's name; without it you are asked
+    /// Skip the confirmation prompt by giving the cluster's name
     #[arg(long, value_name = "NAME")]
     pub(crate) yes: Option<String>,
     /// Also delete the servers' volumes
@@ -531,7 +531,7 @@ pub(crate) struct Destroy {
 /// Arguments of `run`.
 #[derive(Args)]
 pub(crate) struct Run {
-    /// The file [default: the built-in cluster]
+    /// The document [default: the built-in cluster]
     #[arg(long, short, value_name = "FILE")]
     pub(crate) file: Option<PathBuf>,
     /// How long to wait until the cluster is ready
@@ -557,7 +557,7 @@ pub(crate) struct Status {
     pub(crate) pipeline: PipelineFile,
 }
 
-/// The form of what is printed.
+/// The `--output` option.
 #[derive(Args)]
 pub(crate) struct Output {
     /// The output format
@@ -565,14 +565,14 @@ pub(crate) struct Output {
     pub(crate) output: Format,
 }
 
-/// A form of output.
+/// An output format.
 #[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Format {
-    /// For eyes.
+    /// Human-readable text.
     Table,
-    /// For programs.
+    /// JSON.
     Json,
-    /// For programs and eyes.
+    /// YAML.
     Yaml,
 }
 
@@ -585,7 +585,7 @@ pub(crate) struct Binaries {
     pub(crate) action: Option<BinariesAction>,
 }
 
-/// What can be done with server programs.
+/// Subcommands of `binaries`.
 #[derive(Subcommand)]
 pub(crate) enum BinariesAction {
     /// Fetch a version into the state directory
@@ -599,14 +599,14 @@ fn duration(text: &str) -> Result<std::time::Duration, String> {
     vaultyard_model::duration::parse(text).map_err(|error| error.to_string())
 }
 
-/// Reads the command line of this version; ends the program with exit code 2 when it is wrong.
+/// Parses the command line, and exits with code 2 if it is invalid. `version` is what `--version` prints.
 pub(crate) fn read(version: &'static str) -> Arguments {
     let description = description().version(version);
     let description = without_empty_variables(description, &|name| std::env::var_os(name));
     Arguments::from_arg_matches(&description.get_matches()).unwrap_or_else(|error| error.exit())
 }
 
-/// The description, in which a variable of the environment that is empty counts as not set.
+/// Makes the command treat empty environment variables as unset.
 fn without_empty_variables(
     command: clap::Command,
     variable: &dyn Fn(&OsStr) -> Option<OsString>,
@@ -620,7 +620,7 @@ fn without_empty_variables(
         .mut_subcommands(|command| without_empty_variables(command, variable))
 }
 
-/// The description itself, for completions.
+/// Returns the definition of the command line, for completions.
 pub(crate) fn description() -> clap::Command {
     Arguments::command()
 }
@@ -634,7 +634,7 @@ mod tests {
         description().debug_assert();
     }
 
-    /// clap looks at this only where it is built with assertions, and takes one for the other elsewhere.
+    /// clap checks this only in debug builds. In release builds it silently confuses the two arguments.
     #[test]
     fn no_two_arguments_of_a_command_have_one_id() {
         fn check(command: &clap::Command) {

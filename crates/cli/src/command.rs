@@ -1,4 +1,4 @@
-//! One file or folder a command. Here alone is decided for which target it is done.
+//! Command dispatch, with one module per command. This is the only place that selects the implementation for a target.
 
 pub(crate) mod apply;
 mod binaries;
@@ -39,7 +39,7 @@ use vaultyard_runtime::failure::{Failure, Kind, cannot};
 use crate::arguments::{self, Arguments, Certificates, Command, Dns, DnsCommand, Target};
 use crate::kubernetes::operations;
 
-/// Runs what the command line says.
+/// Runs the parsed command.
 pub(crate) fn run(arguments: Arguments) -> Result<ExitCode, Failure> {
     use Target::{Kubernetes, Local};
 
@@ -103,9 +103,9 @@ pub(crate) fn run(arguments: Arguments) -> Result<ExitCode, Failure> {
         (Command::Restart, Local) => wait(restart::run(common)),
         (Command::Restart, Kubernetes) => here_alone("restart"),
         (Command::Replace { .. }, Local) => {
-            let what = "`replace` knows clusters on Kubernetes only";
+            let what = "`replace` supports only clusters on Kubernetes";
             Err(Failure::text(Kind::BadInput, what)
-                .hint("a server on this machine that has lost its data joins the others by itself"))
+                .hint("on this machine, a server that has lost its data rejoins automatically"))
         }
         (Command::Replace { server, yes }, Kubernetes) => {
             wait(replace::run(common, &server, yes.as_deref()))
@@ -153,17 +153,16 @@ pub(crate) fn run(arguments: Arguments) -> Result<ExitCode, Failure> {
     }
 }
 
-/// What only knows one machine must not be done there when Kubernetes was meant.
+/// Refuses a local-only command when the target is Kubernetes, so that it cannot act on the wrong cluster.
 fn here_alone(name: &str) -> Result<ExitCode, Failure> {
     let what =
-        format!("`{name}` knows clusters on this machine only, and the target is kubernetes");
+        format!("`{name}` supports only clusters on this machine, but the target is kubernetes");
     Err(Failure::text(Kind::BadInput, what)
-        .hint("leave --target out, and unset VAULTYARD_TARGET, if one on this machine is meant"))
+        .hint("to use a cluster on this machine, omit --target and unset VAULTYARD_TARGET"))
 }
 
-/// Runs an asynchronous command. Two workers are enough for everything beside the proxy, which
-/// has a thread of its own. What still runs when the command has its answer ends with the program:
-/// after a second Ctrl-C nobody waits for it.
+/// Runs an asynchronous command. Two workers are enough, because the proxy has its own thread. Tasks that outlive the
+/// command are not awaited, so a second Ctrl-C exits immediately.
 pub(crate) fn wait<T>(work: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(2)

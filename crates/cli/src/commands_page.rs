@@ -1,4 +1,4 @@
-//! The pages with all commands are made of the command line itself; `UPDATE_GOLDEN=1` writes them anew.
+//! Generates the command reference pages from the help texts. `UPDATE_GOLDEN=1` regenerates them.
 
 use std::fmt::Write;
 use std::path::Path;
@@ -17,16 +17,16 @@ const OF_DELIVERY: [&str; 6] =
 fn the_pages_about_the_commands_are_fresh() {
     let mut all = Arguments::command();
     all.build();
-    let generated = "This page is generated from the command line's own help. Run `vaultyard COMMAND --help` for the same.";
+    let generated = "This page is generated from the help texts that `vaultyard COMMAND --help` prints.";
     let mut page = format!(
-        "# Commands\n\n{generated} Those of releases and images are on a [page of their own](commands-delivery.md).\n"
+        "# Commands\n\n{generated} The commands for releases and images are on a [separate page](commands-delivery.md).\n"
     );
     let mut more = format!(
         "# Commands for releases and images\n\n{generated} The options of every command are on the [first page](commands.md).\n"
     );
     page += "\n## Options of every command\n\n";
     add_options(&all, |option| option.is_global_set(), &mut page);
-    more += "\n## Options of commands that look at images\n\n";
+    more += "\n## Options of commands that read images\n\n";
     let check = all.find_subcommand("images").and_then(|images| images.find_subcommand("check"));
     add_options(check.unwrap(), is_of_images, &mut more);
     for command in all.get_subcommands() {
@@ -39,7 +39,7 @@ fn the_pages_about_the_commands_are_fresh() {
             std::fs::write(&path, &page).unwrap();
         }
         let written = std::fs::read_to_string(&path).unwrap_or_default();
-        assert!(written == page, "{name} is stale; UPDATE_GOLDEN=1 cargo test writes it anew");
+        assert!(written == page, "{name} is stale; regenerate it with UPDATE_GOLDEN=1 cargo test");
     }
 }
 
@@ -66,12 +66,12 @@ fn add(command: &Command, page: &mut String) {
     command.get_subcommands().for_each(|command| add(command, page));
 }
 
-/// So many commands have them that they are listed once.
+/// Returns whether this is an image option. Many commands share them, so they are listed once.
 fn is_of_images(option: &Arg) -> bool {
     option.get_help_heading() == Some("Images")
 }
 
-/// A table of those that are `wanted`; nothing where there is none.
+/// Appends a table of the `wanted` options, if there are any.
 fn add_options(command: &Command, wanted: impl Fn(&Arg) -> bool, page: &mut String) {
     let shown = |option: &&Arg| {
         !option.is_hide_set() && !["help", "version"].contains(&option.get_id().as_str())

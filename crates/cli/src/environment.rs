@@ -1,4 +1,4 @@
-//! The environment that `bao`, `vault` and a person's shell need for a cluster, the same on every target.
+//! The environment variables that `bao`, `vault` and the user's shell need for a cluster, on any target.
 
 use std::path::{Path, PathBuf};
 
@@ -13,7 +13,7 @@ mod others;
 pub(crate) use others::overruled;
 use others::{beside_proxies, overruling};
 
-/// What `bao` and `vault` need to reach the cluster, by both names.
+/// Returns the `BAO_*` and `VAULT_*` variables for reaching the cluster.
 pub(crate) fn variables(known: &Known) -> Vec<(String, String)> {
     let authority = known.state.paths().pki().join("ca/root.crt");
     let own = both([
@@ -25,13 +25,13 @@ pub(crate) fn variables(known: &Known) -> Vec<(String, String)> {
     own.into_iter().chain(on_this_machine(&host)).collect()
 }
 
-/// What else reaches an address of this machine by the straight way.
+/// Returns the variables that make clients connect directly to a local address.
 pub(crate) fn on_this_machine(host: &str) -> Vec<(String, String)> {
     let cleared = overruling(system::variable).into_iter().map(|name| (name, String::new()));
     cleared.chain(beside_proxies(host, system::variable)).collect()
 }
 
-/// Variables with the prefixes of either program.
+/// Returns each variable with both the `BAO_` and the `VAULT_` prefix.
 pub(crate) fn both<const N: usize>(values: [(&str, String); N]) -> Vec<(String, String)> {
     let both = |(name, value): &(&str, String)| {
         ["BAO", "VAULT"].map(|prefix| (format!("{prefix}_{name}"), value.clone()))
@@ -39,7 +39,7 @@ pub(crate) fn both<const N: usize>(values: [(&str, String); N]) -> Vec<(String, 
     values.iter().flat_map(both).collect()
 }
 
-/// The folders of `vaultyard` and of the server's program that a shell would not search.
+/// Returns the directories of `vaultyard` and the server binary that are missing from `PATH`.
 pub(crate) fn missing_from_path(known: &Known) -> Vec<PathBuf> {
     let servers = &known.document.cluster.servers;
     let program = servers.software.program();
@@ -51,31 +51,31 @@ pub(crate) fn missing_from_path(known: &Known) -> Vec<PathBuf> {
     missing
 }
 
-/// The folder of `vaultyard`, when a shell would not search it.
+/// Returns the directory of `vaultyard` if it is missing from `PATH`.
 fn own_missing_from_path() -> Option<PathBuf> {
     let own = system::own_program().and_then(|path| path.parent().map(Path::to_owned));
     own.filter(|_| !finds("vaultyard"))
 }
 
-/// Whether a shell finds a program.
+/// Returns whether an executable is on `PATH`.
 fn finds(program: &str) -> bool {
     std::env::split_paths(&system::search_path()).any(|folder| folder.join(program).is_file())
 }
 
-/// The line that lets a shell find `vaultyard`, when it would not.
+/// Returns the line that adds `vaultyard` to `PATH`, if necessary.
 pub(crate) fn export_own_path() -> Option<String> {
     export_path(own_missing_from_path().as_slice())
 }
 
 pub(crate) fn export_path(missing: &[PathBuf]) -> Option<String> {
-    // PATH takes no folder with a colon in its name.
+    // PATH cannot contain a directory with a colon in its name.
     let missing = missing.iter().filter(|folder| !folder.display().to_string().contains(':'));
     let folders = missing.map(|folder| quoted_path(folder));
     let folders: Vec<String> = folders.collect();
     (!folders.is_empty()).then(|| format!("export PATH={}:\"$PATH\"", folders.join(":")))
 }
 
-/// A line that gives a variable to a shell and to what it starts.
+/// Formats an `export` line for a shell.
 pub(crate) fn export(name: &str, value: &str) -> String {
     format!("export {name}={}", quoted(value))
 }

@@ -1,4 +1,4 @@
-//! The snapshot of another cluster and the keys that open it, as a person gives them to an import.
+//! Reads the inputs of an import: another cluster's snapshot and its unseal keys.
 
 use std::fs::File;
 use std::io::IsTerminal;
@@ -17,14 +17,14 @@ use zeroize::Zeroizing;
 
 use crate::arguments::Import;
 
-/// The largest file of keys. What `operator init` prints of 255 of them is a twentieth of it.
+/// The maximum size of a key file: 20 times the output of `operator init` for 255 shares.
 const LARGEST_KEYS: u64 = 1 << 20;
 
 /// Verifies the archive's checksums, and returns it without the other cluster's audit devices.
 pub(crate) fn whole(path: &Path) -> Result<File, Failure> {
     let wrong = |what: String| {
         Failure::text(Kind::BadInput, what).hint(
-            "`bao operator raft snapshot save FILE`, or `vault` in its place, makes one of any cluster that keeps its data by raft",
+            "create a snapshot with `bao operator raft snapshot save FILE` (or `vault`); the cluster must use Raft storage",
         )
     };
     let unreadable = |error| wrong(format!("cannot read {}: {error}", path.display()));
@@ -35,7 +35,7 @@ pub(crate) fn whole(path: &Path) -> Result<File, Failure> {
     Ok(archive)
 }
 
-/// What opens it.
+/// Reads the unseal keys for the snapshot.
 pub(crate) fn keys(arguments: &Import, cluster: &Cluster) -> Result<Keys, Failure> {
     let Written { shares, threshold } = match &arguments.keys {
         Some(path) => of_file(path)?,
@@ -43,8 +43,8 @@ pub(crate) fn keys(arguments: &Import, cluster: &Cluster) -> Result<Keys, Failur
     };
     let alone = (shares.len() == 1).then_some(1);
     let threshold = arguments.threshold.or(threshold).or(alone).ok_or_else(|| {
-        Failure::text(Kind::BadInput, "it is not said how many of these shares unseal a server")
-            .hint("--threshold N says it; `bao status` of that cluster shows it as \"Threshold\"")
+        Failure::text(Kind::BadInput, "cannot determine the key threshold for these shares")
+            .hint("pass --threshold N; `bao status` on that cluster shows it as \"Threshold\"")
     })?;
     let left = Left {
         cluster: cluster.name.clone(),
@@ -60,41 +60,41 @@ fn of_file(path: &Path) -> Result<Written, Failure> {
     let wrong = |what: String| {
         let what = format!("{}: {what}", path.display());
         Failure::text(Kind::BadInput, what).hint(
-            "it must hold the output of `operator init` as text, JSON or YAML, or one share on each line",
+            "the file must contain the output of `operator init` as text, JSON or YAML, or one share per line",
         )
     };
     let size = std::fs::metadata(path).map_err(|error| wrong(error.to_string()))?.len();
     if size > LARGEST_KEYS {
-        return Err(wrong(format!("{size} bytes are too many for keys")));
+        return Err(wrong(format!("too large for a key file ({size} bytes)")));
     }
     let bytes = Zeroizing::new(std::fs::read(path).map_err(|error| wrong(error.to_string()))?);
     let text = Encoding::of(&bytes).decode(&bytes);
-    let text = text.ok_or_else(|| wrong("it is not text in UTF-8 or UTF-16".to_owned()))?;
+    let text = text.ok_or_else(|| wrong("not UTF-8 or UTF-16 text".to_owned()))?;
     written::read(&Zeroizing::new(text)).map_err(|error| wrong(error.to_string()))
 }
 
-/// The shares, one after the other; none is echoed.
+/// Prompts for the shares one at a time, without echo.
 fn asked_for() -> Result<Written, Failure> {
     if !std::io::stdin().is_terminal() {
-        return Err(Failure::text(Kind::BadInput, "it is not said which keys open the snapshot")
-            .hint("--keys FILE names them; on a terminal they are asked for"));
+        return Err(Failure::text(Kind::BadInput, "no unseal keys were given for the snapshot")
+            .hint("pass --keys FILE, or run on a terminal to be prompted for them"));
     }
     let mut shares = Vec::new();
     loop {
         let which = shares.len() + 1;
         let prompt =
-            format!("Unseal key {which} of the cluster it was taken of (none: that is all): ");
-        let typed = rpassword::prompt_password(prompt).map_err(cannot("read", "what is typed"))?;
+            format!("Unseal key {which} of the source cluster (leave empty to finish): ");
+            let typed = rpassword::prompt_password(prompt).map_err(cannot("read", "the unseal key"))?;
         let typed = Zeroizing::new(typed);
         if typed.trim().is_empty() {
             break;
         }
         match written::read(&typed) {
             Ok(mut written) => shares.append(&mut written.shares),
-            Err(_) => eprintln!("That is no unseal key."),
+            Err(_) => eprintln!("That is not a valid unseal key."),
         }
     }
-    // Who types them types as many as it takes.
+    // Assume that the user entered exactly the threshold.
     let threshold = u8::try_from(shares.len()).ok();
     Ok(Written { shares, threshold })
 }

@@ -1,4 +1,4 @@
-//! What more than one command does with a cluster on Kubernetes, from outside. They come to it by [`find_cluster`].
+//! Code shared by the commands for a cluster on Kubernetes. They locate the cluster with [`find_cluster`].
 
 pub(crate) mod find_cluster;
 pub(crate) mod images;

@@ -1,5 +1,5 @@
-//! The `vaultyard` program: reading the command line, wiring, and what is said to people and programs. It is a
-//! library so that it is compiled once for all kinds in which the program is linked.
+//! The `vaultyard` command line: argument parsing, wiring and output. It is a library so that it is compiled once for
+//! all the ways in which the binary is linked.
 
 mod advice;
 mod arguments;
@@ -18,7 +18,7 @@ use std::process::ExitCode;
 
 use vaultyard_runtime::{failure, system};
 
-/// Does what the command line of this version says. Errors become exit codes here.
+/// Parses and runs the command line, and converts errors to exit codes.
 pub fn run(version: &'static str) -> ExitCode {
     let _ = system::own_program();
     failure::advise_by(advice::of);

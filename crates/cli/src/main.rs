@@ -1,8 +1,8 @@
-//! The `vaultyard` program.
+//! The `vaultyard` binary.
 
 use std::process::ExitCode;
 
-/// With the commit, where `make release` or `build.rs` gives it: here alone, so that nothing else is compiled anew for it.
+/// Includes the commit if `make release` or `build.rs` provides it. Read only here, so that nothing else is recompiled.
 const VERSION: &str = match option_env!("VAULTYARD_VERSION") {
     Some(version) => version,
     None => env!("CARGO_PKG_VERSION"),

@@ -1,4 +1,4 @@
-//! What goes to standard output: tables for eyes, JSON and YAML for programs.
+//! Standard output: human-readable tables, and JSON and YAML.
 
 pub(crate) mod document;
 pub(crate) mod keys;
@@ -15,7 +15,7 @@ pub(crate) use vaultyard_runtime::system::print as data;
 
 use crate::arguments::Format;
 
-/// Prints `value` in the form that was asked for; `table` makes the one for eyes.
+/// Prints `value` in the requested format. `table` produces the human-readable form.
 pub(crate) fn print<T: Serialize>(
     format: Format,
     value: &T,

@@ -1,4 +1,4 @@
-//! A plan that was kept, so that exactly that is applied later: `vaultyard plan --out FILE`, then `vaultyard apply FILE`.
+//! Saved plans, which are later applied unchanged: `vaultyard plan --out FILE`, then `vaultyard apply FILE`.
 
 use std::path::Path;
 
@@ -16,58 +16,58 @@ use vaultyard_runtime::system::{SystemClock, read_text};
 use crate::arguments::Images;
 
 const FORMAT: u8 = 1;
-/// As long as an approval by default.
+/// How long a saved plan is valid.
 const LASTS: SignedDuration = SignedDuration::from_hours(7 * 24);
-/// Documents may have a mebibyte, and each object is in a plan twice at most.
+/// The maximum file size. A document is at most 1 MiB, and a plan contains each object at most twice.
 const LARGEST: u64 = 16 << 20;
 
-/// What the file holds.
+/// A saved plan.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct PlanFile {
     format: u8,
     /// `local` or `kubernetes`.
     target: String,
-    /// When it is refused whatever the cluster is like: what is known of versions and images has changed by then.
+    /// The expiry time. It applies even to an unchanged cluster, because advisories for versions and images change.
     expires: Timestamp,
     /// The document.
     document: String,
-    /// Vaultyard's own image, if one was named.
+    /// Vaultyard's own image, if specified.
     image: Option<String>,
-    /// The servers' image, if one was named.
+    /// The servers' image, if specified.
     server_image: Option<String>,
-    /// What was found, and what would change. Nothing is applied unless that is still so.
+    /// The observed state and the planned changes. The plan is applied only if they are still the same.
     changes: Value,
 }
 
-/// As it lies in the file.
+/// The file format: a plan and its digest.
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Kept {
     plan: PlanFile,
-    /// Of the plan's canonical text: who has approved this one sees whether it is the same.
+    /// The digest of the plan's canonical text, by which a reviewer can identify the plan that they approved.
     digest: Digest,
 }
 
-/// A file with a plan cannot be used.
+/// An error that makes a saved plan unusable.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum PlanFileError {
-    /// Not written by `plan --out`, or changed since.
-    #[error("{0} is no plan that `plan --out` has written, or it was changed since")]
+    /// The file was not written by `plan --out`, or was modified.
+    #[error("{0} is not a plan written by `plan --out`, or it was modified")]
     NoPlan(String),
-    /// For something else.
+    /// The plan is for another target.
     #[error("the plan is for the target {0}")]
     OtherTarget(String),
-    /// Too old.
+    /// The plan has expired.
     #[error("the plan expired at {0:.0}")]
     Expired(Timestamp),
-    /// Something has changed since.
-    #[error("the cluster is not as it was when the plan was made: {0}")]
+    /// The cluster has changed.
+    #[error("the cluster has changed since the plan was created: {0}")]
     Moved(String),
 }
 
 impl PlanFile {
-    /// What would change by this document.
+    /// Creates a plan for applying this document.
     pub(crate) fn new(
         target: Target,
         document: &Document,
@@ -85,7 +85,7 @@ impl PlanFile {
         })
     }
 
-    /// Writes it for its owner alone, and says by which digest it is known.
+    /// Writes the plan with mode 0600, and prints its digest.
     pub(crate) fn write(&self, file: &Path) -> Result<(), Failure> {
         let digest = self.digest()?;
         eprintln!("the plan is in {}: {digest}", file.display());
@@ -98,7 +98,7 @@ impl PlanFile {
         Ok(Digest::of(text(self).map_err(failed)?.as_bytes()))
     }
 
-    /// Reads one, and names its images.
+    /// Reads and validates a plan, and copies its images to `images`.
     pub(crate) fn read(file: &Path, target: Target, images: &mut Images) -> Result<Self, Failure> {
         let none = || refused(PlanFileError::NoPlan(file.display().to_string()));
         let size = std::fs::metadata(file).map_err(cannot("read", file))?.len();
@@ -111,28 +111,28 @@ impl PlanFile {
             return Err(refused(PlanFileError::OtherTarget(plan.target)));
         }
         if plan.expires < SystemClock.now() {
-            return Err(refused(PlanFileError::Expired(plan.expires)).hint("make a new plan"));
+            return Err(refused(PlanFileError::Expired(plan.expires)).hint("create a new plan"));
         }
         images.image = plan.image.clone().or(images.image.take());
         images.server_image = plan.server_image.clone().or(images.server_image.take());
         Ok(plan)
     }
 
-    /// Its document.
+    /// Parses the plan's document.
     pub(crate) fn document(&self, target: Target) -> Result<Document, Failure> {
         parse("the plan's document", self.document.clone(), target)
     }
 
-    /// Refuses a plan whose changes are others now.
+    /// Refuses the plan if the changes computed now are different.
     pub(crate) fn still_holds(&self, now: &impl Serialize) -> Result<(), Failure> {
         let now = serde_json::to_value(now).map_err(failed)?;
         let Some(what) = first_difference(&self.changes, &now) else { return Ok(()) };
         let moved = Failure::new(Kind::Refused, PlanFileError::Moved(what));
-        Err(moved.hint("make a new plan, and have that approved"))
+        Err(moved.hint("create a new plan, and have it approved"))
     }
 }
 
-/// Where two values differ first.
+/// Describes the first difference between two values.
 fn first_difference(before: &Value, now: &Value) -> Option<String> {
     match (before, now) {
         (Value::Object(one), Value::Object(other)) => {

@@ -1,4 +1,4 @@
-//! Commands that are printed for a person to paste, and what a shell's environment does to them. Pure.
+//! Formats commands for the user to paste, taking the shell's environment into account. The functions are pure.
 
 use std::path::Path;
 
@@ -6,18 +6,18 @@ use vaultyard_runtime::shell::quoted;
 
 use crate::arguments::{Common, Target};
 
-/// A path as such a word.
+/// Quotes a path for a shell.
 pub(crate) fn quoted_path(path: &Path) -> String {
     quoted(&path.display().to_string())
 }
 
-/// The options by which a command that is pasted into the same shell means the same cluster as this one: those that its
-/// environment does not give.
+/// The options that make a pasted command refer to the same cluster as this one, except those that the environment
+/// already provides.
 #[derive(Debug, Default, Clone, PartialEq, Eq)]
 pub(crate) struct SameCluster(Vec<(&'static str, String)>);
 
 impl SameCluster {
-    /// Those of this command line; `variable` gives what is set in the environment.
+    /// Collects the options from this command line. `variable` reads the environment.
     pub(crate) fn of(common: &Common, variable: impl Fn(&str) -> Option<String>) -> Self {
         let mut options = Vec::new();
         let state = common.state.as_deref().map(|state| state.display().to_string());
@@ -43,7 +43,7 @@ impl SameCluster {
         Self(options)
     }
 
-    /// This command of ours, with them.
+    /// Formats a `vaultyard` command with the options.
     pub(crate) fn command(&self, command: &str) -> String {
         let said = |name: &str| command.split(' ').any(|word| word == name);
         let missing = self.0.iter().filter(|(name, _)| !said(name));
@@ -52,7 +52,7 @@ impl SameCluster {
         format!("vaultyard{options} {command}")
     }
 
-    /// This command of kubectl, with those that it knows.
+    /// Formats a `kubectl` command with the options that it supports.
     pub(crate) fn kubectl(&self, command: &str) -> String {
         let known = self.0.iter().filter(|(name, _)| ["--kubeconfig", "--context"].contains(name));
         let options: String =
@@ -60,7 +60,7 @@ impl SameCluster {
         format!("kubectl{options} {command}")
     }
 
-    /// This text, with them in each command of ours that stands in it between backticks.
+    /// Adds the options to every `vaultyard` command that appears between backticks in `text`.
     pub(crate) fn in_text(&self, text: &str) -> String {
         let parts =
             text.split('`').enumerate().map(|(at, part)| match part.strip_prefix("vaultyard ") {

@@ -1,4 +1,4 @@
-//! Whom the commands ask that only look: a running `up`, or the `VaultCluster`.
+//! The source of status for read-only commands: a running `up`, or the `VaultCluster`.
 
 use vaultyard_api::Status;
 use vaultyard_daemon as local;
@@ -17,7 +17,7 @@ pub(crate) enum Source {
 }
 
 impl Source {
-    /// The one that the command line means.
+    /// Returns the source that the command line selects.
     pub(crate) async fn of(common: &Common, target: Target) -> Result<Self, Failure> {
         Ok(match target {
             Target::Local => Self::Local(local::state::control(common.state.as_deref())?),
@@ -25,7 +25,7 @@ impl Source {
         })
     }
 
-    /// How the cluster is.
+    /// Returns the cluster's status.
     pub(crate) async fn status(&self) -> Result<Status, Failure> {
         match self {
             Self::Local(control) => control.status().await.map_err(failed),

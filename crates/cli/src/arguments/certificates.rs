@@ -14,14 +14,14 @@ pub(crate) struct Certificates {
     pub(crate) command: Option<CertificatesCommand>,
 }
 
-/// What can be done with certificates beside the list of them.
+/// Subcommands of `certificates`.
 #[derive(Subcommand)]
 pub(crate) enum CertificatesCommand {
-    /// Replace the private certificate authority, without a failed request
+    /// Rotate the private CA without failing any request
     #[command(after_help = "\
-The first call creates a new CA, verifies it with a TLS handshake for every name, and trusts it beside the old one. Give \
-the new root certificate to clients that keep a copy of the old one. Then --finish reissues all certificates and deletes the \
-old CA. Until then, --abort returns to the old CA. An interrupted call can be repeated.")]
+The first run creates a new CA, verifies it with a TLS handshake for every host name, and trusts it in addition to the old one. \
+Distribute the new root certificate to clients that have a copy of the old one. Then --finish reissues all certificates and deletes \
+the old CA. Until then, --abort returns to the old CA. If the command is interrupted, run it again.")]
     RotateCa {
         /// Reissue all certificates and delete the old CA
         #[arg(long)]

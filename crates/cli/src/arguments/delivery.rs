@@ -1,4 +1,4 @@
-//! The arguments of continuous delivery.
+//! The arguments of the continuous delivery commands.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -8,10 +8,10 @@ use clap::{Args, Subcommand};
 use super::images::{AdvisoryFolder, Registries};
 use super::{Change, Images, Output};
 
-/// Which pipeline.
+/// The `--pipeline` option.
 #[derive(Args)]
 pub(crate) struct PipelineFile {
-    /// The document of the pipeline
+    /// The pipeline document
     #[arg(id = "pipeline", long, value_name = "FILE", default_value = "pipeline.yaml")]
     pub(crate) file: PathBuf,
 }
@@ -19,22 +19,22 @@ pub(crate) struct PipelineFile {
 /// Arguments of `deliver`.
 #[derive(Args)]
 #[command(after_help = "\
-Makes a release of the documents as they are now, and takes it from environment to environment. It ends with 0 when all have it, \
-with 5 when it waits for a person or a time, and with 1 when it has failed somewhere and was taken back. `deliver` again goes on.
+Creates a release from the current documents and deploys it to each environment in turn. Exits with 0 when every environment runs it, \
+5 when it is waiting for a person or a time, and 1 when it failed and was rolled back. Run `deliver` again to resume.
 
 Example:
   vaultyard deliver --pipeline pipeline.yaml
-  vaultyard deliver --watch    # beside a `git pull` by cron, for example")]
+  vaultyard deliver --watch    # for example, with a cron job that runs `git pull`")]
 pub(crate) struct Deliver {
     #[command(flatten)]
     pub(crate) pipeline: PipelineFile,
-    /// Who wrote the change; this person's approval does not count [default: the author of git's last commit; with uncommitted changes, user.email]
+    /// The author of the change, whose approval does not count [default: the author of the last git commit, or user.email if there are uncommitted changes]
     #[arg(long, env = "VAULTYARD_AUTHOR", value_name = "EMAIL")]
     pub(crate) author: Option<String>,
-    /// A file that names the author, relative to the pipeline
+    /// Read the author from this file, relative to the pipeline
     #[arg(long, value_name = "FILE", conflicts_with = "author")]
     pub(crate) author_file: Option<PathBuf>,
-    /// Go on until Ctrl-C: look at the files every half minute, and deliver what has changed
+    /// Check the files every 30 seconds and deliver any changes, until Ctrl-C
     #[arg(long, short)]
     pub(crate) watch: bool,
     #[command(flatten)]
@@ -49,18 +49,18 @@ pub(crate) struct Deliver {
 Example:
   vaultyard approve vault-3f9a0c21be44 --key ~/.ssh/id_ed25519 --reason \"tested on Monday\"")]
 pub(crate) struct Approve {
-    /// The release, as `deliver` names it; or `maintenance`
+    /// The release, as printed by `deliver`, or `maintenance`
     pub(crate) release: String,
-    /// The environment [default: the only one that wants approvals]
+    /// The environment [default: the only one that requires approvals]
     #[arg(long, value_name = "NAME")]
     pub(crate) environment: Option<String>,
     /// Your private SSH key
     #[arg(long, value_name = "FILE")]
     pub(crate) key: PathBuf,
-    /// Why it may go on
+    /// The reason for the approval
     #[arg(long, value_name = "TEXT")]
     pub(crate) reason: String,
-    /// For how long the approval holds
+    /// How long the approval is valid
     #[arg(long, default_value = "24h", value_name = "DURATION", value_parser = super::duration)]
     pub(crate) valid_for: Duration,
     #[command(flatten)]
@@ -70,16 +70,16 @@ pub(crate) struct Approve {
 /// Arguments of `promote`.
 #[derive(Args)]
 #[command(after_help = "\
-For environments with `promotion: manual`, and for one that has stopped or gone back. Approvals and checks stay necessary.
+Use this for environments with `promotion: manual`, or after a release was stopped or rolled back. Approvals and checks still apply.
 
 Example:
   vaultyard promote vault-3f9a0c21be44 production --reason \"the disk was full\"")]
 pub(crate) struct Promote {
-    /// The release, as `deliver` names it
+    /// The release, as printed by `deliver`
     pub(crate) release: String,
     /// The environment
     pub(crate) environment: String,
-    /// Why
+    /// The reason for the promotion
     #[arg(long, value_name = "TEXT", default_value = "promoted by hand")]
     pub(crate) reason: String,
     #[command(flatten)]
@@ -93,8 +93,8 @@ pub(crate) struct Promote {
 /// Arguments of `maintenance`.
 #[derive(Args)]
 #[command(after_help = "\
-For what no release can hold, such as `snapshot restore`, `keys rekey` and `destroy`. It takes as many approvals as a release, and \
-ends when they expire. The next release undoes changes of the document.
+Use this for operations that a release cannot express, such as `snapshot restore`, `keys rekey` and `destroy`. It requires as many \
+approvals as a release, and ends when they expire. The next release reverts manual changes to the document.
 
 Example:
   vaultyard approve maintenance --key ~/.ssh/id_ed25519 --reason \"restore of Monday\" --valid-for 1h
@@ -106,47 +106,47 @@ pub(crate) struct Maintenance {
     pub(crate) pipeline: PipelineFile,
 }
 
-/// What `deliver` does to the cluster of an environment, and no person.
+/// Internal steps that `deliver` runs on an environment's cluster.
 #[derive(Args)]
 pub(crate) struct Environment {
-    /// The document of that cluster
+    /// The cluster's document
     #[arg(long, global = true, value_name = "FILE")]
     pub(crate) file: Option<PathBuf>,
     #[command(subcommand)]
     pub(crate) command: EnvironmentCommand,
 }
 
-/// See [`Environment`].
+/// Subcommands of [`Environment`].
 #[derive(Subcommand)]
 pub(crate) enum EnvironmentCommand {
-    /// Show its controllers a release with its approvals
+    /// Pass a release and its approvals to the controllers
     Permit {
-        /// The file with them
+        /// The file with the release and its approvals
         permit: PathBuf,
     },
-    /// Make it a copy of another cluster; prints nothing where that does not exist
+    /// Create the cluster as a copy of another one; prints nothing if the original does not exist
     Copy {
-        /// The state directory or the namespace of that one
+        /// The state directory or namespace of the original
         original: PathBuf,
     },
-    /// Print what the clients of the other cluster have last read, with tokens of the copy
+    /// Print the most recent client reads from the original, with tokens for the copy
     Load {
-        /// The state directory or the namespace of that one
+        /// The state directory or namespace of the original
         original: PathBuf,
     },
-    /// Destroy such a copy
+    /// Destroy a copy
     Discard,
 }
 
 /// Arguments of `rollback`.
 #[derive(Args)]
 #[command(after_help = "\
-Declares the previous document again, also while a rollout is frozen. Run twice, it undoes the rollback.
+Applies the previous document again. Use it also to undo a frozen rollout. Running it again undoes the rollback.
 
-After a newer minor version has led, the old version cannot read the data. --restore then stops the servers, restores the \
+Once a newer minor version has been the leader, the old version cannot read the data. --restore then stops the servers, restores the \
 snapshot taken before the upgrade, and starts the old version. Everything written since is lost.
 
-With an environment of a pipeline, it returns to the last release that was verified there, or to the named one.
+Given an environment of a pipeline, it returns to RELEASE, or to the last release that was verified there.
 
 Examples:
   vaultyard rollback -f vaultyard.yaml
@@ -155,9 +155,9 @@ Examples:
 pub(crate) struct Rollback {
     /// An environment of a pipeline
     pub(crate) environment: Option<String>,
-    /// The release to go back to [default: the last one that was verified there]
+    /// The release to return to [default: the last one verified in that environment]
     pub(crate) release: Option<String>,
-    /// Why; it is written into the environment's log
+    /// The reason to record in the environment's log
     #[arg(long, value_name = "TEXT", default_value = "rolled back by hand")]
     pub(crate) reason: String,
     /// Also restore the snapshot from before the upgrade, if the old version cannot read the data
@@ -184,7 +184,7 @@ pub(crate) struct History {
     pub(crate) command: Option<HistoryCommand>,
 }
 
-/// Which logs.
+/// Options that select the logs.
 #[derive(Args)]
 pub(crate) struct Logs {
     /// An environment [default: all]
@@ -194,12 +194,12 @@ pub(crate) struct Logs {
     pub(crate) pipeline: PipelineFile,
 }
 
-/// What can be done with the log beside showing it.
+/// Subcommands of `history`.
 #[derive(Subcommand)]
 pub(crate) enum HistoryCommand {
-    /// Check that nothing in the logs was changed, and print the head of each
+    /// Verify that the logs have not been modified, and print the head of each
     #[command(after_help = "\
-Each line of a log names the digest of the line before. That the end was cut off shows only who knows an earlier head: note it \
+Each log entry contains the digest of the previous one. Truncation can be detected only against an earlier head, so record the head \
 elsewhere, for example as a git tag.
 
 Example:
@@ -207,10 +207,10 @@ Example:
     Verify {
         #[command(flatten)]
         logs: Logs,
-        /// A head that was printed before, and must still be in the log
+        /// A previously printed head that must still be in the log
         #[arg(long, value_name = "HEAD", requires = "environment")]
         expect: Option<String>,
     },
-    /// Sign the logs as they are: after spec.signing was added, or the key that signed them was withdrawn
+    /// Sign the logs as they are, after adding spec.signing or removing the key that signed them
     Sign(Logs),
 }

@@ -16,22 +16,22 @@ pub(crate) struct Dns {
     pub(crate) command: Option<DnsCommand>,
 }
 
-/// What can be asked of names beside the list of them.
+/// Subcommands of `dns`.
 #[derive(Subcommand)]
 pub(crate) enum DnsCommand {
-    /// Let many records be deleted at once
+    /// Approve a bulk deletion of records
     #[command(after_help = "\
-Deletions of more than 10 records, or of more than a third of six or more, wait for you. `vaultyard dns` says which, and their \
-hash. It holds for just these deletions.")]
+Deleting more than 10 records, or more than a third of six or more, requires approval. `vaultyard dns` shows the pending deletions \
+and their hash. The approval applies only to those deletions.")]
     Approve {
         /// The hash of the deletions
         hash: String,
     },
-    /// Show how a zone would be changed; nothing is asked or changed
+    /// Show how a zone would change, without contacting the provider
     #[command(after_help = "\
 The desired records are a JSON list: [{\"name\", \"type\", \"targets\": [...], \"ttl\", \"resource\"}]. Records that \
-others own are never changed. Ownership is marked as external-dns does it, so this also shows what a take-over \
-from it would do.
+others own are never changed. Ownership records are compatible with external-dns, so this also previews a migration \
+from it.
 
 Example:
   dig @ns1.example.com example.com axfr > zone
@@ -44,19 +44,19 @@ Example:
 /// Arguments of `dns plan`.
 #[derive(Args)]
 pub(crate) struct DnsPlan {
-    /// The zone as it is: a zone file, or what `dig ... axfr` prints
+    /// The current zone: a zone file, or the output of `dig ... axfr`
     #[arg(long, value_name = "FILE")]
     pub(crate) zone_file: PathBuf,
-    /// The name of the zone, where the file does not say it
+    /// The name of the zone, if the file does not specify it
     #[arg(long, value_name = "NAME")]
     pub(crate) origin: Option<String>,
-    /// The records as they should be
+    /// The desired records
     #[arg(long, value_name = "FILE")]
     pub(crate) desired: PathBuf,
-    /// The owner's id
+    /// The owner ID
     #[arg(long, value_name = "ID")]
     pub(crate) owner: String,
-    /// Which changes are made
+    /// Which changes are allowed
     #[arg(long, value_enum)]
     pub(crate) policy: DnsPolicy,
     #[command(flatten)]
@@ -65,7 +65,7 @@ pub(crate) struct DnsPlan {
     pub(crate) output: Output,
 }
 
-/// Which changes are made.
+/// The kinds of change that are allowed.
 #[derive(Clone, Copy, ValueEnum)]
 pub(crate) enum DnsPolicy {
     /// New records only
@@ -82,13 +82,13 @@ pub(crate) struct DnsOwnership {
     /// The name of the record
     #[arg(long, value_name = "NAME")]
     pub(crate) name: String,
-    /// Its type: A, AAAA, CNAME or TXT
+    /// The record type: A, AAAA, CNAME or TXT
     #[arg(long = "type", value_name = "TYPE")]
     pub(crate) kind: String,
-    /// The owner's id
+    /// The owner ID
     #[arg(long, value_name = "ID", default_value = "default")]
     pub(crate) owner: String,
-    /// What the record is for, for example ingress/vault/vault
+    /// The resource that the record belongs to, for example ingress/vault/vault
     #[arg(long, value_name = "RESOURCE", default_value = "")]
     pub(crate) resource: String,
     #[command(flatten)]
@@ -100,16 +100,16 @@ pub(crate) struct DnsOwnership {
 /// How ownership records are named and encrypted.
 #[derive(Args)]
 pub(crate) struct DnsNaming {
-    /// What their names begin with (external-dns: --txt-prefix)
+    /// The prefix of ownership record names (external-dns: --txt-prefix)
     #[arg(long, value_name = "TEXT", default_value = "")]
     pub(crate) prefix: String,
-    /// What follows the first part of their names (external-dns: --txt-suffix)
+    /// The suffix for the first label of ownership record names (external-dns: --txt-suffix)
     #[arg(long, value_name = "TEXT", default_value = "")]
     pub(crate) suffix: String,
-    /// What stands in their names for a * (external-dns: --txt-wildcard-replacement)
+    /// The replacement for * in ownership record names (external-dns: --txt-wildcard-replacement)
     #[arg(long, value_name = "TEXT", default_value = "")]
     pub(crate) wildcard_replacement: String,
-    /// The file with the key that encrypts their texts (external-dns: --txt-encrypt-aes-key)
+    /// The file with the key that encrypts ownership records (external-dns: --txt-encrypt-aes-key)
     #[arg(long, value_name = "FILE")]
     pub(crate) encryption_key_file: Option<PathBuf>,
 }

@@ -9,57 +9,57 @@ use vaultyard_registry::manifest::Platform;
 
 use super::Output;
 
-/// The heading of what all commands have in common that look at images.
+/// The help heading for options shared by all commands that read images.
 const REGISTRIES: &str = "Images";
 
-/// What can be done with images.
+/// Subcommands of `images`.
 #[derive(Subcommand)]
 pub(crate) enum ImageCommand {
     /// Copy an image into another registry, with its signatures and SBOMs
     #[command(after_help = "\
-Digests stay what they are. What is there is not sent again, and a copy that was interrupted goes on where it was. Logins are \
-those of docker and podman.
+Digests are preserved. Content that the target already has is skipped, and an interrupted copy resumes. Registry credentials are \
+read from the docker and podman configuration.
 
 Examples:
   vaultyard images mirror ghcr.io/openbao/openbao:2.7.2 registry.example.com/vault/openbao:2.7.2
   vaultyard images mirror ghcr.io/openbao/openbao:2.7.2 oci:openbao")]
     Mirror(Mirror),
-    /// List what an image holds
-    #[command(after_help = "With --output json it is a CycloneDX document (SBOM).")]
+    /// List the packages in an image
+    #[command(after_help = "With --output json, prints a CycloneDX SBOM.")]
     List(OneImage<Output>),
     /// Show the known vulnerabilities of an image
     #[command(after_help = "\
-It is matched against the advisories on this machine: `vaultyard images advisories update` fetches them.")]
+The image is matched against the advisories on this machine. Fetch them with `vaultyard images advisories update`.")]
     Scan(OneImage<Findings>),
-    /// Check an image against the policy of the document (exit code 5: refused)
+    /// Check an image against the document's policy (exit code 5: refused)
     #[command(after_help = "\
-Without spec.images.policy it is checked against the default one: no vulnerability above `medium` for which there is a fix, \
+Without spec.images.policy, the default policy applies: no vulnerability above `medium` that has a fix, \
 and none that is known to be exploited.")]
     Check {
         #[command(flatten)]
         image: OneImage<Findings>,
-        /// The document with the policy [default: ./vaultyard.yaml where there is one]
+        /// The document with the policy [default: ./vaultyard.yaml if it exists]
         #[arg(long, short, value_name = "FILE")]
         file: Option<PathBuf>,
     },
     /// Check the images that a cluster on Kubernetes runs against its policy (exit code 5: refused)
     #[command(after_help = "\
-Vulnerabilities become known while images run. With spec.images.watch, and on one machine, the condition ImagesAllowed of \
-`vaultyard status` says the same by itself.
+New vulnerabilities are published after images are deployed. With spec.images.watch, and on one machine, the ImagesAllowed \
+condition in `vaultyard status` reports them automatically.
 
 Example:
   vaultyard images advisories update && vaultyard images running --target kubernetes")]
     Running(Running),
-    /// Sign an image with a key of your own, as cosign does
+    /// Sign an image with your own key, in cosign's format
     #[command(after_help = "\
-The signature lies beside the image, in the form of cosign 3. `cosign verify --key cosign.pub --insecure-ignore-tlog IMAGE` checks \
-it, and so does spec.images.policy.signatureKeys. COSIGN_PASSWORD holds the password of the key.
+The signature is stored with the image, in the format of cosign 3. Verify it with `cosign verify --key cosign.pub --insecure-ignore-tlog \
+IMAGE` or spec.images.policy.signatureKeys. The key's password is read from COSIGN_PASSWORD.
 
 Example:
   cosign generate-key-pair
   vaultyard images sign registry.example.com/vault/openbao:2.7.2 --key cosign.key")]
     Sign(Sign),
-    /// Sign files, for those who package it
+    /// Sign files, for packagers
     #[command(hide = true)]
     SignFiles(SignFiles),
     /// List, fetch, import or export the advisories that images are matched against
@@ -73,14 +73,14 @@ pub(crate) struct Mirror {
     /// The image: HOST/REPOSITORY[:TAG|@DIGEST] or oci:PATH[:TAG]
     #[arg(value_name = "SOURCE")]
     pub(crate) source: ImageName,
-    /// Where it goes to, in the same form
+    /// The destination, in the same format
     #[arg(id = "to", value_name = "TARGET")]
     pub(crate) target: ImageName,
-    /// Only this platform, for example linux/amd64; may be given more than once [default: all]
+    /// Copy only this platform, for example linux/amd64; can be repeated [default: all]
     #[arg(long, value_name = "OS/ARCH")]
     pub(crate) platform: Vec<Platform>,
-    /// Write what it holds to this file (CycloneDX), and store the same beside the copy. Each of several platforms gets
-    /// a file of its own, such as sbom.linux-arm64.json
+    /// Write a CycloneDX SBOM to this file, and attach it to the copy. With several platforms, each gets its own file,
+    /// such as sbom.linux-arm64.json
     #[arg(long, value_name = "FILE")]
     pub(crate) sbom: Option<PathBuf>,
     #[command(flatten)]
@@ -95,23 +95,23 @@ pub(crate) struct Sign {
     /// The image: HOST/REPOSITORY[:TAG|@DIGEST] or oci:PATH[:TAG]
     #[arg(value_name = "IMAGE")]
     pub(crate) image: ImageName,
-    /// The private key (PEM), from cosign or in PKCS #8; env://NAME for one in a variable
+    /// The private key (PEM), in cosign or PKCS #8 format; env://NAME reads it from an environment variable
     #[arg(long, value_name = "FILE")]
     pub(crate) key: String,
     #[command(flatten)]
     pub(crate) registries: Registries,
 }
 
-/// Arguments of `images sign-files`. What is signed gets a file beside it, with the ending `.sigstore.json`.
+/// Arguments of `images sign-files`. Each signature is written next to its file, with the suffix `.sigstore.json`.
 #[derive(Args)]
 pub(crate) struct SignFiles {
     /// The private key, as for `sign`
     #[arg(long, value_name = "FILE")]
     pub(crate) key: String,
-    /// An in-toto statement, which is signed as one
+    /// A file to sign as an in-toto statement
     #[arg(long, value_name = "FILE")]
     pub(crate) statement: Vec<PathBuf>,
-    /// Other files
+    /// Other files to sign
     #[arg(value_name = "FILES")]
     pub(crate) files: Vec<PathBuf>,
 }
@@ -125,13 +125,13 @@ pub(crate) struct Running {
     pub(crate) advisories: AdvisoryFolder,
 }
 
-/// One image of one platform.
+/// Options that select one image for one platform.
 #[derive(Args)]
 pub(crate) struct OneImage<O: Args> {
     /// The image: HOST/REPOSITORY[:TAG|@DIGEST] or oci:PATH[:TAG]
     #[arg(value_name = "IMAGE")]
     pub(crate) image: ImageName,
-    /// The platform, for example linux/arm64 [default: that of this machine]
+    /// The platform, for example linux/arm64 [default: this machine's]
     #[arg(long, value_name = "OS/ARCH")]
     pub(crate) platform: Option<Platform>,
     #[command(flatten)]
@@ -140,26 +140,26 @@ pub(crate) struct OneImage<O: Args> {
     pub(crate) output: O,
 }
 
-/// How registries are spoken to.
+/// Options for connecting to registries.
 #[derive(Args, Clone, Default)]
 pub(crate) struct Registries {
-    /// A registry without TLS, as HOST[:PORT]; one on this machine need not be named
+    /// Connect to this registry (HOST[:PORT]) without TLS; not needed for a registry on this machine
     #[arg(long, value_name = "HOST", help_heading = REGISTRIES)]
     pub(crate) plain_http: Vec<String>,
-    /// A file with certificates (PEM) of registries that the system does not trust
+    /// Additional CA certificates (PEM) to trust for registries
     #[arg(long, value_name = "FILE", help_heading = REGISTRIES)]
     pub(crate) registry_ca: Option<PathBuf>,
 }
 
-/// Where the advisories are.
+/// The `--advisories` option.
 #[derive(Args, Clone)]
 pub(crate) struct AdvisoryFolder {
-    /// The folder with the advisories [default: vaultyard/advisories in the cache folder]
+    /// The advisories directory [default: vaultyard/advisories in the cache directory]
     #[arg(long = "advisories", value_name = "DIR", env = "VAULTYARD_ADVISORIES", help_heading = REGISTRIES)]
     pub(crate) folder: Option<PathBuf>,
 }
 
-/// How findings are shown, and what they come from.
+/// Options for the source and format of findings.
 #[derive(Args)]
 pub(crate) struct Findings {
     #[command(flatten)]
@@ -169,48 +169,48 @@ pub(crate) struct Findings {
     pub(crate) output: FindingsFormat,
 }
 
-/// A form of findings.
+/// An output format for findings.
 #[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum FindingsFormat {
-    /// For eyes.
+    /// Human-readable text.
     Table,
-    /// For programs.
+    /// JSON.
     Json,
-    /// For programs and eyes.
+    /// YAML.
     Yaml,
-    /// For what shows findings beside code (SARIF 2.1.0).
+    /// SARIF 2.1.0, for code scanning tools.
     Sarif,
 }
 
-/// What can be done with advisories.
+/// Subcommands of `images advisories`.
 #[derive(Subcommand)]
 pub(crate) enum Advisories {
-    /// List whose advisories are here, and how old they are
+    /// List the advisory sources on this machine, and their age
     List {
         #[command(flatten)]
         folder: AdvisoryFolder,
         #[command(flatten)]
         output: Output,
     },
-    /// Fetch those that have changed
+    /// Fetch new and changed advisories
     #[command(after_help = "\
-They come from OSV (osv.dev), CISA (KEV) and FIRST (EPSS).
+Advisories are fetched from OSV (osv.dev), CISA (KEV) and FIRST (EPSS).
 
 Examples:
   vaultyard images advisories update
   vaultyard images advisories update Go Debian
   vaultyard images advisories update --from https://mirror.example.com/osv Go")]
     Update {
-        /// Whose: Go, Alpine, Debian, Ubuntu, "Red Hat", AlmaLinux, "Rocky Linux", crates.io, KEV, EPSS [default: those
-        /// that are here; at first Go, Debian, Alpine, crates.io, KEV and EPSS]
+        /// The sources: Go, Alpine, Debian, Ubuntu, "Red Hat", AlmaLinux, "Rocky Linux", crates.io, KEV, EPSS [default:
+        /// those already fetched; initially Go, Debian, Alpine, crates.io, KEV and EPSS]
         sources: Vec<Source>,
-        /// A copy of OSV's storage
+        /// A mirror of the OSV bucket
         #[arg(long, value_name = "URL")]
         from: Option<String>,
         #[command(flatten)]
         folder: AdvisoryFolder,
     },
-    /// Add advisories from a file: an export, an all.zip of OSV, or a single advisory
+    /// Import advisories from a file: an export, an OSV all.zip, or a single advisory
     Import {
         /// The file
         file: PathBuf,
@@ -220,7 +220,7 @@ Examples:
         #[command(flatten)]
         folder: AdvisoryFolder,
     },
-    /// Write all of them into one file, for a machine without a network
+    /// Export all advisories to one file, for an offline machine
     Export {
         /// The file
         file: PathBuf,

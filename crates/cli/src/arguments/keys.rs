@@ -6,13 +6,13 @@ use clap::{Args, Subcommand};
 
 use super::Output;
 
-/// What can be done with the unseal keys.
+/// Subcommands of `keys`.
 #[derive(Subcommand)]
 pub(crate) enum Keys {
     /// Check that all unseal keys are stored and can be decrypted
     #[command(after_help = "\
-With --restore as many of them as it takes also open a temporary server that was given the newest snapshot, as \
-`snapshot verify --restore` does it: the record alone does not prove that they are the cluster's.")]
+The stored record alone does not show that the keys belong to this cluster. With --restore, a threshold of them also \
+unseals a temporary server restored from the newest snapshot, as in `snapshot verify --restore`.")]
     Verify {
         /// Also unseal a temporary server with them, using the newest snapshot
         #[arg(long)]
@@ -20,9 +20,9 @@ With --restore as many of them as it takes also open a temporary server that was
         #[command(flatten)]
         output: Output,
     },
-    /// Export unseal keys for people, each encrypted for its holder
+    /// Export unseal keys, each encrypted for its holder
     #[command(after_help = "\
-The shares are dealt to the recipients in turn. Nothing is printed in clear.
+The shares are assigned to the recipients in turn. Nothing is printed in plaintext.
 
 Example:
   vaultyard keys export --shares 3 --recipient age1... --recipient age1... --recipient age1...")]
@@ -39,8 +39,8 @@ Example:
     },
     /// Replace the unseal keys with new ones
     #[command(after_help = "\
-No server is restarted, and no request fails. The old shares stay kept: snapshots of their time need them.
-Shares that were handed out before no longer work.
+No server is restarted, and no request fails. The old shares remain in the key store, because older snapshots need them.
+Previously exported shares no longer work.
 
 Example:
   vaultyard keys rekey --key-shares 7 --key-threshold 4")]
@@ -48,35 +48,35 @@ Example:
         /// The number of unseal keys [default: unchanged]
         #[arg(long = "key-shares", value_name = "N")]
         shares: Option<u8>,
-        /// How many of them unseal a server [default: unchanged]
+        /// The number of keys required to unseal a server [default: unchanged]
         #[arg(long = "key-threshold", value_name = "N")]
         threshold: Option<u8>,
-        /// Confirm with the cluster's name; without it you are asked
+        /// Skip the confirmation prompt by giving the cluster's name
         #[arg(long, value_name = "NAME")]
         yes: Option<String>,
     },
-    /// Encrypt the stored unseal keys again, with the encryption that the document names now
+    /// Re-encrypt the stored unseal keys with the current spec.keys.encryption
     #[command(after_help = "\
-For a document whose spec.keys.encryption was changed, with what it was before in spec.keys.formerEncryption, and after a key
-of a KMS was rotated. The shares stay the same, also those that people hold: when what encrypted them before may have been
-copied together with them, `vaultyard keys rekey` makes others.")]
+Run this after rotating a KMS key, or after changing spec.keys.encryption and moving the old value to spec.keys.formerEncryption.
+The key shares do not change, and exported copies stay valid. If the old encryption key may have leaked together with the shares,
+run `vaultyard keys rekey`.")]
     Rewrap,
-    /// Copy the unseal keys to the store that another document names
+    /// Copy the unseal keys to the key store of another document
     #[command(after_help = "\
-For a document whose spec.keys.store was changed. What is kept stays encrypted as it is, and stays where it was too: remove it
-there when the cluster has been ready with the new store.
+Run this after changing spec.keys.store. The keys are copied without re-encryption, and remain in the old store. Delete them
+there once the cluster is ready with the new store.
 
 Example:
   vaultyard keys copy -f vaultyard.yaml")]
     Copy {
-        /// The document that names the new store
+        /// The document that specifies the new store
         #[arg(short, long, value_name = "FILE")]
         file: PathBuf,
     },
     /// Take over the unseal keys of a cluster that vault-init set up
     #[command(after_help = "\
-vault-init's objects stay as they are. The document must keep keys in a bucket, encrypted by
-anything but a key beside them.
+The objects written by vault-init are not changed. The document must store keys in a bucket, with an
+encryption other than local.
 
 Example:
   vaultyard keys take-over -f vaultyard.yaml --bucket old-keys --kms-key projects/P/locations/L/keyRings/R/cryptoKeys/K --threshold 3")]
@@ -87,10 +87,10 @@ The key store, the snapshot store and the data bucket each record which cluster 
 refuse to use them. Run this after you have recovered a lost cluster in a new place. If the former owner still \
 runs, it can no longer rekey or delete old snapshots.")]
     Adopt {
-        /// The document, on this machine [default: ./vaultyard.yaml, else that of the cluster]
+        /// The document, on this machine [default: ./vaultyard.yaml, else the cluster's own document]
         #[arg(short, long, value_name = "FILE")]
         file: Option<PathBuf>,
-        /// Confirm with the cluster's name; without it you are asked
+        /// Skip the confirmation prompt by giving the cluster's name
         #[arg(long, value_name = "NAME")]
         yes: Option<String>,
     },
@@ -99,9 +99,9 @@ runs, it can no longer rekey or delete old snapshots.")]
 Use it when `vaultyard status` reports that one of them is missing. It generates a root token from the \
 stored unseal keys, writes them again, and revokes the token. Nothing else in the cluster changes.")]
     RepairLogin,
-    /// Create a root token from the stored unseal keys, when logins are lost
+    /// Generate a root token from the stored unseal keys, to recover lost access
     GenerateRoot {
-        /// Confirm with the cluster's name; without it you are asked twice
+        /// Skip both confirmation prompts by giving the cluster's name
         #[arg(long, value_name = "NAME")]
         yes: Option<String>,
     },

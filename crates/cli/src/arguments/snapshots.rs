@@ -6,34 +6,34 @@ use clap::{Args, Subcommand};
 
 use super::{Document, Images, Output};
 
-/// What can be done with snapshots.
+/// Subcommands of `snapshot`.
 #[derive(Subcommand)]
 pub(crate) enum Snapshot {
     /// Take a snapshot and store it encrypted
     #[command(after_help = "\
-It lies in the state directory, under the key that encrypts the unseal keys, and its name is printed. \
-Whoever restores it needs the unseal keys of this cluster too: keep both.")]
+The snapshot is stored in the state directory, encrypted with the same key as the unseal keys, and its name is printed. \
+Restoring it requires this cluster's unseal keys, so back up both.")]
     Take,
-    /// List the snapshots, the oldest first
+    /// List the snapshots, oldest first
     List(Output),
-    /// Replace all data of the cluster with a snapshot's
+    /// Replace all data in the cluster with a snapshot
     #[command(after_help = "\
-What was written after it is lost. For some seconds no request is answered.
+Everything written after the snapshot is lost. The cluster is unavailable for a few seconds.
 
 Example:
   vaultyard snapshot restore 20261129T225620Z")]
     Restore {
         /// The snapshot's name, as in `list`
         name: String,
-        /// Confirm with the cluster's name; without it you are asked twice
+        /// Skip both confirmation prompts by giving the cluster's name
         #[arg(long, value_name = "NAME")]
         yes: Option<String>,
     },
     /// Create a new cluster from the snapshot of another OpenBao or Vault
     #[command(after_help = "\
-For people who come here with data: what `bao operator raft snapshot save` or `vault operator raft snapshot save` wrote, and the \
-unseal keys of that cluster. A temporary server proves that they open it; then the cluster is brought up with that data in the \
-background. The keys are kept as the document says, and `vaultyard login` works. The other cluster is not touched.
+Requires a snapshot from `bao operator raft snapshot save` or `vault operator raft snapshot save`, and that cluster's unseal keys. \
+The keys are first verified on a temporary server. The new cluster then starts in the background with the data. The keys are \
+stored as the document specifies, and `vaultyard login` works. The other cluster is not changed.
 
 Examples:
   vaultyard snapshot import old.snap --keys init.json
@@ -46,16 +46,16 @@ Example:
     Delete {
         /// The snapshot's name, as in `list`
         name: String,
-        /// Confirm with the cluster's name; without it you are asked
+        /// Skip the confirmation prompt by giving the cluster's name
         #[arg(long, value_name = "NAME")]
         yes: Option<String>,
     },
     /// Decrypt a snapshot and check its checksums
     #[command(after_help = "\
-With --restore it is also put into a temporary server - on this machine of its version, on Kubernetes of the version \
-that runs - which is unsealed with the keys of \
-the cluster and logged in to. Where secret engines keep credentials elsewhere (databases, clouds) that is \
-refused: the copy would end those that have run out in the snapshot.")]
+--restore also restores the snapshot into a temporary server, unseals it with the cluster's keys, and logs in. The server runs \
+the snapshot's version on this machine, and the cluster's current version on Kubernetes. --restore is refused if the cluster has \
+secrets engines with external credentials (databases, clouds): the temporary server would revoke the leases that have expired \
+since the snapshot.")]
     Verify {
         /// The snapshot's name, as in `list` [default: the newest]
         name: Option<String>,
@@ -73,11 +73,11 @@ pub(crate) struct Import {
     /// The snapshot file of the other cluster
     #[arg(value_name = "FILE")]
     pub(crate) snapshot: PathBuf,
-    /// The other cluster's unseal keys: the output of `operator init`, as text, JSON or YAML, or one
-    /// key a line. Without it you are asked
+    /// The other cluster's unseal keys: the output of `operator init` as text, JSON or YAML, or one
+    /// key per line [default: prompt for them]
     #[arg(long, value_name = "FILE")]
     pub(crate) keys: Option<PathBuf>,
-    /// The key threshold there, if the file does not say it
+    /// The other cluster's key threshold, if the file does not specify it
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(1..))]
     pub(crate) threshold: Option<u8>,
     #[command(flatten)]

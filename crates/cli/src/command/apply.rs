@@ -1,4 +1,4 @@
-//! `vaultyard apply`, `upgrade` and `rollback`; on one machine `plan` too
+//! `vaultyard apply`, `upgrade` and `rollback`, and `plan` for a local cluster
 
 pub(super) mod kubernetes;
 pub(super) mod local;

@@ -45,9 +45,9 @@ fn for_programs(listed: Listed) -> ListedBinary {
 fn show(rows: &[ListedBinary]) -> String {
     let row = |row: &ListedBinary| {
         let intact = match row.intact {
-            None => "not here",
-            Some(true) => "as it was fetched",
-            Some(false) => "changed since it was fetched",
+            None => "not fetched",
+            Some(true) => "intact",
+            Some(false) => "modified since it was fetched",
         };
         vec![
             row.software.clone(),

@@ -27,13 +27,13 @@ use crate::output;
 
 pub(super) use kubernetes::run as on_kubernetes;
 
-/// How long a server may take to show its certificate.
+/// The timeout for a TLS handshake with a server.
 const DEADLINE: Duration = Duration::from_secs(2);
 
-/// Who has the certificate of an authority that the world trusts.
+/// The holder name of the publicly trusted certificate.
 const PUBLIC: &str = "public";
 
-/// Where a certificate lies and where it is served.
+/// The path of a certificate and the address that serves it.
 struct CertificateFile {
     holder: String,
     file: PathBuf,
@@ -47,7 +47,7 @@ pub(super) async fn run(common: &Common, arguments: &Output) -> Result<ExitCode,
     Ok(ExitCode::SUCCESS)
 }
 
-/// Every certificate of a cluster on this machine.
+/// Lists all certificates of a local cluster.
 async fn rows(known: &Known) -> Result<Vec<ListedCertificate>, Failure> {
     let root = system::read_text(&known.state.paths().pki().join("ca/root.crt"))?;
     let trust = tls::client_config(root.as_bytes(), None, &[]).map_err(failed)?;
@@ -68,7 +68,7 @@ async fn rows(known: &Known) -> Result<Vec<ListedCertificate>, Failure> {
     Ok(rows)
 }
 
-/// What clients get who come by the host name, once an authority has issued it.
+/// Returns the public certificate for the host name, once the ACME server has issued it.
 async fn public(known: &Known, now: Timestamp) -> Result<Option<ListedCertificate>, Failure> {
     let file = local::public_certificate::folder(known.state.paths()).join("tls.crt");
     let host = &known.document.cluster.dns.host;
@@ -85,7 +85,7 @@ fn read(pem: &str) -> Result<Certificate, Failure> {
     Certificate::from_pem(pem.as_bytes()).map_err(failed)
 }
 
-/// A line of the list. `served` is whether a handshake shows this very certificate, or why it shows none.
+/// Builds a row of the list. `served` is whether a handshake returned this certificate, or the handshake error.
 fn listed(
     holder: String,
     certificate: Certificate,

@@ -15,9 +15,9 @@ pub(super) fn run(shell: Shell) -> Result<ExitCode, Failure> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// One for each command, from the same description as its help.
+/// Writes one manual page per command, from the same definition as its help.
 pub(super) fn manual_pages(folder: &Path) -> Result<ExitCode, Failure> {
-    std::fs::create_dir_all(folder).map_err(cannot("make", folder))?;
+    std::fs::create_dir_all(folder).map_err(cannot("create", folder))?;
     clap_mangen::generate_to(arguments::description(), folder).map_err(cannot("write", folder))?;
     Ok(ExitCode::SUCCESS)
 }

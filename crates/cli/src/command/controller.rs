@@ -15,10 +15,10 @@ use crate::arguments::Controller;
 
 pub(super) fn run(verbose: u8, controller: Controller) -> Result<ExitCode, Failure> {
     logging::in_pod(verbose);
-    // The server and its unsealer are one user in one process namespace. Without this, whoever has the
-    // server could read the unsealer's memory and, by /proc/PID/root, the keys that only it mounts.
+    // The server and its unsealer share a user and a PID namespace. Without this, a compromised server could read the
+    // unsealer's memory and, through /proc/PID/root, the keys that only the unsealer mounts.
     set_dumpable_behavior(DumpableBehavior::NotDumpable)
-        .map_err(cannot("close", "this process to others"))?;
+        .map_err(cannot("make", "this process non-dumpable"))?;
     let ended = match controller {
         Controller::Prepare => wait(prepare::run()),
         Controller::Unsealer => wait(unsealer::run()),

@@ -24,7 +24,7 @@ use crate::arguments::{
 use crate::output;
 use report::Report;
 
-/// Between two looks at the files.
+/// The interval between checks of the files.
 const LOOK: Duration = Duration::from_secs(30);
 
 /// `vaultyard deliver`
@@ -35,7 +35,7 @@ pub(super) async fn deliver(common: &Common, arguments: &Deliver) -> Result<Exit
     let mut stops = Stops::listen()?;
     let (mut told, mut report) = (None, None);
     loop {
-        // What is wrong now may be right at the next look, and is told once.
+        // An error may be transient, so keep polling and print it only once.
         let wrong =
             once(common, arguments, &mut report).await.err().map(|failure| failure.in_full());
         if let Some(wrong) = wrong.as_ref().filter(|_| wrong != told) {
@@ -58,7 +58,7 @@ async fn once(
     let author = match &arguments.author_file {
         None => arguments.author.clone().or_else(|| author(&file)),
         Some(named) => {
-            // A link may lead to the next commit at any moment, and all must be of one.
+            // A symlink may switch to the next commit at any time, and all files must come from the same commit.
             file = file.canonicalize().map_err(cannot("read", &file))?;
             Some(read_text(&file.with_file_name("").join(named))?.trim().to_owned())
         }
@@ -123,7 +123,7 @@ pub(super) async fn roll_back(
         vaultyard_pipeline::roll_back(way, environment, to, data, &arguments.reason).await.map(Some)
     });
     if let Some(release) = back.await? {
-        output::data(format!("{environment} is back at {release}"))?;
+        output::data(format!("{environment} is rolled back to {release}"))?;
     }
     Ok(ExitCode::SUCCESS)
 }
@@ -139,18 +139,18 @@ pub(super) async fn maintenance(
     let until = on_its_way(common, None, of, async |way| {
         vaultyard_pipeline::begin_maintenance(way, environment).await
     });
-    output::data(format!("{environment} may be changed by hand until {:.0}", until.await?))?;
+    output::data(format!("{environment} may be changed manually until {:.0}", until.await?))?;
     Ok(ExitCode::SUCCESS)
 }
 
-/// The pipeline of this file, and where it is kept.
+/// Loads the pipeline and opens its state directory.
 async fn known(common: &Common, of: &PipelineFile) -> Result<(Pipeline, Folder), Failure> {
     let pipeline = vaultyard_pipeline::pipeline(&of.file)?;
     let folder = Folder::open(common.state.as_deref(), &pipeline, &of.file).await?;
     Ok((pipeline, folder))
 }
 
-/// Has a command look at one of its environments.
+/// Points `common` at the cluster of an environment.
 pub(crate) async fn look_at(
     common: &mut Common,
     of: &PipelineFile,
@@ -167,7 +167,7 @@ pub(crate) async fn look_at(
     Ok(())
 }
 
-/// Whom git knows as the author of the pipeline's folder. Of what is committed everybody makes the same release.
+/// Returns the git author of the pipeline's directory. Committed files yield the same release for every user.
 fn author(pipeline: &Path) -> Option<String> {
     let git = |words: &[&str]| {
         let said =
@@ -179,7 +179,7 @@ fn author(pipeline: &Path) -> Option<String> {
     committed.filter(|it| !it.is_empty()).or_else(|| git(&["config", "user.email"]))
 }
 
-/// Does something with a release, on the target that it was made for.
+/// Runs `work` on a release, on the target that the release was created for.
 async fn on_its_way<T>(
     common: &Common,
     images: Option<(&Registries, &AdvisoryFolder)>,

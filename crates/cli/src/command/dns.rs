@@ -15,7 +15,7 @@ use crate::arguments::{Common, Output};
 use crate::kubernetes::find_cluster;
 use crate::output;
 
-/// How long the hash of deletions is.
+/// The length of the hash that identifies a set of deletions.
 const HASH: usize = 12;
 
 pub(super) async fn run(common: &Common, arguments: &Output) -> Result<ExitCode, Failure> {
@@ -24,39 +24,39 @@ pub(super) async fn run(common: &Common, arguments: &Output) -> Result<ExitCode,
     show(&records, arguments)
 }
 
-/// The same of a cluster on Kubernetes, as its controllers tell it.
+/// Lists the records of a cluster on Kubernetes, as reported by its controllers.
 pub(super) async fn on_kubernetes(
     common: &Common,
     arguments: &Output,
 ) -> Result<ExitCode, Failure> {
     let found = find_cluster::cluster(common).await?;
     if found.document().await?.cluster.dns.provider == DnsProvider::Embedded {
-        eprintln!("no names are published: spec.dns.provider names no DNS server");
+        eprintln!("no DNS records are published: spec.dns.provider specifies no DNS server");
         return show(&[], arguments);
     }
     let records = found.written_status().await?.names;
     show(&records, arguments)
 }
 
-/// Allows the deletions with this hash; the certificates controller makes them.
+/// Approves the deletions with this hash. The certificates controller performs them.
 pub(super) async fn approve(common: &Common, hash: &str) -> Result<ExitCode, Failure> {
     if hash.len() != HASH || !hash.bytes().all(|byte| byte.is_ascii_hexdigit()) {
-        let what = format!("{hash:?} is no hash of deletions: they have {HASH} hexadecimal digits");
+        let what = format!("invalid hash {hash:?}: expected {HASH} hexadecimal digits");
         return Err(
-            Failure::text(Kind::BadInput, what).hint("`vaultyard dns` says which one waits")
+            Failure::text(Kind::BadInput, what).hint("run `vaultyard dns` to see the pending deletions and their hash")
         );
     }
     let found = find_cluster::cluster(common).await?;
     let object = ClusterObject::new(found.api.clone(), &found.names);
     let hash = hash.to_ascii_lowercase();
     object.annotate(MANAGER, DNS_APPROVED, Some(&hash)).await.map_err(failed)?;
-    println!("approved: records are deleted if they still are those of {hash}");
+    println!("approved: the pending deletions proceed if they still match {hash}");
     Ok(ExitCode::SUCCESS)
 }
 
-/// On one machine only the cluster's own name is published.
+/// Returns the error for `dns approve` on a local cluster, which publishes only its own host name.
 pub(super) fn nothing_waits() -> Failure {
-    let what = "no deletion waits: on one machine only the cluster's own name is published";
+    let what = "no deletion is pending: on one machine, only the cluster's own host name is published";
     Failure::text(Kind::BadInput, what)
 }
 
@@ -80,7 +80,7 @@ fn show(records: &[Record], arguments: &Output) -> Result<ExitCode, Failure> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Who keeps it, how many servers have it, and what is wrong.
+/// Returns a record's owner, the number of name servers that serve it, and its error.
 fn told(Published { owner, servers, error }: &Published) -> [String; 3] {
     let all = servers.len();
     let right = servers.iter().filter(|server| !server.values.is_empty()).count();

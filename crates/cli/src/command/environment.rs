@@ -1,4 +1,4 @@
-//! `vaultyard environment`: what `deliver` does to a cluster beside what people do.
+//! `vaultyard environment`: internal steps that `deliver` needs in addition to the public commands.
 
 pub(super) mod kubernetes;
 pub(super) mod local;
@@ -8,17 +8,17 @@ use std::fmt::Display;
 use vaultyard_api::Status;
 use vaultyard_runtime::failure::{Failure, Kind};
 
-/// What is printed where there was something to copy.
+/// Printed if there was a cluster to copy.
 const COPIED: &str = "copied";
 
 fn no_copy(place: impl Display) -> Failure {
     let what = format!(
-        "the cluster in {place} is no copy for a rehearsal, and is left alone; give the rehearsal another name"
+        "the cluster in {place} is not a rehearsal copy and was not changed; give the rehearsal another name"
     );
     Failure::text(Kind::BadInput, what)
 }
 
-/// The server whose audit log has the requests.
+/// Returns the leader, whose audit log has the requests.
 fn leader(status: &Status) -> Option<&str> {
     status.servers.iter().find(|it| it.role == "leader").map(|it| it.name.as_str())
 }
@@ -26,6 +26,6 @@ fn leader(status: &Status) -> Option<&str> {
 fn no_leader() -> Failure {
     Failure::text(
         Kind::Failed,
-        "the cluster that is rehearsed has no leader; try again when `vaultyard status` says Ready",
+        "the cluster to be rehearsed has no leader; try again when `vaultyard status` reports Ready",
     )
 }

@@ -1,4 +1,4 @@
-//! `vaultyard fault-points`, of builds for tests
+//! `vaultyard fault-points`, available in test builds
 
 use std::process::ExitCode;
 
@@ -11,9 +11,9 @@ use vaultyard_runtime::failure::Failure;
 use crate::arguments::{Steps, Target};
 use crate::output;
 
-/// Every point that they come by, one a line.
+/// Prints every fault point that the procedure reaches, one per line.
 pub(crate) fn list(target: Target, of: Steps) -> Result<ExitCode, Failure> {
-    // Points are tried with OpenBao, whose audit file is declared.
+    // Fault points are tested with OpenBao, whose audit device is set in its configuration.
     let is_here = |step: &Step| match step {
         Step::EnableAudit => false,
         // A new cluster has just written them.

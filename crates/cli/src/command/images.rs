@@ -38,8 +38,8 @@ pub(super) async fn run(
         ImageCommand::Running(asked) => match target {
             Target::Kubernetes => running::check(common, asked).await,
             Target::Local => Err(Failure::text(Kind::BadInput, "no images run on this machine")
-                .hint("the condition ImagesAllowed of `vaultyard status` tells of the servers' program; for a cluster on \
-                       Kubernetes add --target kubernetes")),
+                .hint("the ImagesAllowed condition in `vaultyard status` covers the server binary; for a cluster on \
+                    Kubernetes, add --target kubernetes")),
         },
         ImageCommand::Sign(asked) => sign::image(&asked).await,
         ImageCommand::SignFiles(asked) => sign::files(&asked),
@@ -48,13 +48,13 @@ pub(super) async fn run(
 }
 
 impl Registries {
-    /// Makes them ready; nothing is asked yet.
+    /// Creates the registry clients without sending a request.
     pub(crate) fn open(&self) -> Result<vaultyard_registry::client::Registries, Failure> {
         registries(&self.plain_http, self.registry_ca.as_deref())
     }
 }
 
-/// Reads the image that is asked for: where it lies, and what it holds.
+/// Opens the requested image and reads its inventory.
 async fn read<O: clap::Args>(asked: &OneImage<O>) -> Result<(Image, Examined), Failure> {
     let image = Image::new(&asked.image, &asked.registries.open()?).await.map_err(failed)?;
     let platform = asked.platform.clone().unwrap_or_else(of_this_machine);
@@ -62,7 +62,7 @@ async fn read<O: clap::Args>(asked: &OneImage<O>) -> Result<(Image, Examined), F
     Ok((image, examined))
 }
 
-/// As Go names it.
+/// Returns this machine's platform, in Go's naming.
 fn of_this_machine() -> Platform {
     let architecture = match std::env::consts::ARCH {
         "x86_64" => "amd64",
@@ -79,7 +79,7 @@ async fn list(asked: &OneImage<Output>) -> Result<ExitCode, Failure> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// What an image holds, in CycloneDX. The same image gives the same document.
+/// Returns the CycloneDX SBOM of an image. The same image always yields the same document.
 fn sbom(Examined { inventory, created, .. }: &Examined) -> serde_json::Value {
     let made = created.unwrap_or(Timestamp::UNIX_EPOCH).min(SystemClock.now());
     cyclonedx::write(inventory, made)
@@ -94,9 +94,9 @@ fn table(inventory: &Inventory) -> String {
     output::table(&["NAME", "VERSION", "TYPE", "FILE"], rows)
 }
 
-/// Says what of the image could not be read.
+/// Reports the files in the image that could not be read.
 fn unread(inventory: &Inventory) {
     for (path, why) in &inventory.unread {
-        eprintln!("not read: {path}: {why}");
+        eprintln!("cannot read {path}: {why}");
     }
 }

@@ -19,10 +19,10 @@ use crate::environment;
 use crate::output;
 use crate::shell::SameCluster;
 
-/// Where `bao` and `vault` keep the token of a login.
+/// The file in which `bao` and `vault` store their token.
 const TOKEN_FILE: &str = ".vault-token";
 
-/// Logs in at a cluster on this machine.
+/// Logs in to a cluster on this machine.
 pub(super) async fn here(common: &Common, print: bool) -> Result<ExitCode, Failure> {
     let known = local::state::known(common.state.as_deref())?;
     refuse_a_copy(&known.document.cluster)?;
@@ -30,20 +30,20 @@ pub(super) async fn here(common: &Common, print: bool) -> Result<ExitCode, Failu
     show(common, print, &login, server.as_str(), Some(&known))
 }
 
-/// The same at one on Kubernetes.
+/// Logs in to a cluster on Kubernetes.
 pub(super) async fn there(common: &Common, print: bool) -> Result<ExitCode, Failure> {
     let (login, place) = kubernetes::log_in(common).await?;
     show(common, print, &login, &place, None)
 }
 
-/// What a person reads there would be in no audit log that stays.
+/// Refuses a login to a rehearsal copy, whose audit log is discarded with it.
 fn refuse_a_copy(cluster: &Cluster) -> Result<(), Failure> {
     if !cluster.is_rehearsal() {
         return Ok(());
     }
     Err(Failure::text(
         Kind::Refused,
-        "this cluster is a copy for a rehearsal, where nobody logs in",
+        "cannot log in: this cluster is a rehearsal copy",
     ))
 }
 
@@ -59,14 +59,14 @@ fn show(
         return Ok(ExitCode::SUCCESS);
     }
     let home = system::home().ok_or_else(|| {
-        Failure::text(Kind::BadInput, "there is no home directory to write the token to")
+        Failure::text(Kind::BadInput, "cannot save the token: no home directory")
             .hint("print it with --print")
     })?;
     let file = home.join(TOKEN_FILE);
     replace(&file, login.token.expose(), PRIVATE).map_err(cannot("write", &file))?;
     if !common.quiet {
         eprintln!(
-            "logged in at {place} as administrator for {}; the token is in {}",
+            "logged in to {place} as administrator for {}; the token is in {}",
             Short(login.lease),
             file.display()
         );
@@ -79,7 +79,7 @@ fn show(
     Ok(ExitCode::SUCCESS)
 }
 
-/// Whether clients reach this cluster at an address: by its proxy, one of its servers or a name.
+/// Returns whether an address refers to this cluster: its proxy, one of its servers or a host name in its zone.
 fn leads_to(known: &Known, address: &str) -> bool {
     let Some(host) = host(address) else { return false };
     let layout = &known.layout;
@@ -88,7 +88,7 @@ fn leads_to(known: &Known, address: &str) -> bool {
         || host.contains(known.document.cluster.dns.zone.as_str())
 }
 
-/// `HOST:PORT` of a URL.
+/// Returns the `HOST:PORT` of a URL.
 fn host(address: &str) -> Option<&str> {
     address.strip_prefix("https://").map(|rest| rest.split('/').next().unwrap_or(rest))
 }

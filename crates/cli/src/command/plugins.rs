@@ -63,6 +63,6 @@ fn show(rows: &[ListedPlugin]) -> String {
         ]
     };
     let headings =
-        ["TYPE", "NAME", "VERSION", "SHA256", "DECLARED", "REGISTERED", "SERVERS", "RUNS"];
+        ["TYPE", "NAME", "VERSION", "SHA256", "DECLARED", "REGISTERED", "SERVERS", "MOUNTS"];
     output::table(&headings, rows.iter().map(row).collect())
 }

@@ -23,7 +23,7 @@ pub(super) fn run(
     Ok(ExitCode::SUCCESS)
 }
 
-/// What was asked for, as it is applied or installed.
+/// Renders the requested output.
 fn text(common: &Common, target: Target, arguments: &Render) -> Result<String, Failure> {
     let file = arguments.file.as_deref();
     if arguments.definition {
@@ -35,7 +35,7 @@ fn text(common: &Common, target: Target, arguments: &Render) -> Result<String, F
     if target == Target::Kubernetes {
         return kubernetes::objects(common, file, &arguments.images);
     }
-    let unknown = || Failure::text(Kind::Failed, "it is not known where this program lies");
+    let unknown = || Failure::text(Kind::Failed, "cannot find the path of the vaultyard executable");
     let program = system::own_program().ok_or_else(unknown)?.display().to_string();
     if arguments.template {
         return Ok(systemd_template(&program));
@@ -44,7 +44,7 @@ fn text(common: &Common, target: Target, arguments: &Render) -> Result<String, F
     Ok(systemd_unit(&Unit { cluster, program, document: document.display().to_string() }))
 }
 
-/// The cluster, and where its document will lie.
+/// Returns the cluster's name and the path at which the unit expects its document.
 fn named(common: &Common, file: Option<&Path>) -> Result<(ClusterName, PathBuf), Failure> {
     if let Some(file) = file {
         let document = local::document::from_file(file)?;
@@ -54,7 +54,7 @@ fn named(common: &Common, file: Option<&Path>) -> Result<(ClusterName, PathBuf),
         ));
     }
     let name = local::state::known(common.state.as_deref())?.document.cluster.name;
-    // The kept document lies in a folder that only its owner can read.
+    // The stored document is in a directory that only its owner can read.
     let document = PathBuf::from(format!("/etc/vaultyard/{name}.yaml"));
     Ok((name, document))
 }

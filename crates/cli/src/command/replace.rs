@@ -1,5 +1,5 @@
-//! `vaultyard replace SERVER`: a server whose volume is out of reach, since its node or its zone is gone, gets a new one, and joins
-//! the others. What they hold is all that it had.
+//! `vaultyard replace SERVER`: gives a new volume to a server whose node or zone is lost. The server rejoins and
+//! replicates all data from the others.
 
 use std::process::ExitCode;
 use std::time::Duration;
@@ -16,7 +16,7 @@ use crate::command::destroy;
 use crate::kubernetes::find_cluster::{self, Found};
 use crate::output;
 
-/// A volume is made, a pod starts, and raft counts a new voter only when it has been steady for a while.
+/// Allows for provisioning a volume, starting a pod, and Raft's stabilization time for a new voter.
 const DEADLINE: Duration = Duration::from_secs(300);
 const PAUSE: Duration = Duration::from_millis(500);
 
@@ -30,8 +30,8 @@ pub(crate) async fn run(
     refuse_unless_others_suffice(&found.status().await?, server)?;
     let cluster = names.cluster();
     let what = format!(
-        "This removes the volume of {server} with what is on it. The other servers of the cluster \"{cluster}\" have all of its data, \
-         and it joins them on a new one."
+        "This deletes the volume of {server} and its contents. The other servers of the cluster \"{cluster}\" have all of its data, \
+         and it rejoins them with a new volume."
     );
     output::ask::confirm(&what, cluster, yes, 1)?;
     let progress = output::progress(common.quiet);
@@ -58,11 +58,11 @@ pub(crate) async fn run(
     progress.end();
     joined.map_err(|_| {
         Failure::text(Kind::NotInTime, format!("{server} has not joined within {DEADLINE:?}")).hint(
-            "it goes on by itself, and `vaultyard why --target kubernetes` says what it waits for; a pod on a node that does not answer \
-             stays until that node is removed: kubectl delete node NAME",
+            "the replacement continues, and `vaultyard why --target kubernetes` shows what it is waiting for; a pod on an unreachable \
+             node remains until the node is deleted: kubectl delete node NAME",
         )
     })??;
-    progress.say(format!("{server} has joined the others on a new volume"));
+    progress.say(format!("{server} has rejoined with a new volume"));
     Ok(ExitCode::SUCCESS)
 }
 
@@ -75,7 +75,7 @@ fn is_voter(server: &Server) -> bool {
     server.sealed == Some(false) && server.voter == Some(true)
 }
 
-/// Refuses unless a majority without this server has all data, and one of it leads.
+/// Refuses unless the other servers have quorum and include the leader.
 fn refuse_unless_others_suffice(status: &Status, server: &str) -> Result<(), Failure> {
     let servers = &status.servers;
     let known: Vec<_> = servers.iter().map(|it| it.name.as_str()).collect();
@@ -85,12 +85,12 @@ fn refuse_unless_others_suffice(status: &Status, server: &str) -> Result<(), Fai
         return Ok(());
     }
     let what = format!(
-        "without {server} there are {} unsealed voters of {} servers, and one of a majority must lead: its data may be needed",
+        "cannot replace {server}: the other servers must have quorum and include the leader (other unsealed voters: {} of {} servers)",
         others.len(),
         servers.len()
     );
     Err(Failure::text(Kind::Refused, what).hint(
-        "`vaultyard why --target kubernetes` says what the others wait for; nothing was changed",
+        "run `vaultyard why --target kubernetes` to see what the others are waiting for; nothing was changed",
     ))
 }
 

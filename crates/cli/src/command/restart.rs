@@ -12,8 +12,7 @@ use vaultyard_runtime::progress::Progress;
 use crate::arguments::Common;
 use crate::output;
 
-/// Requests in flight may take 10 s to end, the keepers' last round 30 s, and a cluster that is ready is seen to be so
-/// within seconds.
+/// Allows 10 s for requests in flight, 30 s for the last reconciliation, and a few seconds to observe readiness.
 const DEADLINE: Duration = Duration::from_secs(60);
 const PAUSE: Duration = Duration::from_millis(50);
 
@@ -23,7 +22,7 @@ pub(super) async fn run(common: &Common) -> Result<ExitCode, Failure> {
     let began = Instant::now();
     control.give_way().await?;
     let progress = output::progress(common.quiet);
-    progress.waiting("Vaultyard restarts; the servers keep running");
+    progress.waiting("restarting Vaultyard; the servers keep running");
     let now = until_ready(&control, &before, &progress).await;
     progress.end();
     let (from, to, took) = (before.version, now?.version, began.elapsed().as_secs_f64());
@@ -32,7 +31,7 @@ pub(super) async fn run(common: &Common) -> Result<ExitCode, Failure> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Waits until another program than `before` answers, and the cluster is ready.
+/// Waits until a newer instance than `before` responds and the cluster is ready.
 pub(super) async fn until_ready(
     control: &Control,
     before: &Program,
@@ -40,7 +39,7 @@ pub(super) async fn until_ready(
 ) -> Result<Program, Failure> {
     let ready = async {
         loop {
-            // Between the two nobody answers.
+            // The control socket does not respond during the switch.
             if let (Ok(now), Ok(status)) = (control.program().await, control.status().await)
                 && now.began != before.began
             {
@@ -54,7 +53,7 @@ pub(super) async fn until_ready(
     };
     tokio::time::timeout(DEADLINE, ready).await.map_err(|_| {
         Failure::text(Kind::NotInTime, format!("not ready within {} s", DEADLINE.as_secs())).hint(
-            "`vaultyard status` shows how it is; where nobody answers, `vaultyard up` goes on",
+            "run `vaultyard status` to check the cluster, or `vaultyard up` if it is not running",
         )
     })
 }

@@ -35,8 +35,7 @@ fn note_done(cluster: &Cluster) {
     eprintln!("{name} is already rolled back to {version}; no snapshot is restored.");
 }
 
-/// Reports the snapshot of the current data. A cluster that cannot give one must still be able to
-/// roll back.
+/// Reports the snapshot of the current data. Failing to take it must not prevent the rollback.
 fn note_backup(taken: Result<String, Failure>, progress: &Progress) -> Option<String> {
     match &taken {
         Ok(name) => progress.done(format!("the current data is saved in the snapshot {name}")),

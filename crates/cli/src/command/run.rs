@@ -1,4 +1,4 @@
-//! `vaultyard run`: a throw-away cluster around one command.
+//! `vaultyard run`: runs one command with a temporary cluster.
 
 use std::ffi::{OsStr, OsString};
 use std::io::IsTerminal;
@@ -23,7 +23,7 @@ use crate::arguments::{Common, Run};
 use crate::command::up::summary;
 use crate::{environment, output};
 
-/// Added to a signal's number for the exit code of what it ended, as shells do.
+/// Added to the signal number to form the exit code of a killed process, as shells do.
 const BY_SIGNAL: i32 = 128;
 
 pub(super) async fn run(common: &Common, arguments: &Run) -> Result<ExitCode, Failure> {
@@ -36,11 +36,11 @@ pub(super) async fn run(common: &Common, arguments: &Run) -> Result<ExitCode, Fa
         None => local::document::built_in()?,
     };
     let folder = TemporaryFolder::make()?;
-    // Programs outlive the cluster that fetched them.
+    // Fetched binaries outlive the temporary cluster.
     let binaries = local::state::folder(common.state.as_deref())?.join("binaries");
     let state = folder.path().join("state");
     let progress = output::progress(common.quiet);
-    progress.say(format!("{}, for the time of one command", document.headline()));
+    progress.say(format!("{}, for the duration of one command", document.headline()));
     let mut stops = Stops::listen()?;
     let site = Site::throw_away(&state, binaries)?;
     let prepared = tokio::select! {
@@ -59,7 +59,7 @@ pub(super) async fn run(common: &Common, arguments: &Run) -> Result<ExitCode, Fa
     };
     progress.end();
     local::ownership::stores(&known.document.cluster, &known.state)?.release().await;
-    // The folder and all in it go with this.
+    // This deletes the directory and its contents.
     folder.remove()?;
     at_once.map_or(ended, Err)
 }
@@ -90,8 +90,8 @@ async fn around(
     let token = login.token.expose_text().unwrap_or_default();
     let mut command = Command::new(program);
     command.args(rest).envs(environment::variables(&known));
-    // A token for one command of a cluster that lives no longer than it: what CI jobs read. Nothing
-    // that the command calls may reach another cluster by mistake.
+    // CI jobs read the token from these variables, and the cluster does not outlive the command. Nothing that the
+    // command runs may reach another cluster by mistake.
     command.env("BAO_TOKEN", token).env("VAULT_TOKEN", token);
     command.env("VAULTYARD_STATE", known.state.paths().root());
     command.env("PATH", with_server_program(&assembly.prepared().program));
@@ -99,15 +99,15 @@ async fn around(
     let status = tokio::select! {
         status = wait(&mut child, stops) => status?,
         failure = assembly.live() => {
-            child.kill().await.map_err(cannot("end", program))?;
+            child.kill().await.map_err(cannot("kill", program))?;
             return Err(failure);
         }
     };
     Ok(exit_code(status))
 }
 
-/// Waits for the command, and passes on what asks to stop. Ctrl-C on a terminal has reached it
-/// already; what it makes of that counts. Asked a second time, it is killed.
+/// Waits for the command and forwards stop signals to it, except Ctrl-C on a terminal, which it has already received.
+/// A second signal kills it.
 async fn wait(child: &mut Child, stops: &mut Stops) -> Result<ExitStatus, Failure> {
     let mut asked = false;
     loop {
@@ -125,7 +125,7 @@ async fn wait(child: &mut Child, stops: &mut Stops) -> Result<ExitStatus, Failur
         asked = true;
         let pid = child.id().and_then(|pid| i32::try_from(pid).ok()).and_then(Pid::from_raw);
         if let (Some(pid), Some(signal)) = (pid, signal) {
-            // It may have ended at this moment; then its status tells.
+            // It may have just exited, in which case the next wait returns its status.
             kill_process(pid, signal).ok();
         }
     }
@@ -137,7 +137,7 @@ fn exit_code(status: ExitStatus) -> ExitCode {
     ExitCode::from(code.unwrap_or(1))
 }
 
-/// The command's program, so that one that does not exist is told before a cluster is made.
+/// Resolves the command's executable, so that a missing one is reported before a cluster is created.
 fn find(command: &OsStr, search_path: &OsStr) -> Result<PathBuf, Failure> {
     let named = Path::new(command);
     let mut candidates: Vec<PathBuf> = if named.components().count() > 1 {
@@ -147,7 +147,7 @@ fn find(command: &OsStr, search_path: &OsStr) -> Result<PathBuf, Failure> {
     };
     candidates.retain(|path| is_executable(path));
     candidates.into_iter().next().ok_or_else(|| {
-        Failure::text(Kind::BadInput, format!("there is no command {:?}", command.display()))
+        Failure::text(Kind::BadInput, format!("cannot find the command {:?}", command.display()))
     })
 }
 
@@ -155,6 +155,6 @@ fn with_server_program(program: &Path) -> OsString {
     let path = system::search_path();
     let folders = program.parent().map(Path::to_owned).into_iter();
     let all = std::env::split_paths(&path).chain(folders);
-    // A folder with a colon in its name cannot stand in PATH; then it stays as it is.
+    // PATH cannot contain a directory with a colon in its name. In that case it is left unchanged.
     std::env::join_paths(all).unwrap_or(path)
 }

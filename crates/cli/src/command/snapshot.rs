@@ -1,4 +1,4 @@
-//! `vaultyard snapshot` on this machine; on Kubernetes the unsealers are asked for it
+//! `vaultyard snapshot` on this machine. On Kubernetes, the unsealers perform these operations.
 
 pub(crate) mod import;
 pub(crate) mod restore;
@@ -33,7 +33,7 @@ pub(super) fn run(common: &Common, snapshot: &Snapshot) -> Result<ExitCode, Fail
     }
 }
 
-/// The newest of those that these keys open, or that do not say what opens them.
+/// Returns the newest snapshot that belongs to these keys or has an unreadable header.
 pub(crate) async fn newest(
     repository: &SnapshotRepository,
     ours: &Generation,

@@ -15,7 +15,7 @@ use crate::arguments::{Common, Status, Target};
 use crate::output;
 use crate::source::Source;
 
-/// How long a bucket of snapshots is waited for.
+/// The timeout for listing the snapshots in a bucket.
 const PATIENCE: Duration = Duration::from_secs(3);
 
 pub(super) async fn run(
@@ -33,12 +33,12 @@ pub(super) async fn run(
     Ok(ExitCode::SUCCESS)
 }
 
-/// How the cluster is, and which snapshots there are.
+/// Returns the cluster's status, including its snapshots.
 pub(super) async fn whole(common: &Common, source: &Source) -> Result<api::Status, Failure> {
     let mut status = source.status().await?;
     if let Source::Local(_) = source {
         let known = local::state::known(common.state.as_deref())?;
-        // What cannot be listed is told by `snapshot list`; the servers are told of all the same.
+        // `snapshot list` reports listing errors. They must not hide the status of the servers.
         let Ok(repository) = local::snapshots::repository(&known) else { return Ok(status) };
         let kept = timeout(PATIENCE, repository.list()).await;
         status.snapshots =

@@ -1,14 +1,14 @@
-//! What a person's environment says already, and what that does to commands for a cluster on this machine. Pure:
-//! `variable` gives what is set, and nothing for what is empty.
+//! How existing environment variables affect clients of a local cluster. The functions are pure: `variable` returns a
+//! variable's value, or `None` if it is unset or empty.
 
-/// Whoever has one of these goes by a proxy: curl, Go's programs and most others.
+/// The variables that make curl, Go programs and most other clients use an HTTP proxy.
 const PROXIES: [&str; 3] = ["HTTPS_PROXY", "HTTP_PROXY", "ALL_PROXY"];
 
-/// What `bao` and `vault` follow before their address and certificates, without the prefix (their package "api",
-/// `ReadEnvironment`).
+/// The variables, without their prefix, that override the address and certificates for `bao` and `vault` (see
+/// `ReadEnvironment` in their "api" package).
 const OVERRULING: [&str; 4] = ["AGENT_ADDR", "PROXY_ADDR", "HTTP_PROXY", "TLS_SERVER_NAME"];
 
-/// The variables that are set and would lead `bao` or `vault` elsewhere than their address says.
+/// Returns the variables that are set and would redirect `bao` or `vault` away from the configured address.
 pub(crate) fn overruling(variable: impl Fn(&str) -> Option<String>) -> Vec<String> {
     let names = OVERRULING
         .iter()
@@ -16,7 +16,7 @@ pub(crate) fn overruling(variable: impl Fn(&str) -> Option<String>) -> Vec<Strin
     names.filter(|name| variable(name).is_some()).collect()
 }
 
-/// Has clients reach `host` beside the proxies that are set, and leaves who else is reached so.
+/// Adds `host` to `NO_PROXY` if an HTTP proxy is set, and keeps the existing entries.
 pub(crate) fn beside_proxies(
     host: &str,
     variable: impl Fn(&str) -> Option<String>,
@@ -32,13 +32,13 @@ pub(crate) fn beside_proxies(
         Some(hosts) => (name.to_owned(), format!("{hosts},{host}")),
         None => (name.to_owned(), host.to_owned()),
     };
-    // Some read the one first, some the other.
+    // Clients differ in which spelling takes precedence.
     let both = lower.clone().map(|hosts| with_host("no_proxy", Some(hosts)));
     [with_host("NO_PROXY", upper.or(lower))].into_iter().chain(both).collect()
 }
 
-/// What keeps `bao` and `vault` from the token that a login has just written, in this shell; `env` is the command
-/// that leads them to the cluster.
+/// Returns warnings about variables that stop `bao` and `vault` from using the token just written. `env` is the command
+/// that points them at the cluster.
 pub(crate) fn overruled(
     variable: impl Fn(&str) -> Option<String>,
     is_ours: impl Fn(&str) -> bool,
@@ -51,7 +51,7 @@ pub(crate) fn overruled(
     };
     let tokens: Vec<_> = set("TOKEN").map(|(name, _)| name).collect();
     let tokens = (!tokens.is_empty()).then(|| {
-        format!("{0} in this shell counts before that token: unset {0}", tokens.join(" "))
+        format!("{0} in this shell overrides that token: unset {0}", tokens.join(" "))
     });
     let elsewhere = set("ADDR").chain(set("AGENT_ADDR")).filter(|(_, value)| !is_ours(value));
     let elsewhere = elsewhere.map(|(name, value)| {
@@ -95,7 +95,7 @@ mod tests {
         assert_eq!(
             said(&[("BAO_TOKEN", "a"), ("VAULT_TOKEN", "b"), ("VAULT_ADDR", "https://c")]),
             [
-                "BAO_TOKEN VAULT_TOKEN in this shell counts before that token: unset BAO_TOKEN VAULT_TOKEN",
+                "BAO_TOKEN VAULT_TOKEN in this shell overrides that token: unset BAO_TOKEN VAULT_TOKEN",
                 "VAULT_ADDR in this shell points to https://c, another cluster: eval \"$(vaultyard env)\"",
             ]
         );

@@ -1,4 +1,4 @@
-//! Which API server a person means, and which cluster there.
+//! Selects the API server and the cluster that a command refers to.
 
 use std::path::PathBuf;
 
@@ -21,13 +21,13 @@ use vaultyard_target_kubernetes::{Api, ApiError, Reason, Reference};
 use crate::arguments::{Common, Kubernetes};
 use vaultyard_installer::waiting;
 
-/// The connection that the command line asks for. Nothing is sent yet.
+/// Creates the API client that the command line selects, without sending a request.
 pub(crate) async fn api(arguments: &Kubernetes) -> Result<Api, Failure> {
     let paths = match &arguments.kubeconfig {
         Some(path) => vec![path.clone()],
         None => kubeconfigs(),
     };
-    // As kubectl does it in a pod, such as a runner's of CI.
+    // Like kubectl, fall back to the in-cluster configuration, for example on a CI runner.
     let named = arguments.kubeconfig.is_some() || arguments.context.is_some();
     let in_pod = system::variable("KUBERNETES_SERVICE_HOST").is_some();
     if in_pod && !named && !paths.iter().any(|path| path.exists()) {
@@ -37,7 +37,7 @@ pub(crate) async fn api(arguments: &Kubernetes) -> Result<Api, Failure> {
     api.map_err(bad_input)
 }
 
-/// What the first answer of an API server says of the kubeconfig.
+/// Classifies an error of the first request, which may indicate a bad kubeconfig.
 pub(crate) fn refused(error: ApiError) -> Failure {
     match error.reason {
         Reason::Credentials { .. } | Reason::Strange { .. } => bad_input(error),
@@ -45,28 +45,28 @@ pub(crate) fn refused(error: ApiError) -> Failure {
     }
 }
 
-/// The oldest Kubernetes that knows every kind that `up` writes, by its minor version: ValidatingAdmissionPolicy is `v1`
-/// since then (<https://kubernetes.io/docs/reference/access-authn-authz/validating-admission-policy/>).
+/// The oldest minor version of Kubernetes with every kind that `up` writes. ValidatingAdmissionPolicy became `v1` in it
+/// (<https://kubernetes.io/docs/reference/access-authn-authz/validating-admission-policy/>).
 const OLDEST: u32 = 30;
 
-/// The version of the API server, which is new enough.
+/// Returns the version of the API server, or an error if it is too old.
 pub(crate) async fn version(api: &Api) -> Result<String, Failure> {
     let version = api.version().await.map_err(refused)?;
     if is_too_old(&version) {
         let what = format!("Kubernetes {version} at {} is too old", api.address());
         return Err(Failure::text(Kind::BadInput, what)
-            .hint(format!("Vaultyard needs Kubernetes 1.{OLDEST} or later; upgrade it, or name another one with --context")));
+            .hint(format!("Vaultyard needs Kubernetes 1.{OLDEST} or later; upgrade it, or select another one with --context")));
     }
     Ok(version)
 }
 
-/// Of `v1.29.4-gke.1043002`; what is written in no such way is not judged.
+/// Checks a version such as `v1.29.4-gke.1043002`. A version in any other format is accepted.
 fn is_too_old(version: &str) -> bool {
     let mut parts = version.trim_start_matches('v').split('.').map(|part| part.parse::<u32>().ok());
     matches!((parts.next().flatten(), parts.next().flatten()), (Some(1), Some(minor)) if minor < OLDEST)
 }
 
-/// Where kubectl looks.
+/// Returns the kubeconfig paths that kubectl uses.
 fn kubeconfigs() -> Vec<PathBuf> {
     match system::variable("KUBECONFIG") {
         Some(paths) => std::env::split_paths(&paths).collect(),
@@ -74,16 +74,16 @@ fn kubeconfigs() -> Vec<PathBuf> {
     }
 }
 
-/// A cluster that stands there.
+/// A handle to an existing cluster.
 #[derive(Clone)]
 pub(crate) struct Found {
-    /// The connection.
+    /// The API client.
     pub(crate) api: Api,
-    /// What everything of it is called.
+    /// The names of the cluster's objects.
     pub(crate) names: Names,
 }
 
-/// The only cluster in the namespace that was named, or of all.
+/// Finds the only cluster in the given namespace, or in all namespaces.
 pub(crate) async fn cluster(common: &Common) -> Result<Found, Failure> {
     let api = api(&common.kubernetes).await?;
     let namespace = common.kubernetes.namespace.as_deref();
@@ -91,7 +91,7 @@ pub(crate) async fn cluster(common: &Common) -> Result<Found, Failure> {
         let everywhere = namespace.is_none() && matches!(error.reason, Reason::Forbidden { .. });
         let failure = refused(error);
         if everywhere {
-            failure.hint("name the cluster's namespace with --namespace")
+            failure.hint("specify the cluster's namespace with --namespace")
         } else {
             failure
         }
@@ -100,7 +100,7 @@ pub(crate) async fn cluster(common: &Common) -> Result<Found, Failure> {
     Ok(Found { api, names })
 }
 
-/// What everything of these clusters is called.
+/// Returns the object names for each of these `VaultCluster`s.
 pub(crate) fn names(declared: &[Value]) -> Result<Vec<Names>, Failure> {
     let names = |object: &Value| {
         let text = |field: &str| object["metadata"][field].as_str().unwrap_or_default();
@@ -110,24 +110,24 @@ pub(crate) fn names(declared: &[Value]) -> Result<Vec<Names>, Failure> {
     declared.iter().map(names).collect()
 }
 
-/// The one that is meant, of those that there are in the namespace that was named or in all.
+/// Returns the only cluster in `all`, or an error if there are none or several.
 pub(crate) fn only(mut all: Vec<Names>, namespace: Option<&str>) -> Result<Names, Failure> {
     let place = namespace.map(|name| format!(" in the namespace {name}")).unwrap_or_default();
     match (all.pop(), all.as_slice()) {
         (None, _) => Err(Failure::text(Kind::BadInput, format!("there is no VaultCluster{place}"))
-            .hint("`vaultyard up --target kubernetes` makes one")),
+            .hint("run `vaultyard up --target kubernetes` to create one")),
         (Some(names), []) => Ok(names),
         (Some(last), others) => {
             let name = |names: &Names| format!("{} in {}", names.cluster(), names.namespace());
             let names: Vec<_> = others.iter().chain([&last]).map(name).collect();
             let what = format!("there are several clusters{place}: {}", names.join(", "));
-            Err(Failure::text(Kind::BadInput, what).hint("name one's namespace with --namespace"))
+            Err(Failure::text(Kind::BadInput, what).hint("select one with --namespace"))
         }
     }
 }
 
 impl Found {
-    /// How the cluster is. When no controller is there to keep that true, it says so.
+    /// Returns the cluster's status, marked as unknown if no controller is updating it.
     pub(crate) async fn status(&self) -> Result<api::Status, Failure> {
         let silence = silence(&self.api, &self.names).await;
         let status = self.written_status().await?;
@@ -137,29 +137,29 @@ impl Found {
         })
     }
 
-    /// What is declared.
+    /// Returns the declared document.
     pub(crate) async fn document(&self) -> Result<Document, Failure> {
         let object = ClusterObject::new(self.api.clone(), &self.names).read().await;
-        let gone = || Failure::text(Kind::Failed, "the VaultCluster was deleted meanwhile");
+        let gone = || Failure::text(Kind::Failed, "the VaultCluster has been deleted");
         declared::read(&object.map_err(failed)?.ok_or_else(gone)?, &self.names)
     }
 
-    /// How the cluster was when its controller wrote it down last.
+    /// Returns the status as last written by the controller.
     pub(crate) async fn written_status(&self) -> Result<api::Status, Failure> {
         let object = ClusterObject::new(self.api.clone(), &self.names).read().await;
         let gone = || Failure::text(Kind::Failed, "the VaultCluster was deleted");
         let object = object.map_err(failed)?.ok_or_else(gone)?;
         let silent = || {
-            Failure::text(Kind::Failed, "the cluster controller has written no status yet").hint(
-                format!("its pods: `kubectl get pods --namespace {}`", self.names.operations()),
+            Failure::text(Kind::Failed, "the cluster controller has not reported a status yet").hint(
+                format!("check its pods with `kubectl get pods --namespace {}`", self.names.operations()),
             )
         };
         status(&object).ok_or_else(silent)
     }
 }
 
-/// Why the status is not to be believed: no controller keeps it true. Who may not look at Leases
-/// cannot tell, and believes it.
+/// Returns a warning if the status is stale because no controller is running. Without permission to read Leases, the
+/// status is assumed to be current.
 pub(crate) async fn silence(api: &Api, names: &Names) -> Option<String> {
     let lease = Reference::within(LEASE, names.operations(), &names.cluster_controller());
     match lease::pulse(api, &lease, SystemClock.now()).await {
@@ -171,12 +171,12 @@ pub(crate) async fn silence(api: &Api, names: &Names) -> Option<String> {
 fn silent_since(since: Option<Timestamp>, operations: &str) -> String {
     let since = since.map(|since| format!(" since {since:.0}")).unwrap_or_default();
     format!(
-        "no cluster controller has run{since}, and the status is from then: look at \
-         its pods in the namespace {operations}, and whether they reach the API server"
+        "no cluster controller has run{since}, and the status is stale: check \
+         its pods in the namespace {operations}, and whether they can reach the API server"
     )
 }
 
-/// A status that nobody keeps true any more: what it says of the servers is what was seen last.
+/// Marks a status as stale. The servers keep their last observed state.
 fn outdated(status: api::Status, reason: String) -> api::Status {
     let ready = api::Condition {
         kind: "Ready".into(),

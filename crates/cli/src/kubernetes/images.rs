@@ -1,4 +1,5 @@
-//! The images that a command names: each by digest, from the mirror of the document, and let in by its policy.
+//! Resolves the images on the command line: pinned by digest, copied to the document's mirror, and checked against its
+//! policy.
 
 mod admission;
 pub(crate) mod running;
@@ -16,21 +17,21 @@ use vaultyard_runtime::progress::Progress;
 
 use crate::arguments::Images;
 
-/// For a registry to say which image has a tag.
+/// The timeout for resolving a tag at a registry.
 const LOOK_UP: Duration = Duration::from_secs(5);
-/// Whose images there are, and the flags that name them.
+/// The user of each image, and the flag that specifies it.
 const OWN: (&str, &str) = ("the controllers", "--image");
 const OF_SERVERS: (&str, &str) = ("the servers", "--server-image");
 
-/// The images that were named; each by digest.
+/// Returns the specified images, and requires a digest for each.
 pub(crate) fn release(images: &Images) -> Result<Release, Failure> {
     let image = |given: &Option<String>, (whose, flag): (&str, &str)| {
         let image = named(given, whose, flag)?;
         if has_digest(&image) {
             return Ok(image);
         }
-        Err(Failure::text(Kind::BadInput, format!("{flag} {image} names no digest"))
-            .hint("a tag can be moved to another image; write REPOSITORY@sha256:DIGEST"))
+        Err(Failure::text(Kind::BadInput, format!("{flag} {image} has no digest"))
+            .hint("a tag can be moved to another image; use REPOSITORY@sha256:DIGEST"))
     };
     Ok(Release {
         vaultyard: image(&images.image, OWN)?,
@@ -39,7 +40,7 @@ pub(crate) fn release(images: &Images) -> Result<Release, Failure> {
     })
 }
 
-/// The images as they will run: each is in the mirror that the document names. Nothing is copied yet.
+/// Returns the image references that will run, in the document's mirror if it has one. Copies nothing.
 pub(crate) async fn planned(images: &Images, cluster: &Cluster) -> Result<Release, Failure> {
     let mut release = by_digest(images).await?;
     if let Some(mirror) = &cluster.images.mirror {
@@ -50,7 +51,7 @@ pub(crate) async fn planned(images: &Images, cluster: &Cluster) -> Result<Releas
     Ok(release)
 }
 
-/// The same, copied into the mirror and held against the policy of the document.
+/// Copies the images to the mirror, checks them against the document's policy, and returns their references.
 pub(crate) async fn admitted(
     images: &Images,
     cluster: &Cluster,
@@ -62,14 +63,14 @@ pub(crate) async fn admitted(
     }
     let mut admission = admission::Admission::open(images, &cluster.images, progress)?;
     for image in [&mut release.vaultyard, &mut release.server] {
-        progress.waiting(format!("looking at the image {image}"));
+        progress.waiting(format!("checking the image {image}"));
         *image = admission.admit(image).await?;
-        progress.done(format!("the image {image} may run"));
+        progress.done(format!("the image {image} is allowed"));
     }
     Ok(release)
 }
 
-/// The images that were named. Who writes a tag is told the digest that it has now.
+/// Returns the specified images. For a tag, the error suggests the digest that it currently points to.
 async fn by_digest(images: &Images) -> Result<Release, Failure> {
     let refused = match release(images) {
         Ok(release) => return Ok(release),
@@ -83,13 +84,13 @@ async fn by_digest(images: &Images) -> Result<Release, Failure> {
     };
     Err(match tokio::time::timeout(LOOK_UP, look_up(images, tagged)).await {
         Ok(Some(image)) => {
-            refused.hint(format!("a tag can be moved to another image; write {image}"))
+            refused.hint(format!("a tag can be moved to another image; use {image}"))
         }
         _ => refused,
     })
 }
 
-/// The image that has this tag now, by digest; `None` where nobody says it.
+/// Resolves a tag to a reference by digest. Returns `None` if the lookup fails.
 async fn look_up(images: &Images, tagged: &str) -> Option<Remote> {
     let name: ImageName = tagged.parse().ok()?;
     let image = Image::new(&name, &images.registries.open().ok()?).await.ok()?;
@@ -100,8 +101,8 @@ async fn look_up(images: &Images, tagged: &str) -> Option<Remote> {
 
 fn named(given: &Option<String>, whose: &str, flag: &str) -> Result<String, Failure> {
     given.clone().filter(|text| !text.is_empty()).ok_or_else(|| {
-        Failure::text(Kind::BadInput, format!("it is not said which image {whose} run"))
-            .hint(format!("name it by digest: {flag} REPOSITORY@sha256:DIGEST"))
+        Failure::text(Kind::BadInput, format!("no image is specified for {whose}"))
+            .hint(format!("specify it by digest: {flag} REPOSITORY@sha256:DIGEST"))
     })
 }
 
@@ -110,10 +111,10 @@ fn has_digest(image: &str) -> bool {
     digest.is_some_and(|it| it.len() == 64 && it.bytes().all(|it| it.is_ascii_hexdigit()))
 }
 
-/// The name of an image in the mirror: the last part of its own, and the same digest.
+/// Returns an image's reference in the mirror: the last component of its repository, and the same digest.
 fn in_mirror(image: &str, mirror: &Repository) -> Result<Remote, Failure> {
     let name: ImageName = image.parse().map_err(bad_input)?;
-    let not_there = || Failure::text(Kind::BadInput, format!("{image} is in no registry"));
+    let not_there = || Failure::text(Kind::BadInput, format!("{image} is not in a registry"));
     let ImageName::Registry(Remote { repository, version, .. }) = name else {
         return Err(not_there());
     };

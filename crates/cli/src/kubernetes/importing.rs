@@ -1,7 +1,7 @@
-//! `vaultyard snapshot import --target kubernetes`: a new cluster of another one's data.
+//! `vaultyard snapshot import --target kubernetes`: creates a cluster from another cluster's data.
 //!
-//! Its keys are kept first. An unsealer that finds keys and no data initialises nothing, so the servers wait until the first one has
-//! been given the snapshot; the others join that one. Whoever is interrupted can repeat the command.
+//! The keys are stored first. An unsealer that finds keys but no data does not initialise its server, so the servers
+//! wait until the first one has the snapshot, and then join it. An interrupted command can be run again.
 
 use std::fs::File;
 use std::process::ExitCode;
@@ -34,9 +34,9 @@ use crate::foreign_snapshot;
 use crate::output;
 use vaultyard_installer::waiting;
 
-/// How long it may take until the cluster is ready.
+/// How long to wait until the cluster is ready.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(300);
-/// Between two looks whether the first server's pod is there.
+/// The interval for polling the first server's pod.
 const PAUSE: Duration = Duration::from_millis(500);
 
 pub(crate) async fn run(common: &Common, arguments: &Import) -> Result<ExitCode, Failure> {
@@ -57,13 +57,13 @@ pub(crate) async fn run(common: &Common, arguments: &Import) -> Result<ExitCode,
         refuse_data(&api, &names).await?;
         let header = declare(&api, &wish, keys, &progress).await?;
         let (shares, threshold) = (header.shares, header.threshold);
-        progress.done(format!("{shares} shares, of which {threshold} unseal a server, are kept"));
+        progress.done(format!("{shares} shares, of which {threshold} unseal a server, are stored"));
         fill(common, &api, &wish, archive, &progress).await
     };
     up::kubernetes::attended(&progress, work).await
 }
 
-/// Gives this archive to a cluster that has its keys and no data, and waits until it is ready; what to say then.
+/// Restores the archive into a cluster that has keys but no data, waits until it is ready, and returns a summary.
 pub(crate) async fn fill(
     common: &Common,
     api: &Api,
@@ -73,13 +73,13 @@ pub(crate) async fn fill(
 ) -> Result<String, Failure> {
     let (names, first) = (Names::of(&wish.document.cluster), wish.document.cluster.name.server(0));
     let name = send(api, (&names, first.as_str()), archive, progress).await?;
-    progress.done(format!("the snapshot is kept as {name}"));
+    progress.done(format!("the snapshot is stored as {name}"));
     operations::import(common, Found { api: api.clone(), names }, name).await?;
     progress.done(format!("{first} has its data"));
     up::kubernetes::bring(common, api, wish, progress).await
 }
 
-/// Sends the snapshot, as soon as there is somebody to take it; the name that it has there.
+/// Uploads the snapshot once the first unsealer is running, and returns the name it is stored under.
 async fn send(
     api: &Api,
     (names, first): (&Names, &str),
@@ -88,17 +88,17 @@ async fn send(
 ) -> Result<String, Failure> {
     while !in_unsealer::is_there(api, names, first).await? {
         let why = waiting::first(api, names).await;
-        progress.waiting(why.unwrap_or_else(|| format!("{first} starts")));
+        progress.waiting(why.unwrap_or_else(|| format!("{first} is starting")));
         tokio::time::sleep(PAUSE).await;
     }
-    progress.waiting(format!("the snapshot is sent to {first}"));
+    progress.waiting(format!("sending the snapshot to {first}"));
     let bytes = archive.metadata().map_err(cannot("read", "the snapshot"))?.len().to_string();
     let words = ["receive-snapshot", "--bytes", &bytes];
     let said = in_unsealer::said(api, (names, first), &words, Some(archive.into())).await?;
     Ok(said.expose_text().unwrap_or_default().trim().to_owned())
 }
 
-/// Nothing is put in the place of what a cluster has.
+/// Refuses to overwrite the data of an existing cluster.
 async fn refuse_data(api: &Api, names: &Names) -> Result<(), Failure> {
     let standing = ClusterObject::new(api.clone(), names).read().await.ok().flatten();
     let status = standing.as_ref().and_then(find_cluster::status);
@@ -107,16 +107,16 @@ async fn refuse_data(api: &Api, names: &Names) -> Result<(), Failure> {
         return Ok(());
     }
     let what = format!(
-        "the cluster {} in the namespace {} has data already",
+        "the cluster {} in the namespace {} already has data",
         names.cluster(),
         names.namespace()
     );
     Err(Failure::text(Kind::BadInput, what).hint(
-        "an import creates a new cluster: name another namespace with -n; nothing was changed",
+        "an import creates a new cluster: choose another namespace with -n; nothing was changed",
     ))
 }
 
-/// Puts the keys where the servers' are, and then everything else in place.
+/// Creates the namespaces, stores the keys, and then applies the other objects.
 async fn declare(
     api: &Api,
     wish: &Wish,
@@ -136,7 +136,7 @@ async fn declare(
     Ok(header)
 }
 
-/// Keeps the keys, unless they are kept since an earlier try.
+/// Stores the keys, unless an earlier attempt already did.
 async fn keep(
     cluster: &vaultyard_model::Cluster,
     keys: Keys,

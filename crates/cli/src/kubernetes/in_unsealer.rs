@@ -1,5 +1,5 @@
-//! Runs our program in the unsealer's container beside a server, by the rights of whoever asks: with the right to run programs in that
-//! container he could read its keys anyway.
+//! Runs `vaultyard` in a server's unsealer container, with the caller's permissions. A user who may exec into that
+//! container can already read its keys.
 
 use tokio::fs::File;
 use vaultyard_model::Secret;
@@ -9,7 +9,7 @@ use vaultyard_runtime::failure::{Failure, Kind, failed};
 use vaultyard_target_kubernetes::kind::POD;
 use vaultyard_target_kubernetes::{Api, Reason, Reference};
 
-/// Whether anything can be run there yet.
+/// Returns whether the container can run commands yet.
 pub(crate) async fn is_there(api: &Api, names: &Names, server: &str) -> Result<bool, Failure> {
     let pod = Reference::within(POD, names.namespace(), server);
     match api.run_in(&pod, UNSEALER, &["vaultyard", "--version"], None).await {
@@ -21,7 +21,7 @@ pub(crate) async fn is_there(api: &Api, names: &Names, server: &str) -> Result<b
     }
 }
 
-/// What `vaultyard controller` with these words says there, once it has ended well.
+/// Runs `vaultyard controller` with these arguments in the container, and returns its output on success.
 pub(crate) async fn said(
     api: &Api,
     (names, server): (&Names, &str),
@@ -43,4 +43,4 @@ pub(crate) async fn said(
     Err(Failure::text(Kind::Failed, format!("{server}: {why}")))
 }
 
-const RIGHT: &str = "it takes the rights to get and to create pods/exec in that namespace, and so to read the keys there";
+const RIGHT: &str = "this requires the permissions get and create on pods/exec in that namespace, which also allow reading the keys";

@@ -1,5 +1,5 @@
-//! `vaultyard snapshot`, `vaultyard keys rekey` and `keys rewrap`, `--target kubernetes`: a person asks in the
-//! `VaultCluster`, and waits for what its status says.
+//! `vaultyard snapshot`, `keys rekey` and `keys rewrap` with `--target kubernetes`. The command writes a request to the
+//! `VaultCluster` and waits for the result in its status.
 
 use std::pin::pin;
 use std::process::ExitCode;
@@ -25,7 +25,7 @@ use crate::arguments::{Common, Snapshot};
 use crate::output::keys::{NEW_SHARES, new_shares, not_ready, rewrapped};
 use crate::output::{self, snapshots};
 
-/// What two questions are apart at least.
+/// The minimum difference between the timestamps of two requests.
 const MOMENT: SignedDuration = SignedDuration::from_millis(1);
 
 /// `vaultyard snapshot`
@@ -37,9 +37,9 @@ pub(crate) async fn of_snapshots(common: &Common, what: &Snapshot) -> Result<Exi
             let place = place().await?;
             let object = place.read().await?;
             refuse_a_bucket(&declared::read(&object, &place.found.names)?.cluster)?;
-            let (result, _) = place.ask(Work::TakeSnapshot, "takes a snapshot").await?;
+            let (result, _) = place.ask(Work::TakeSnapshot, "is taking a snapshot").await?;
             let kept = result["place"].as_str().unwrap_or_default();
-            place.say(format!("kept in {kept}, up to index {}", result["index"]));
+            place.say(format!("stored in {kept}, up to index {}", result["index"]));
             output::data(result["name"].as_str().unwrap_or_default())?;
         }
         Snapshot::List(arguments) => {
@@ -50,10 +50,10 @@ pub(crate) async fn of_snapshots(common: &Common, what: &Snapshot) -> Result<Exi
             let name = place.existing(name.as_deref()).await?.name;
             let (found, _) = if *restore {
                 place.refuse_while_rolled_out().await?;
-                let doing = "restores it into a temporary server";
+                let doing = "is restoring the snapshot into a temporary server";
                 place.ask(Work::ProveSnapshot { name }, doing).await?
             } else {
-                place.ask(Work::VerifySnapshot { name }, "verifies it").await?
+                place.ask(Work::VerifySnapshot { name }, "is verifying the snapshot").await?
             };
             let found: vaultyard_api::Found = serde_json::from_value(found).map_err(failed)?;
             output::print(arguments.output, &found, snapshots::verified)?;
@@ -63,7 +63,7 @@ pub(crate) async fn of_snapshots(common: &Common, what: &Snapshot) -> Result<Exi
             let name = place.existing(Some(name)).await?.name;
             let what = snapshots::removes(&named(&name)?);
             output::ask::confirm(&what, place.found.names.cluster(), yes.as_deref(), 1)?;
-            place.ask(Work::DeleteSnapshot { name }, "removes it").await?;
+            place.ask(Work::DeleteSnapshot { name }, "is deleting the snapshot").await?;
         }
         Snapshot::Restore { name, yes } => {
             let place = place().await?;
@@ -74,7 +74,7 @@ pub(crate) async fn of_snapshots(common: &Common, what: &Snapshot) -> Result<Exi
             let what = snapshots::restores(&found_name, cluster, &taken);
             output::ask::confirm(&what, cluster, yes.as_deref(), 2)?;
             let work = Work::RestoreSnapshot { name: found.name };
-            place.ask(work, "puts it in place of all data").await?;
+            place.ask(work, "is restoring the snapshot").await?;
             place.until_ready().await?;
             place.say(format!("{cluster} has the data of {taken}"));
         }
@@ -82,11 +82,11 @@ pub(crate) async fn of_snapshots(common: &Common, what: &Snapshot) -> Result<Exi
     Ok(ExitCode::SUCCESS)
 }
 
-/// Has the first server of a cluster without data take this snapshot of another one.
+/// Imports another cluster's snapshot into the first server of an empty cluster.
 pub(crate) async fn import(common: &Common, found: Found, name: String) -> Result<(), Failure> {
     let object = ClusterObject::new(found.api.clone(), &found.names);
     let place = OperationTarget { common, found, object };
-    place.ask(Work::ImportSnapshot { name }, "is given its data").await.map(drop)
+    place.ask(Work::ImportSnapshot { name }, "is importing the snapshot").await.map(drop)
 }
 
 /// `vaultyard keys rekey`
@@ -99,7 +99,7 @@ pub(crate) async fn rekey(
     output::ask::confirm(NEW_SHARES, place.found.names.cluster(), yes, 1)?;
     place.refuse_unless_rolled_out().await?;
     let Wanted { shares, threshold } = wanted;
-    let (made, _) = place.ask(Work::Rekey { shares, threshold }, "makes new shares").await?;
+    let (made, _) = place.ask(Work::Rekey { shares, threshold }, "is generating new shares").await?;
     let number = |field: &str| made[field].as_u64().unwrap_or_default();
     let said = new_shares(number("shares"), number("threshold"), made["recovery"] == true);
     output::data(said)?;
@@ -109,14 +109,14 @@ pub(crate) async fn rekey(
 /// `vaultyard keys rewrap`
 pub(crate) async fn rewrap(common: &Common) -> Result<ExitCode, Failure> {
     let place = OperationTarget::of(common).await?;
-    // One that does not know yet what the document names would stay sealed.
+    // A server that does not have the new encryption settings yet would stay sealed.
     place.refuse_unless_rolled_out().await?;
-    let (kept, _) = place.ask(Work::Rewrap, "keeps the shares once more").await?;
+    let (kept, _) = place.ask(Work::Rewrap, "is re-encrypting the shares").await?;
     output::data(rewrapped(kept["by"].as_str().unwrap_or_default()))?;
     Ok(ExitCode::SUCCESS)
 }
 
-/// Where a person asks.
+/// The cluster that operations are requested from.
 pub(crate) struct OperationTarget<'a> {
     common: &'a Common,
     found: Found,
@@ -141,7 +141,7 @@ impl<'a> OperationTarget<'a> {
         self.object.read().await.map_err(failed)?.ok_or_else(gone)
     }
 
-    /// An unsealer of an earlier Vaultyard does not know everything that can be asked for.
+    /// Requires a complete rollout, because an older unsealer may not support every operation.
     async fn refuse_unless_rolled_out(&self) -> Result<(), Failure> {
         let status = self.found.status().await?;
         let rolled_out =
@@ -152,25 +152,25 @@ impl<'a> OperationTarget<'a> {
         Err(not_ready(&status))
     }
 
-    /// While servers are replaced the one beside which it would be done may go.
+    /// Refuses during a rollout, which could replace the pod that runs the operation.
     async fn refuse_while_rolled_out(&self) -> Result<(), Failure> {
         match self.found.status().await?.under_way() {
             None => Ok(()),
             Some(under_way) => {
                 let what = format!("servers are being replaced: {}", under_way.message);
-                Err(Failure::text(Kind::Failed, what).hint("ask again once that is over"))
+                Err(Failure::text(Kind::Failed, what).hint("try again when the rollout is complete"))
             }
         }
     }
 
-    /// Every snapshot that unsealers tell of.
+    /// Returns the snapshots that the unsealers report.
     async fn all(&self) -> Result<Vec<Listed>, Failure> {
         let mut object = self.read().await?;
         let all = object["status"][SNAPSHOTS].take();
         Ok(if all.is_null() { Vec::new() } else { serde_json::from_value(all).map_err(failed)? })
     }
 
-    /// The snapshot of this name, or the newest.
+    /// Returns the snapshot with this name, or the newest.
     pub(crate) async fn existing(&self, name: Option<&str>) -> Result<Listed, Failure> {
         let mut all = self.all().await?;
         let Some(name) = name else {
@@ -184,7 +184,7 @@ impl<'a> OperationTarget<'a> {
         found.ok_or_else(|| snapshots::unknown(&name))
     }
 
-    /// Asks, and waits until it is done; what came of it, and which server's unsealer did it.
+    /// Requests an operation and waits for it. Returns its result and the server whose unsealer ran it.
     pub(crate) async fn ask(&self, work: Work, doing: &str) -> Result<(Value, String), Failure> {
         if work.needs_approval() {
             protection::by_hand(&self.found.api, &self.found.names).await?;
@@ -192,14 +192,14 @@ impl<'a> OperationTarget<'a> {
         let object = self.read().await?;
         if is_stopped(&object) {
             return Err(Failure::text(Kind::Failed, "the servers are stopped")
-                .hint("`vaultyard up --target kubernetes` brings them back"));
+                .hint("run `vaultyard up --target kubernetes` to start them"));
         }
         let (now, last) = (SystemClock.now(), operation::written(&object));
         if last.as_ref().is_some_and(|last| last.is_under_way(now)) {
-            return Err(Failure::text(Kind::Refused, "something else is under way")
+            return Err(Failure::text(Kind::Refused, "another operation is in progress")
                 .hint("`kubectl get vaultcluster -o yaml` shows it in status.operation"));
         }
-        // The clock of who asked before may have been ahead.
+        // The previous requester's clock may have been ahead.
         let after = last.map(|last| last.asked + MOMENT);
         let asked = after.map_or(now, |after| after.max(now));
         let question = serde_json::to_string(&Operation { asked, work }).map_err(failed)?;
@@ -208,7 +208,7 @@ impl<'a> OperationTarget<'a> {
         if let Some(why) = find_cluster::silence(&self.found.api, &self.found.names).await {
             progress.say(why);
         }
-        progress.waiting("the unsealers are asked");
+        progress.waiting("waiting for an unsealer to start the operation");
         let mut begun = false;
         let over = self.until(|object| {
             let last = operation::written(object).filter(|last| last.asked == asked)?;
@@ -222,12 +222,12 @@ impl<'a> OperationTarget<'a> {
         progress.end();
         let Some(last) = over? else {
             self.object.annotate(install::MANAGER, ASKED, None).await.map_err(failed)?;
-            return Err(late("over"));
+            return Err(late("finished"));
         };
         match last.phase {
             Phase::Succeeded => Ok((last.result.unwrap_or_default(), last.server)),
             _ => Err(Failure::text(Kind::Failed, output::or_dash(last.message))
-                .hint("the command can be repeated")),
+                .hint("it is safe to run the command again")),
         }
     }
 
@@ -236,7 +236,7 @@ impl<'a> OperationTarget<'a> {
         self.until(ready).await?.ok_or_else(|| late("ready"))
     }
 
-    /// What is found in the `VaultCluster`, as soon as it is; `None` when that takes too long.
+    /// Watches the `VaultCluster` until `find` returns a value. Returns `None` on timeout.
     pub(crate) async fn until<T>(
         &self,
         mut find: impl FnMut(&Value) -> Option<T>,
@@ -248,7 +248,7 @@ impl<'a> OperationTarget<'a> {
                     return Ok(found);
                 }
             }
-            Err(Failure::text(Kind::Failed, "the watch of the VaultCluster ended"))
+            Err(Failure::text(Kind::Failed, "the watch on the VaultCluster was closed"))
         };
         timeout(WAITED_FOR.unsigned_abs(), found).await.ok().transpose()
     }
@@ -256,5 +256,5 @@ impl<'a> OperationTarget<'a> {
 
 fn late(what: &str) -> Failure {
     Failure::text(Kind::NotInTime, format!("not {what} within {WAITED_FOR:#}"))
-        .hint("`vaultyard why` says what each server waits for")
+        .hint("run `vaultyard why` to see what each server is waiting for")
 }

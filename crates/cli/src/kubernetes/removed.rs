@@ -1,4 +1,4 @@
-//! Whether the cluster uses what another version does not have any more; as on one machine.
+//! Checks whether a cluster on Kubernetes uses features that the new version has removed.
 
 use vaultyard_daemon::removed::refuse_lost;
 use vaultyard_installer::check::observe;
@@ -11,8 +11,8 @@ use vaultyard_target_kubernetes::Api;
 use super::find_cluster::Found;
 use crate::command::login;
 
-/// Refuses a version that would skip mounts. Where that can be, it asks the servers, as the administrator: with the
-/// person's own rights.
+/// Refuses a version that would skip mounts. If that is possible, logs in as the administrator with the user's
+/// permissions to list the mounts.
 pub(crate) async fn refuse(api: &Api, new: &Cluster) -> Result<(), Failure> {
     let Some(old) = observe::followed(api, new).await? else { return Ok(()) };
     let (before, after) = (&old.cluster.servers, &new.servers);

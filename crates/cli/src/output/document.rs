@@ -1,4 +1,4 @@
-//! What is said of a document, the same on every target.
+//! Messages about a document, shared by all targets.
 
 use jiff::tz::TimeZone;
 use vaultyard_model::Cluster;
@@ -9,7 +9,7 @@ use vaultyard_runtime::system::SystemClock;
 
 use super::data;
 
-/// Says what is known against the version that is declared, and whether that is old. The same for every target.
+/// Prints the known vulnerabilities of the declared version, and a note if that information is outdated.
 pub(crate) fn known_of(cluster: &Cluster) -> Result<(), Failure> {
     let (servers, today) = (&cluster.servers, TimeZone::UTC.to_datetime(SystemClock.now()).date());
     let vulnerable = versions::vulnerable(servers.software, &servers.version);
@@ -19,12 +19,12 @@ pub(crate) fn known_of(cluster: &Cluster) -> Result<(), Failure> {
     Ok(())
 }
 
-/// What a person is told of data and snapshots that are in buckets.
+/// Describes the data and snapshots that remain in buckets after `destroy`.
 pub(crate) fn stays_elsewhere(cluster: &Cluster) -> String {
     let store = &cluster.snapshots.store;
     let snapshots = store
         .is_a_bucket()
-        .then(|| format!(" Snapshots stay in {store}; without the keys nobody opens them."));
+        .then(|| format!(" Snapshots stay in {store}; they cannot be decrypted without the keys."));
     let data = cluster.servers.bucket.as_ref().map(|bucket| {
         format!(
             " The servers' data stays in the bucket {bucket}; a new cluster needs an empty \

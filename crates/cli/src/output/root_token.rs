@@ -1,4 +1,4 @@
-//! What is asked and said when a root token is made, the same on every target.
+//! Prompts and messages for generating a root token, shared by all targets.
 
 use std::process::ExitCode;
 
@@ -9,26 +9,26 @@ use vaultyard_runtime::failure::{Failure, Kind};
 use super::{ask, data};
 use crate::arguments::Common;
 
-/// Asks whether a root token is wanted.
+/// Asks for confirmation before generating a root token.
 pub(crate) fn ask(cluster: &Cluster, yes: Option<&str>) -> Result<(), Failure> {
     let what = format!(
-        "This makes a root token from the stored shares. It can do everything, and is valid until you revoke it with `{} token revoke -self`. `vaultyard status` shows it until then.",
+        "This generates a root token from the stored shares. It has unlimited access, and is valid until you revoke it with `{} token revoke -self`. `vaultyard status` shows it until then.",
         cluster.servers.software.program()
     );
     ask::confirm(&what, cluster.name.as_str(), yes, 2)
 }
 
-/// The name of the server that leads.
+/// Returns the name of the leader.
 pub(crate) fn leader(status: &Status) -> Result<&str, Failure> {
     let leader = status.servers.iter().find(|server| server.role == "leader");
     leader.map(|leader| leader.name.as_str()).ok_or_else(leaderless)
 }
 
 pub(crate) fn leaderless() -> Failure {
-    Failure::text(Kind::Failed, "no server leads").hint("`vaultyard why` says what each waits for")
+    Failure::text(Kind::Failed, "the cluster has no leader").hint("run `vaultyard why` to see what each server is waiting for")
 }
 
-/// Hands out what was made.
+/// Prints the token and its accessor.
 pub(crate) fn show(common: &Common, accessor: &str, token: &str) -> Result<ExitCode, Failure> {
     if !common.quiet {
         eprintln!("root token with accessor {accessor}; revoke it when you are done");
@@ -37,7 +37,7 @@ pub(crate) fn show(common: &Common, accessor: &str, token: &str) -> Result<ExitC
     Ok(ExitCode::SUCCESS)
 }
 
-/// Reports that the logins were restored.
+/// Reports that Vaultyard's auth method was restored.
 pub(crate) fn repaired(common: &Common) -> Result<ExitCode, Failure> {
     if !common.quiet {
         data("Vaultyard's logins work again. The root token that restored them is revoked.")?;

@@ -1,6 +1,6 @@
-//! A server by its name.
+//! Validation of server names.
 
-/// Refuses a name that is none of `known`.
+/// Refuses a name that is not in `known`.
 use vaultyard_runtime::failure::{Failure, Kind};
 
 pub(crate) fn refuse_unknown(known: &[&str], name: Option<&str>) -> Result<(), Failure> {

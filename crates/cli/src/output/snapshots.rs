@@ -1,4 +1,4 @@
-//! What is said of snapshots, the same on every target.
+//! Messages about snapshots, shared by all targets.
 
 use std::process::ExitCode;
 
@@ -10,26 +10,26 @@ use vaultyard_snapshots::folder::Name;
 use super::{or_dash, print, table};
 use crate::arguments::Output;
 
-/// What a person is told before one is removed.
+/// Returns the confirmation text for deleting a snapshot.
 pub(crate) fn removes(name: &Name) -> String {
     format!("This removes the snapshot {name}. Data that only this snapshot has is lost.")
 }
 
-/// What a person is told before one is put in place of all data.
+/// Returns the confirmation text for restoring a snapshot.
 pub(crate) fn restores(name: &Name, cluster: &str, taken: &str) -> String {
     format!(
         "This replaces all data of the cluster \"{cluster}\" with the snapshot {name}. Everything that \
-         was written after {taken} is lost, leases and tokens too."
+         was written after {taken} is lost, including leases and tokens."
     )
 }
 
-/// There is none of this name.
+/// Returns the error for a snapshot that does not exist.
 pub(crate) fn unknown(name: &Name) -> Failure {
     Failure::text(Kind::BadInput, format!("there is no snapshot {name}"))
-        .hint("`vaultyard snapshot list` names those there are")
+        .hint("run `vaultyard snapshot list` to see the available snapshots")
 }
 
-/// Shows all that there are.
+/// Prints a list of snapshots.
 pub(crate) fn show_all(all: &Vec<Listed>, arguments: &Output) -> Result<ExitCode, Failure> {
     print(arguments.output, all, |all| {
         let row = |it: &Listed| {
@@ -47,26 +47,26 @@ pub(crate) fn show_all(all: &Vec<Listed>, arguments: &Output) -> Result<ExitCode
             ]
         };
         table(
-            &["NAME", "SERVER", "VERSION", "SIZE", "PROVEN", "BUCKET", ""],
+            &["NAME", "SERVER", "VERSION", "SIZE", "TESTED", "BUCKET", ""],
             all.iter().map(row).collect(),
         )
     })?;
     Ok(ExitCode::SUCCESS)
 }
 
-/// One that was verified, for eyes.
+/// Formats a verified snapshot.
 pub(crate) fn verified(found: &Found) -> String {
     [
         format!("Snapshot     {} of the cluster {}", found.name, found.cluster),
-        format!("Taken        {} of {} ({})", found.taken, found.server, found.version),
+        format!("Taken        {} from {} ({})", found.taken, found.server, found.version),
         format!("Up to        index {} (term {})", found.index, found.term),
         format!("Keys         attempt {} ({})", found.attempt, found.intent),
-        "Verified     every byte was decrypted and has its checksum".to_owned(),
+        "Verified     every byte was decrypted, and the checksums match".to_owned(),
         match &found.restored {
-            None => "Restored     not tried: --restore does".to_owned(),
+            None => "Restored     not tested; use --restore".to_owned(),
             Some(Restored { seconds, mounts, version }) => format!(
-                "Restored     in {seconds:.1} s into a temporary server of {version}: the keys of the cluster open it, the \
-                 administrator logs in, it has {mounts} secret engines"
+                "Restored     in {seconds:.1} s into a temporary server of {version}: unsealed with the cluster's keys, \
+                 logged in as administrator, found {mounts} secrets engines"
             ),
         },
     ]

@@ -1,13 +1,13 @@
-//! What a person is told whose image is refused.
+//! The error and hint for an image that the policy refuses.
 
 use vaultyard_images::gate::{Refusal, Verdict};
 use vaultyard_runtime::failure::{Failure, Kind};
 use vaultyard_runtime::images::gate::Fixed;
 
-/// What to do where advisories are missing or old.
-pub(crate) const UPDATE: &str = "`vaultyard images advisories update` fetches advisories";
+/// The hint for missing or outdated advisories.
+pub(crate) const UPDATE: &str = "run `vaultyard images advisories update` to fetch advisories";
 
-/// Refuses what the policy refuses; `more` is what helps where no other image is known.
+/// Returns an error if the policy refuses the image. `more` is the hint to use if no fixed image is known.
 pub(crate) fn allowed(
     verdict: &Verdict,
     image: &str,

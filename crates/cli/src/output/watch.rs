@@ -1,5 +1,4 @@
-//! `status --watch`: on a terminal a picture that follows the cluster, elsewhere one document for
-//! each change.
+//! `status --watch`: a live view on a terminal, and otherwise one document per change.
 
 #[cfg(test)]
 mod tests;
@@ -19,8 +18,7 @@ use crate::arguments::Format;
 use crate::output;
 use crate::source::Source;
 
-/// Follows the status: on a terminal until the person leaves, elsewhere until it cannot be asked
-/// any more or nobody reads.
+/// Watches the status: on a terminal until the user quits, otherwise until a request fails or the pipe is closed.
 pub(crate) async fn run(source: &Source, format: Format) -> Result<ExitCode, Failure> {
     if format == Format::Table && can_draw() {
         vaultyard_console::show(|| source.status()).await
@@ -29,7 +27,7 @@ pub(crate) async fn run(source: &Source, format: Format) -> Result<ExitCode, Fai
     }
 }
 
-/// Whether standard output is a terminal that a picture can be drawn on.
+/// Returns whether standard output is a terminal that supports the live view.
 fn can_draw() -> bool {
     let dumb = std::env::var_os("TERM").is_some_and(|terminal| terminal == "dumb");
     std::io::stdout().is_terminal() && !dumb
@@ -54,7 +52,7 @@ async fn documents(source: &Source, format: Format) -> Result<ExitCode, Failure>
     }
 }
 
-/// The status without what changes while nothing happens: the times of success.
+/// Returns the status without the last-success times, which change even when nothing happens.
 fn substance(status: &Status) -> Status {
     let mut status = status.clone();
     for controller in &mut status.controllers {
@@ -63,7 +61,7 @@ fn substance(status: &Status) -> Status {
     status
 }
 
-/// One status in a stream of them: JSON on one line, YAML behind a separator.
+/// Formats one status of a stream: JSON on one line, or YAML after a separator.
 fn document(format: Format, status: &Status, now: Timestamp) -> Result<String, Failure> {
     Ok(match format {
         Format::Table => output::status::show(status, now) + "\n",

@@ -1,5 +1,5 @@
-//! `vaultyard apply`, `upgrade` and `rollback` with `--target kubernetes`: the plan, a person's word, and then what `up`
-//! does.
+//! `vaultyard apply`, `upgrade` and `rollback` with `--target kubernetes`: show the plan, ask for confirmation, then
+//! proceed as `up` does.
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -27,7 +27,7 @@ use crate::kubernetes::images;
 use crate::output;
 use crate::plan_file::PlanFile;
 
-/// Shows what would change, asks, and does it.
+/// Shows the plan, asks for confirmation, and applies it.
 pub(crate) async fn run(common: &Common, mut arguments: Apply) -> Result<ExitCode, Failure> {
     let plan = arguments.plan.as_ref();
     let plan = plan.map(|file| PlanFile::read(file, Target::Kubernetes, &mut arguments.images));
@@ -50,13 +50,13 @@ pub(crate) async fn run(common: &Common, mut arguments: Apply) -> Result<ExitCod
     carry_out(common, &api, wish, None, plan.map_or(Agreed::of(arguments.yes), Agreed::To)).await
 }
 
-/// Who has agreed to what is about to be done.
+/// How a change is confirmed.
 enum Agreed {
-    /// Nobody yet.
+    /// The user must be asked.
     Asked,
-    /// Whoever gave the command, to whatever it is.
+    /// `--yes` confirms any change.
     ToAll,
-    /// Somebody, to just this.
+    /// A saved plan confirms exactly its changes.
     To(PlanFile),
 }
 
@@ -66,7 +66,7 @@ impl Agreed {
     }
 }
 
-/// The same with another version in the document, which the file is given once a person has agreed.
+/// Applies the document with another version. The file is edited only after confirmation.
 pub(crate) async fn upgrade(common: &Common, arguments: &Upgrade) -> Result<ExitCode, Failure> {
     let file = local::document::named_or_default(arguments.change.file.as_deref());
     let (api, kept) = match &file {
@@ -79,7 +79,7 @@ pub(crate) async fn upgrade(common: &Common, arguments: &Upgrade) -> Result<Exit
     to_version(common, &api, (file, kept), &arguments.to, &arguments.change).await
 }
 
-/// The same with what was declared before the last change, where that is safe.
+/// Applies the previous document, if that is safe.
 pub(crate) async fn rollback(common: &Common, arguments: &Change) -> Result<ExitCode, Failure> {
     let (found, object) = declared_there(common).await?;
     let cluster = declared::read(&object, &found.names)?.cluster;
@@ -91,14 +91,14 @@ pub(crate) async fn rollback(common: &Common, arguments: &Change) -> Result<Exit
             to_version(common, &found.api, (file, kept), &to, arguments).await
         }
         Back::Document(document) => {
-            // Comments and layout of a person's file are not known here.
+            // The comments and layout of the user's file are not available here.
             file.iter().for_each(|file| eprintln!("{}", edit::stays(file)));
             to_document(common, &found.api, *document, None, arguments).await
         }
     }
 }
 
-/// The cluster, and its `VaultCluster`.
+/// Returns the cluster and its `VaultCluster`.
 pub(crate) async fn declared_there(common: &Common) -> Result<(Found, Value), Failure> {
     let found = find_cluster::cluster(common).await?;
     let object = ClusterObject::new(found.api.clone(), &found.names).read().await;
@@ -142,7 +142,7 @@ async fn carry_out(
 ) -> Result<ExitCode, Failure> {
     let progress = output::progress(common.quiet);
     let Wish { document, release, adopt, snapshot, .. } = &wish;
-    // Before a person is asked, and before a file is changed.
+    // Check this before prompting and before editing the file.
     protection::change(api, &document.cluster, release).await?;
     let proposal =
         plan::kubernetes::propose(api, document, release, *adopt, *snapshot, &progress).await;
@@ -157,9 +157,9 @@ async fn carry_out(
     }
     let yes = !matches!(agreed, Agreed::Asked);
     if !yes && !proposal.changes.is_empty() {
-        output::ask::approve("Do this?")?;
+        output::ask::approve("Apply these changes?")?;
     }
-    // What is under way may be about a version, and wait for its snapshot.
+    // The rollout in progress may be a version change that is waiting for its snapshot.
     if !yes && !snapshot && (proposal.changes_version() || proposal.under_way.is_some()) {
         output::ask::approve_without_snapshot()?;
     }

@@ -1,5 +1,5 @@
-//! `vaultyard plan`, `apply`, `upgrade` and `rollback` on this machine: what a changed document means for a
-//! cluster that runs, a person's word, and the servers replaced one after another.
+//! `vaultyard plan`, `apply`, `upgrade` and `rollback` on this machine: show how a new document changes a running
+//! cluster, ask for confirmation, and replace the servers one at a time.
 
 use std::path::Path;
 use std::process::ExitCode;
@@ -31,10 +31,10 @@ use crate::output;
 use crate::plan_file::PlanFile;
 use vaultyard_console::following::Following;
 
-/// Between two looks.
+/// The poll interval.
 const PAUSE: Duration = Duration::from_millis(100);
 
-/// What is wanted, and of which cluster.
+/// A document to apply, and the cluster to apply it to.
 struct Wish {
     known: Known,
     document: Document,
@@ -55,13 +55,13 @@ impl Wish {
         Ok(Self { known, document, proposal })
     }
 
-    /// Refuses a version without what the cluster uses.
+    /// Refuses a version that has removed a feature that the cluster uses.
     async fn refuse_removed(&self) -> Result<(), Failure> {
         let (old, new) = (&self.known.document.cluster.servers, &self.document.cluster.servers);
         removed::refuse(&self.known, old, new).await
     }
 
-    /// Where the program of its version is.
+    /// Locates the server binary for the document's version.
     async fn program(&self) -> Result<Program, Failure> {
         program::look(&self.document.cluster, &self.known.state.paths().binaries()).await
     }
@@ -73,14 +73,14 @@ impl Wish {
     }
 }
 
-/// What a kept plan was made of.
+/// The cluster state that a saved plan is based on.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 struct Found<'a> {
     cluster: &'a str,
-    /// Environments may differ in nothing else.
+    /// The address may be the only difference between two environments.
     address: String,
-    /// The digest of the document that the cluster follows.
+    /// The digest of the cluster's current document.
     document: Digest,
     servers: u8,
 }
@@ -97,11 +97,11 @@ impl<'a> Found<'a> {
     }
 }
 
-/// How a change is made.
+/// Options for applying a change.
 struct How {
-    /// Whether nobody is asked.
+    /// Whether to skip confirmation.
     yes: bool,
-    /// Whether a snapshot comes before another version.
+    /// Whether to take a snapshot before a version change.
     snapshot: bool,
     timeout: Duration,
 }
@@ -214,7 +214,7 @@ async fn to_version(
     carry_out(common, wish, edit, how).await
 }
 
-/// Shows what it means, asks, changes the file if there is one to change, and does it.
+/// Shows the plan, asks for confirmation, edits the file if necessary, and applies the change.
 async fn carry_out(
     common: &Common,
     mut wish: Wish,
@@ -224,7 +224,7 @@ async fn carry_out(
     wish.proposal.kept = Before::of(&wish.document.cluster, how.snapshot);
     let control = local::state::control(common.state.as_deref())?;
     let status = control.status().await.map_err(|error| {
-        failed(error).hint("`vaultyard up -f FILE` brings the cluster up as the file says")
+        failed(error).hint("run `vaultyard up -f FILE` to start the cluster with this document")
     })?;
     wish.refuse_removed().await?;
     wish.proposal.expected = Some(status.expected(Expected::HERE));
@@ -238,9 +238,9 @@ async fn carry_out(
         wish.refuse_unreadable(program).await?;
     }
     if !how.yes && !wish.proposal.is_empty() {
-        output::ask::approve("Do this?")?;
+        output::ask::approve("Apply these changes?")?;
     }
-    // What is under way may be about a version, and wait for its snapshot.
+    // The rollout in progress may be a version change that is waiting for its snapshot.
     if !how.yes && !how.snapshot && (wish.proposal.version.is_some() || !complete) {
         output::ask::approve_without_snapshot()?;
     }
@@ -257,7 +257,7 @@ async fn carry_out(
     Ok(ExitCode::SUCCESS)
 }
 
-/// Two rollouts where the servers must have their plugins before their version changes, else one.
+/// Runs the rollout, preceded by a separate one if the servers need their plugins before the version changes.
 async fn with_plugins(
     mut wish: Wish,
     edit: Option<Edit>,
@@ -270,17 +270,17 @@ async fn with_plugins(
     local::plugins::fetch(&document.cluster, &known.state.paths().binaries(), progress).await?;
     if let Some(first) = edit::plugins_first(&known.document.cluster, document, Target::Local)? {
         let first = Wish::of(known.clone(), first)?;
-        progress.say(format!("First the plugins, on {}:", first.document.cluster.servers.version));
+        progress.say(format!("Installing the plugins first, on {}:", first.document.cluster.servers.version));
         bring(&first, None, control, status, how, progress).await?;
         wish.known.document = first.document;
         wish.refuse_removed().await?;
-        progress.say(format!("The plugins run. Now {}:", wish.document.cluster.servers.version));
+        progress.say(format!("The plugins are running. Upgrading to {}:", wish.document.cluster.servers.version));
         status = control.status().await.map_err(failed)?;
     }
     bring(&wish, edit, control, status, how, progress).await
 }
 
-/// Has the running `up` follow the document, and waits until it has; how it went.
+/// Sends the document to the running `up`, waits for the rollout, and returns a summary.
 async fn bring(
     wish: &Wish,
     edit: Option<Edit>,
@@ -294,7 +294,7 @@ async fn bring(
         edit.make(&wish.document.text)?;
     }
     let since = Instant::now();
-    // One of an earlier Vaultyard does not tell.
+    // An older Vaultyard does not report this.
     let held = control.waits(Duration::ZERO).await.ok().map(|waits| waits.held);
     let changed = match (control.change(&wish.document.text, snapshot).await, &edit) {
         (Ok(changed), _) => changed,
@@ -305,8 +305,8 @@ async fn bring(
         (Err(NotChanged::Refused(failure)), None) => return Err(failure),
         (Err(NotChanged::Unknown(error)), _) => {
             return Err(failed(error).hint(
-                "it is not known whether the document was taken: `vaultyard plan` tells; the same \
-                 command can be given again",
+                "the document may or may not have been accepted; check with `vaultyard plan`, or run the \
+                 command again",
             ));
         }
     };
@@ -316,11 +316,11 @@ async fn bring(
         return Ok(format!("{how}no server had to be replaced"));
     }
     let servers: Vec<_> = changed.into_keys().collect();
-    progress.done(format!("the document is taken; it changes {}", servers.join(", ")));
+    progress.done(format!("the document is accepted; it changes {}", servers.join(", ")));
     let mut following = Following::new(progress, Some(status));
     let followed = follow(control, &mut following, progress);
     let Ok(followed) = tokio::time::timeout(within, followed).await else {
-        let what = format!("not done within {within:?}: {}", following.reason());
+        let what = format!("timed out after {within:?}: {}", following.reason());
         return Err(Failure::text(Kind::NotInTime, what)
             .hint("the rollout continues; `vaultyard status` shows its progress"));
     };
@@ -329,10 +329,10 @@ async fn bring(
     let now = control.waits(since.elapsed()).await.ok();
     let waits = held.zip(now).and_then(|proxy| waits::said([proxy]));
     let (waits, took) = (waits.unwrap_or_default(), took.as_secs_f64());
-    Ok(format!("{timeline}{waits}every server is as the document says, after {took:.1} s"))
+    Ok(format!("{timeline}{waits}all servers are up to date after {took:.1} s"))
 }
 
-/// Tells what happens until every server is as the document says.
+/// Reports progress until every server is up to date.
 async fn follow(
     control: &Control,
     following: &mut Following<'_>,

@@ -14,10 +14,10 @@ use crate::arguments::{Common, Output};
 use crate::kubernetes::find_cluster::{self, Found};
 use crate::output;
 
-/// What is said of a server whose last handshake showed something else.
+/// The result for a server whose last handshake returned a different certificate.
 const ANOTHER: Result<bool, String> = Ok(false);
 
-/// Lists what lies in the cluster's Secrets. Whether it is served the controllers know.
+/// Lists the certificates in the cluster's Secrets. The controllers report whether each is served.
 pub(in crate::command) async fn run(
     common: &Common,
     arguments: &Output,
@@ -28,7 +28,7 @@ pub(in crate::command) async fn run(
     Ok(ExitCode::SUCCESS)
 }
 
-/// Every certificate of a cluster.
+/// Lists all certificates of a cluster.
 pub(super) async fn rows(found: &Found) -> Result<Vec<ListedCertificate>, Failure> {
     let (names, status) = (&found.names, found.written_status().await?);
     let now = SystemClock.now();
@@ -45,7 +45,7 @@ pub(super) async fn rows(found: &Found) -> Result<Vec<ListedCertificate>, Failur
         for (entry, pem) in all {
             let leaf = entry.trim_end_matches(".crt");
             let holder = match leaf {
-                // Whom the holder believes stands beside.
+                // Skip the trusted CAs that are stored with a leaf certificate.
                 "ca" | "clients" if secret != names.authority() => continue,
                 _ if secret == names.authority() => format!("{} CA", leaf.replace('-', " ")),
                 "tls" if secret == names.public_certificate() => PUBLIC.to_owned(),
@@ -61,7 +61,7 @@ pub(super) async fn rows(found: &Found) -> Result<Vec<ListedCertificate>, Failur
     Ok(rows)
 }
 
-/// What the last handshake showed, as the status tells it.
+/// Returns the result of the last handshake, from the status.
 fn served(status: &Status, holder: &str, serial: &str) -> Option<Result<bool, String>> {
     if holder == PUBLIC {
         let condition = status.conditions.iter().find(|it| it.kind == "PublicCertificate")?;

@@ -1,5 +1,5 @@
-//! `vaultyard certificates rotate-ca`: another private certificate authority takes the place of the one that is there. What is
-//! done next is read from the authority itself, so a command that was broken off is repeated.
+//! `vaultyard certificates rotate-ca`: replaces the private CA. The next step is derived from the stored CA, so an
+//! interrupted command can be run again.
 
 pub(in crate::command) mod kubernetes;
 pub(in crate::command) mod local;
@@ -14,18 +14,18 @@ use vaultyard_runtime::progress::Progress;
 
 use crate::arguments::CertificatesCommand;
 
-/// Kubelet brings a changed Secret into a pod within two minutes.
+/// The kubelet propagates a changed Secret to a pod within two minutes.
 const DEADLINE: Duration = Duration::from_secs(300);
 const PAUSE: Duration = Duration::from_millis(500);
 
-/// How far the command goes.
+/// The state at which the command stops.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(in crate::command) enum Goal {
-    /// Until both CAs are trusted.
+    /// Both CAs are trusted.
     Begin,
-    /// Until only the new CA is left.
+    /// Only the new CA is left.
     Finish,
-    /// Back, until only the old CA is left.
+    /// Only the old CA is left.
     Abort,
 }
 
@@ -39,24 +39,24 @@ impl From<CertificatesCommand> for Goal {
     }
 }
 
-/// The cluster whose authority is replaced.
+/// A cluster whose CA is being rotated.
 pub(super) trait Replacing {
-    /// How far it is, and the fingerprint of the root that goes.
+    /// Returns the phase of the rotation and the fingerprint of the old root.
     async fn state(&self) -> Result<(Rotation, String), Failure>;
-    /// Has a step done.
+    /// Requests a step.
     async fn ask(&self, step: &Asked) -> Result<(), Failure>;
-    /// Returns an error if the step was refused after it was asked for.
+    /// Returns an error if the requested step was refused.
     async fn check_refusal(&self, _: &Asked) -> Result<(), Failure> {
         Ok(())
     }
-    /// Returns who does not trust the next CA yet (`Begun`), or still shows a certificate of another
-    /// CA than the one that signs (`Signing`).
+    /// Describes a component that does not trust the new CA yet (`Begun`), or that still serves a certificate that is
+    /// not from the signing CA (`Signing`).
     async fn lacks(&self, now: Rotation) -> Result<Option<String>, Failure>;
-    /// Where clients find the roots that they are to believe.
+    /// Returns where clients can find the root certificates.
     fn roots(&self) -> String;
 }
 
-/// Goes as far as was asked for.
+/// Advances the rotation to `goal`.
 pub(super) async fn run(
     cluster: &impl Replacing,
     goal: Goal,
@@ -86,7 +86,7 @@ pub(super) async fn run(
             progress.end();
             let roots = cluster.roots();
             println!(
-                "Both root certificates are in {roots}.\nGive them to clients that keep a copy of the root, then \
+                "Both root certificates are in {roots}.\nDistribute them to clients that have a copy of the root, then \
                  run `vaultyard certificates rotate-ca --finish`."
             );
             return Ok(ExitCode::SUCCESS);
@@ -96,18 +96,18 @@ pub(super) async fn run(
     until_nothing_lacks(cluster, now, progress).await?;
     progress.done("every certificate is from the new certificate authority");
     take(cluster, &step(Step::Withdraw), Rotation::None, progress).await?;
-    progress.done("the old certificate authority is not trusted any more");
+    progress.done("the old certificate authority is no longer trusted");
     progress.end();
     Ok(ExitCode::SUCCESS)
 }
 
-/// The first that a handshake does not show yet, in words.
+/// Describes the first certificate that is not being served yet.
 fn not_shown(rows: &[ListedCertificate]) -> Option<String> {
     let old = rows.iter().find(|row| row.served == Some(false))?;
-    Some(format!("{} does not show its new certificate yet", old.holder))
+    Some(format!("{} is not serving its new certificate yet", old.holder))
 }
 
-/// Has a step done, and sees that it was.
+/// Requests a step and waits until it is complete.
 async fn take(
     cluster: &impl Replacing,
     step: &Asked,
@@ -116,16 +116,16 @@ async fn take(
 ) -> Result<Rotation, Failure> {
     let began = Instant::now();
     progress.waiting(match step.step {
-        Step::Begin => "a new certificate authority is made",
-        Step::Sign => "certificates are issued by the new certificate authority",
-        Step::Withdraw => "the old certificate authority is removed",
-        Step::Revert => "certificates are issued by the old certificate authority",
-        Step::Discard => "the new certificate authority is removed",
+        Step::Begin => "creating a new certificate authority",
+        Step::Sign => "issuing certificates from the new certificate authority",
+        Step::Withdraw => "removing the old certificate authority",
+        Step::Revert => "issuing certificates from the old certificate authority",
+        Step::Discard => "removing the new certificate authority",
     });
     cluster.ask(step).await?;
     while cluster.state().await?.0 != then {
         cluster.check_refusal(step).await?;
-        in_time(began, "the certificate authority is not changed yet")?;
+        in_time(began, "the certificate authority has not changed yet")?;
         tokio::time::sleep(PAUSE).await;
     }
     Ok(then)
@@ -149,7 +149,7 @@ fn in_time(began: Instant, lacks: &str) -> Result<(), Failure> {
     if began.elapsed() < DEADLINE {
         return Ok(());
     }
-    let what = format!("{lacks}, after {} s", DEADLINE.as_secs());
+    let what = format!("timed out after {} s: {lacks}", DEADLINE.as_secs());
     Err(Failure::text(Kind::NotInTime, what).hint(
         "both certificate authorities stay trusted; repeat the command, or undo it with --abort",
     ))

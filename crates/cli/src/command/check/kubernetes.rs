@@ -1,5 +1,5 @@
-//! Whether `up` could begin: what can be known before anything is written. `crates/installer` finds it out, and
-//! `check` prints it.
+//! Preflight checks for `up`, which run before anything is written. `crates/installer` performs them, and `check`
+//! prints the results.
 
 mod picture;
 
@@ -30,7 +30,7 @@ pub(crate) async fn run(
     file: Option<&std::path::Path>,
 ) -> Result<ExitCode, Failure> {
     let document = document(&common.kubernetes, file)?;
-    // Images have no part in what objects are called, nor in the rights that they take.
+    // Images affect neither object names nor the required permissions.
     let release = Release::default();
     let installation = install::objects(&document, &release)?;
     let Document { cluster, text, .. } = &document;
@@ -41,7 +41,7 @@ pub(crate) async fn run(
     let version = find_cluster::version(&api).await?;
     let installation = install::beside_others(&api, &Names::of(cluster), installation).await?;
     let plan = Wanted { cluster, installation: &installation, workload: &workload, adopt: false };
-    output::data(format!("kubernetes  {version} answers at {}", api.address()))?;
+    output::data(format!("kubernetes  {version} at {}", api.address()))?;
     let facts = observe::facts(&api, &plan).await?;
     let findings = findings::of(&plan, &facts);
     output::data(picture::of(&plan, &facts, &findings).trim_end())?;
@@ -53,7 +53,7 @@ pub(crate) async fn run(
     checked?;
     let (keys, snapshots) = (kept_here(&cluster.keys), &cluster.snapshots.store);
     let trial = key_store::trial::run(&keys, snapshots).await;
-    let works = "it works for you; pods use another account";
+    let works = "works with your credentials; pods use a different account";
     for (heading, line) in trial.lines(&keys, snapshots, works) {
         output::data(format!("{heading:<11} {line}"))?;
     }
@@ -65,7 +65,7 @@ pub(crate) async fn run(
     Ok(ExitCode::SUCCESS)
 }
 
-/// What stands for a folder on one machine is a Secret here.
+/// Maps the `directory` key store to its Kubernetes equivalent, a Secret.
 fn kept_here(keys: &Keys) -> Keys {
     let store = match &keys.store {
         Store::Directory { .. } => Store::KubernetesSecret,
@@ -74,7 +74,7 @@ fn kept_here(keys: &Keys) -> Keys {
     Keys { store, ..keys.clone() }
 }
 
-/// The file that was named, else `./vaultyard.yaml`, else the built-in document; in the namespace that was asked for.
+/// Loads the given file, else `./vaultyard.yaml`, else the built-in document, and applies `--namespace`.
 pub(crate) fn document(
     arguments: &Kubernetes,
     file: Option<&std::path::Path>,
@@ -89,13 +89,12 @@ pub(crate) fn document(
     let text = vaultyard_manifest::with_namespace(&name, &document.text, &namespace, target);
     let text = text.map_err(|error| {
         bad_input(error)
-            .hint("nothing was changed; change one of the two, or leave out --namespace")
+            .hint("nothing was changed; make the two namespaces match, or omit --namespace")
     })?;
     document::parse(&name, text, target)
 }
 
-/// Refuses what cannot succeed, before anything is written. What is in the way and yet lets `up`
-/// begin is returned, in sentences.
+/// Fails before anything is written if `up` cannot succeed. Returns the non-blocking findings as messages.
 pub(crate) async fn before_up(api: &Api, plan: &Wanted<'_>) -> Result<Vec<String>, Failure> {
     let facts = observe::facts(api, plan).await?;
     let findings = findings::of(plan, &facts);
@@ -104,8 +103,7 @@ pub(crate) async fn before_up(api: &Api, plan: &Wanted<'_>) -> Result<Vec<String
     Ok(findings.iter().map(picture::told).collect())
 }
 
-/// Writes our labels on objects of the workload that belong to somebody else, so that the cluster
-/// controller takes them over.
+/// Adds our labels to workload objects that have another owner, so that the cluster controller adopts them.
 pub(crate) async fn adopt(
     api: &Api,
     plan: &Wanted<'_>,
@@ -115,7 +113,7 @@ pub(crate) async fn adopt(
     for (ExistingObject { reference, standing }, object) in seen.iter().zip(plan.workload) {
         if let Standing::Foreign(whose) = standing {
             install::label(api, reference, object).await.map_err(failed)?;
-            progress.done(format!("{reference} is taken over from {whose}"));
+            progress.done(format!("adopted {reference} from {whose}"));
         }
     }
     Ok(())
@@ -131,8 +129,8 @@ fn refuse(names: &Names, findings: &[Finding]) -> Result<(), Failure> {
             format!("{} problems{}", several.len(), lines.collect::<String>())
         }
     };
-    let text = format!("{} cannot be brought up: {what}", names.cluster());
-    // As on one machine.
+    let text = format!("cannot start {}: {what}", names.cluster());
+    // Use the same exit codes as for a local cluster.
     let kind = match reasons.iter().all(|finding| finding.is_refused_passage()) {
         true => Kind::Refused,
         false => Kind::BadInput,

@@ -51,7 +51,7 @@ pub(crate) async fn run(common: &Common, arguments: &Document) -> Result<ExitCod
         Some(_) => running(common).await?,
         None => None,
     };
-    // Only a cluster that runs can be asked.
+    // This check needs a running cluster.
     if let Some(known) = &running {
         removed::refuse(known, &known.document.cluster.servers, &document.cluster.servers).await?;
     }
@@ -60,13 +60,13 @@ pub(crate) async fn run(common: &Common, arguments: &Document) -> Result<ExitCod
     let stays = if kept.is_some() { Addresses::Kept } else { Addresses::Open };
     prepare::refuse(addresses::check_but(&layout, &ours), stays)?;
     output::data(match running {
-        Some(_) => format!("addresses   {} and behind it are this cluster's", layout.proxy.ip()),
-        None => format!("addresses   {} and behind it are free", layout.proxy.ip()),
+        Some(_) => format!("addresses   {} and the following ones belong to this cluster", layout.proxy.ip()),
+        None => format!("addresses   {} and the following ones are free", layout.proxy.ip()),
     })?;
     let found = program::look(&document.cluster, &folder.join("binaries")).await?;
     output::data(match &found {
-        Program::Here(path) => format!("program     {}", path.display()),
-        Program::Fetch => "program     will be fetched".to_owned(),
+        Program::Here(path) => format!("binary      {}", path.display()),
+        Program::Fetch => "binary      will be fetched".to_owned(),
     })?;
     if let Some(line) = settings(&document.cluster, &found, &folder).await? {
         output::data(format!("settings    {line}"))?;
@@ -85,7 +85,7 @@ pub(crate) async fn run(common: &Common, arguments: &Document) -> Result<ExitCod
     local::ownership::refuse_foreign(&document.cluster, &folder).await?;
     let (keys, snapshots) = (&document.cluster.keys, &document.cluster.snapshots.store);
     let trial = key_store::trial::run(keys, snapshots).await;
-    for (heading, line) in trial.lines(keys, snapshots, "it does its part") {
+    for (heading, line) in trial.lines(keys, snapshots, "works") {
         output::data(format!("{heading:<11} {line}"))?;
     }
     if let Some(why) = trial.in_the_way(keys, snapshots) {
@@ -95,12 +95,12 @@ pub(crate) async fn run(common: &Common, arguments: &Document) -> Result<ExitCod
         let file = arguments.file.as_deref().map(|file| format!(" -f {}", quoted_path(file)));
         let plan = format!("plan{}", file.unwrap_or_default());
         let plan = SameCluster::of(common, system::variable).command(&plan);
-        output::data(format!("cluster     runs; `{plan}` says what this document would change"))?;
+        output::data(format!("cluster     is running; `{plan}` shows what this document would change"))?;
     }
     Ok(ExitCode::SUCCESS)
 }
 
-/// The cluster of this state directory, when it runs.
+/// Returns the cluster of this state directory if it is running.
 async fn running(common: &Common) -> Result<Option<Known>, Failure> {
     match local::state::control(common.state.as_deref())?.status().await {
         Err(AskError::NotRunning(_)) => Ok(None),
@@ -108,7 +108,7 @@ async fn running(common: &Common) -> Result<Option<Known>, Failure> {
     }
 }
 
-/// What the server's program says of its settings, when there are any.
+/// Validates the custom server settings, if any, with the server binary.
 async fn settings(
     cluster: &Cluster,
     program: &Program,
@@ -118,10 +118,10 @@ async fn settings(
         return Ok(None);
     }
     let Program::Here(program) = program else {
-        return Ok(Some("will be read when the program is here: `vaultyard binaries fetch`"));
+        return Ok(Some("not checked until the binary is fetched: `vaultyard binaries fetch`"));
     };
     Ok(Some(match local::settings::refuse_unreadable(cluster, program, state).await? {
-        true => "the program reads them",
-        false => "the program could not be asked",
+        true => "accepted by the server binary",
+        false => "could not be checked with the server binary",
     }))
 }

@@ -1,4 +1,4 @@
-//! `vaultyard check --production`: what keeps a cluster from production, whether it runs already or not.
+//! `vaultyard check --production`: lists production readiness issues, whether or not the cluster is running.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -37,21 +37,21 @@ pub(crate) async fn run(
     };
     let gaps = gaps(cluster, known);
     if gaps.is_empty() {
-        output::data(format!("nothing that is known keeps {} from production", cluster.name))?;
+        output::data(format!("no known issue blocks {} from production", cluster.name))?;
         return Ok(ExitCode::SUCCESS);
     }
     let row = |gap: &vaultyard_plan::production::Gap| {
         [gap.what, gap.why, gap.mend].map(str::to_owned).into()
     };
     let rows = gaps.iter().map(row).collect();
-    output::data(output::table(&["LACKS", "BECAUSE", "MENDED BY"], rows).trim_end())?;
-    let (count, things) = (gaps.len(), if gaps.len() == 1 { "thing keeps" } else { "things keep" });
+    output::data(output::table(&["MISSING", "REASON", "FIX"], rows).trim_end())?;
+    let (count, things) = (gaps.len(), if gaps.len() == 1 { "issue blocks" } else { "issues block" });
     let what = format!("{count} {things} {} from production", cluster.name);
     Err(Failure::text(Kind::Failed, what)
-        .hint("`vaultyard explain FIELD` tells what each field takes"))
+        .hint("run `vaultyard explain FIELD` for the documentation of a field"))
 }
 
-/// The file that is named or lies here; else that of the cluster that runs.
+/// Loads the given or default file, else the document of the running cluster.
 async fn document(
     (common, target): (&Common, Target),
     file: Option<&Path>,

@@ -13,7 +13,7 @@ use super::report::shown;
 use crate::arguments::{Approve, Common};
 use crate::output;
 
-/// Stands in the place of a release.
+/// The keyword that is accepted in place of a release.
 const MAINTENANCE: &str = "maintenance";
 
 pub(crate) async fn run(common: &Common, arguments: &Approve) -> Result<ExitCode, Failure> {
@@ -36,29 +36,29 @@ pub(crate) async fn run(common: &Common, arguments: &Approve) -> Result<ExitCode
     output::data(match (missing, &release) {
         (Some(missing), _) => format!("approved for {environment}; {missing}"),
         (None, Some(_)) => {
-            format!("{environment} may have the release; `vaultyard deliver` goes on")
+            format!("approved for {environment}; run `vaultyard deliver` to continue")
         }
-        (None, None) => format!("approved; `vaultyard maintenance {environment}` begins it"),
+        (None, None) => format!("approved; run `vaultyard maintenance {environment}` to begin"),
     })?;
     Ok(ExitCode::SUCCESS)
 }
 
-/// The private key, opened with what the person types if it is encrypted.
+/// Loads the private key, and prompts for its passphrase if it is encrypted.
 fn key(arguments: &Approve) -> Result<PrivateKey, Failure> {
     let file = arguments.key.display();
     let bad = |what: &str| Failure::text(Kind::BadInput, format!("{file} {what}"));
     let text = read_text(&arguments.key)?;
     if PublicKey::from_openssh(text.trim()).is_ok() {
-        return Err(bad("is a public key").hint("give the private one, usually without .pub"));
+        return Err(bad("is a public key").hint("pass the private key, usually the same path without .pub"));
     }
     let key = PrivateKey::from_openssh(text).map_err(|why| {
         bad(&format!("cannot be used: {why}"))
-            .hint("it takes a private key in OpenSSH's format, as `ssh-keygen -p` writes it")
+            .hint("--key requires a private key in OpenSSH format, as written by `ssh-keygen -p`")
     })?;
     if !key.is_encrypted() {
         return Ok(key);
     }
-    let typed = rpassword::prompt_password(format!("Passphrase of {file}: "));
+    let typed = rpassword::prompt_password(format!("Passphrase for {file}: "));
     let typed = zeroize::Zeroizing::new(typed.map_err(cannot("read", "the passphrase"))?);
-    key.decrypt(typed.as_bytes()).map_err(|_| bad("is not opened by that passphrase"))
+    key.decrypt(typed.as_bytes()).map_err(|_| bad("cannot be decrypted with that passphrase"))
 }

@@ -1,5 +1,5 @@
-//! A protected environment of a pipeline changes by `vaultyard deliver`. On one machine that is advice: whoever may write to the state
-//! directory can do without.
+//! Restricts changes to a protected environment to `vaultyard deliver`. On one machine this is advisory: any user with
+//! write access to the state directory can bypass it.
 
 use vaultyard_daemon as local;
 use vaultyard_model::port::clock::Clock;
@@ -9,26 +9,26 @@ use vaultyard_runtime::system::{self, SystemClock};
 
 use crate::arguments::{Command, Common, Keys, Snapshot, Target};
 
-/// Refuses a command that would change such an environment by hand.
+/// Refuses a command that would change a protected environment manually.
 pub(crate) fn refuse_by_hand(common: &Common, command: &Command) -> Result<(), Failure> {
     if common.target != Target::Local || system::variable(BY_DELIVERY).is_some() {
         return Ok(());
     }
-    // What is wrong with the folder is told by whoever uses it.
+    // The command itself reports problems with the directory.
     let Ok(folder) = local::state::folder(common.state.as_deref()) else { return Ok(()) };
     if !is_protected(&folder, SystemClock.now()) || !changes(common, command)? {
         return Ok(());
     }
     let what = format!("{} is a protected environment of a pipeline", folder.display());
     Err(Failure::text(Kind::Refused, what).hint(format!(
-        "`deliver` brings releases to it, and `maintenance` lets people change it. On one machine this is advice: \
-         {BY_DELIVERY}=1 lets the command through"
+        "use `deliver` to deploy a release, or `maintenance` to allow manual changes. On one machine this is advisory: \
+         {BY_DELIVERY}=1 overrides it"
     )))
 }
 
 fn changes(common: &Common, command: &Command) -> Result<bool, Failure> {
     Ok(match command {
-        // Its cluster may be brought up again as it was.
+        // Starting the cluster with an unchanged document is allowed.
         Command::Up(up) => {
             let known = local::state::known(common.state.as_deref())?;
             let folder = known.state.paths().root();

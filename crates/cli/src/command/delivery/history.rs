@@ -67,8 +67,8 @@ fn words(event: &Event) -> String {
         Event::Maintenance { approvals, until } => {
             format!("maintenance until {until:.0}, {}", approved(approvals))
         }
-        Event::Signed => "signed as it was".to_owned(),
-        Event::Began => "begun".to_owned(),
+        Event::Signed => "existing entries signed".to_owned(),
+        Event::Began => "started".to_owned(),
         Event::Applied => "applied".to_owned(),
         Event::Verified { checks: 1 } => "verified by 1 check".to_owned(),
         Event::Verified { checks } => format!("verified by {checks} checks"),
@@ -83,7 +83,7 @@ fn words(event: &Event) -> String {
     }
 }
 
-/// That the logs are whole was seen when they were read.
+/// Checks the expected head and prints the heads. The hash chains were verified when the logs were read.
 fn verify(
     folder: &Folder,
     logs: &[(&ClusterName, Log)],
@@ -93,7 +93,7 @@ fn verify(
         let head: Digest = expect.parse().map_err(bad_input)?;
         if !log.holds(&head) {
             let what = format!(
-                "the log of {name} has no line {head}: its end was cut off, or it was written anew"
+                "the log of {name} has no entry {head}: it was truncated or rewritten"
             );
             return Err(Failure::text(Kind::Failed, what));
         }

@@ -1,4 +1,4 @@
-//! How far a release has come, as `vaultyard deliver` and `promote` tell it.
+//! The progress report that `vaultyard deliver` and `promote` print.
 
 use std::process::ExitCode;
 
@@ -12,7 +12,7 @@ use vaultyard_runtime::failure::{Failure, Kind};
 use crate::arguments::Format;
 use crate::output;
 
-/// Where a release is, for programs.
+/// The progress of a release, in machine-readable form.
 #[derive(PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Report {
@@ -27,7 +27,7 @@ pub(crate) struct Report {
 struct Row {
     name: String,
     done: bool,
-    /// What it waits for.
+    /// What the environment is waiting for.
     message: String,
     #[serde(flatten)]
     plan: Plan,
@@ -38,14 +38,14 @@ impl Row {
         let message = match &stage.next {
             Next::Done => "has the release".to_owned(),
             Next::Wait(why) => why.to_string(),
-            Next::Apply | Next::Verify | Next::Rehearse => "goes on with the next call".to_owned(),
+            Next::Apply | Next::Verify | Next::Rehearse => "continues on the next run".to_owned(),
         };
         let name = stage.environment.to_string();
         Self { name, done: stage.next == Next::Done, message, plan }
     }
 }
 
-/// What a release would do in an environment, as one page.
+/// Formats the plan of a release for one environment.
 pub(super) fn shown(environment: &str, plan: &Plan) -> String {
     let verdicts: String = plan.verdicts.iter().map(|it| format!("  Verdict: {it}\n")).collect();
     let (Some(class), Some(back)) = (plan.rollback_class, &plan.rollback) else {
@@ -61,20 +61,20 @@ pub(super) fn shown(environment: &str, plan: &Plan) -> String {
         page += "\n";
     }
     if let Some(Vulnerabilities { fixed, brought, unknown, refused }) = &plan.vulnerabilities {
-        for (word, all) in [("fixed", fixed), ("brought", brought)] {
+        for (word, all) in [("fixed", fixed), ("introduced", brought)] {
             match (all.is_empty(), unknown) {
                 (true, Some(_)) => {}
                 (true, None) => page += &format!("  Vulnerabilities {word}: none\n"),
                 (false, _) => page += &format!("  Vulnerabilities {word}: {}\n", all.join(", ")),
             }
         }
-        page.extend(unknown.iter().map(|why| format!("  Vulnerabilities not looked up: {why}\n")));
-        page.extend(refused.iter().map(|why| format!("  Policy now: {why}\n")));
+        page.extend(unknown.iter().map(|why| format!("  Vulnerabilities not checked: {why}\n")));
+        page.extend(refused.iter().map(|why| format!("  Current policy: {why}\n")));
     }
     page + &format!("{verdicts}  Rollback ({class}): {back}\n")
 }
 
-/// Changed fields, a line each.
+/// Formats the changed fields, one per line.
 fn fields(changes: &[Difference]) -> String {
     if changes.is_empty() {
         return "  nothing\n".to_owned();
@@ -89,7 +89,7 @@ fn fields(changes: &[Difference]) -> String {
     changes.iter().map(line).collect()
 }
 
-/// Tells how far the release has come, unless that is what was told last, and ends the command accordingly.
+/// Prints the report unless it equals the previous one, and returns the exit code.
 pub(super) fn end(
     ending: Ending,
     format: Format,
@@ -122,16 +122,16 @@ pub(super) fn end(
     Ok(code)
 }
 
-/// What a person can do for whom an environment waits.
+/// Returns the user's options for an environment that is waiting.
 fn choices(release: &str, Stage { environment, next, .. }: &Stage) -> Option<String> {
     Some(match next {
         Next::Wait(Why::Approvals(_)) => format!(
-            "`vaultyard approve {release} --environment {environment} --key SSH_KEY --reason TEXT`, then `vaultyard deliver` again"
+            "run `vaultyard approve {release} --environment {environment} --key SSH_KEY --reason TEXT`, then `vaultyard deliver` again"
         ),
         Next::Wait(Why::Frozen { .. }) => format!(
             "{environment} stays as it is until you choose:\n  \
              - continue with this release, once the cause is fixed: `vaultyard promote {release} {environment}`\n  \
-             - roll forward: change the documents, run `vaultyard deliver`, and promote the release that it names\n  \
+             - roll forward: change the documents, run `vaultyard deliver`, and promote the release that it prints\n  \
              - roll back, if the old version can read the data: `vaultyard rollback {environment}`\n  \
              - roll back version and data, and lose later writes: `vaultyard rollback {environment} --restore`\n    \
              (a snapshot restore, so a protected environment needs `vaultyard maintenance {environment}` first)"

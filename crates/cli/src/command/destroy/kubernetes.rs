@@ -31,13 +31,13 @@ use crate::output;
 use crate::output::document::stays_elsewhere;
 use vaultyard_installer::retire;
 
-/// How long pods may take to end: a server's grace, and some more.
+/// How long pods may take to terminate: a server's grace period plus a margin.
 const DEADLINE: Duration = Duration::from_secs(180);
 const PAUSE: Duration = Duration::from_millis(500);
-/// What to do when it was interrupted.
-const AGAIN: &str = "`destroy` again continues where it stopped";
+/// The hint for an interrupted run.
+const AGAIN: &str = "run `destroy` again to resume";
 
-/// Removes what `up` and the controllers have made. Volumes and keys stay unless they are asked for.
+/// Deletes what `up` and the controllers created. Volumes and keys are deleted only on request.
 pub(crate) async fn run(common: &Common, arguments: &Destroy) -> Result<ExitCode, Failure> {
     let namespace = common.kubernetes.namespace.as_deref();
     let api = find_cluster::api(&common.kubernetes).await?;
@@ -63,9 +63,9 @@ pub(crate) async fn run(common: &Common, arguments: &Destroy) -> Result<ExitCode
     let Dns { host, provider, policy, .. } = &document.cluster.dns;
     let is_published = *provider != DnsProvider::Embedded;
     if is_published && *policy == DnsPolicy::Sync {
-        what += &format!(" {host} is taken out of its zone.");
+        what += &format!(" {host} is removed from its zone.");
     } else if is_published {
-        what += &format!(" The records of {host} stay in its zone, as spec.dns.policy says.");
+        what += &format!(" The records of {host} stay in its zone because of spec.dns.policy.");
     }
     if arguments.yes.as_deref() == Some(name) && !common.quiet {
         eprintln!("{what}");
@@ -78,7 +78,7 @@ pub(crate) async fn run(common: &Common, arguments: &Destroy) -> Result<ExitCode
     Ok(ExitCode::SUCCESS)
 }
 
-/// The clusters that are declared there.
+/// Lists the `VaultCluster` objects.
 async fn declared(api: &Api, namespace: Option<&str>) -> Result<Vec<Value>, Failure> {
     match api.list(VAULT_CLUSTER, namespace, &[]).await {
         Ok(all) => Ok(all),
@@ -91,10 +91,10 @@ fn words(names: &Names, arguments: &Destroy, store: &Store) -> String {
     let (name, namespace) = (names.cluster(), names.namespace());
     let this = format!("This removes the cluster {name:?} in the namespace {namespace}.");
     if store.is_a_bucket() {
-        let volumes = if arguments.volumes { "go too" } else { "are kept" };
-        let authority = if arguments.keys { "goes too" } else { "is kept" };
+        let volumes = if arguments.volumes { "are deleted too" } else { "are kept" };
+        let authority = if arguments.keys { "is deleted too" } else { "is kept" };
         return format!(
-            "{this} The servers' volumes {volumes}, the certificate authority {authority}. The \
+            "{this} The servers' volumes {volumes}, and the certificate authority {authority}. The \
              encrypted unseal keys stay in {store}; a new cluster needs another location."
         );
     }
@@ -103,7 +103,7 @@ fn words(names: &Names, arguments: &Destroy, store: &Store) -> String {
             "The servers' volumes, the unseal keys and the certificate authority are kept: `up` uses them again."
         }
         (true, false) => {
-            "The servers' volumes are deleted too. The unseal keys are kept, but are of no use then: `up` creates a new cluster only once `destroy --keys` has removed them as well."
+            "The servers' volumes are deleted too. The unseal keys are kept but become useless: `up` cannot create a new cluster until `destroy --keys` has removed them."
         }
         (false, true) => {
             "The unseal keys are deleted too; without them the kept volumes cannot be unsealed."
@@ -122,7 +122,7 @@ pub(crate) async fn remove(
     arguments: &Destroy,
     progress: &Progress,
 ) -> Result<(), Failure> {
-    // Images have no part in what objects are called.
+    // Images do not affect object names.
     let release = Release::default();
     let cluster = &document.cluster;
     let (namespace, operations) = (names.namespace(), names.operations());
@@ -131,7 +131,7 @@ pub(crate) async fn remove(
         name::withdraw(api, names, cluster, progress).await;
     }
 
-    // Who would put back what is removed goes first.
+    // Delete the controllers first, or they would recreate what is deleted.
     let installed = install::objects(document, &release)?;
     let installed = installed.iter().rev().filter(|object| !object.is_shared());
     let installed = installed.map(Reference::try_from);
@@ -165,7 +165,7 @@ pub(crate) async fn remove(
         for secret in names.key_secrets() {
             delete_kept(api, &Reference::within(SECRET, namespace, &secret)).await?;
         }
-        // A public certificate outlives its cluster: authorities count how many they issue.
+        // The public certificate is otherwise kept, because ACME servers rate-limit issuance.
         for (place, secret) in [
             (operations, names.authority()),
             (operations, names.acme_account()),
@@ -192,7 +192,7 @@ pub(crate) async fn remove(
     for lease in controllers::objects(names) {
         delete(api, &Reference::within(LEASE, operations, &lease)).await?;
     }
-    // Namespaces hold what is kept. By the VaultCluster a `destroy` that was interrupted is found again, so it goes last.
+    // Namespaces contain what is kept. The VaultCluster is deleted last, so that an interrupted `destroy` can find it.
     let stays = |it: &&Reference| kind(it) == "Namespace" || kind(it) == KIND;
     let (within, elsewhere): (Vec<_>, Vec<_>) =
         installed.iter().filter(|it| !stays(it)).partition(|it| it.namespace().is_some());
@@ -213,7 +213,7 @@ pub(crate) async fn remove(
     Ok(())
 }
 
-/// The object, when there is one. There is none of a kind that the API server does not know any more.
+/// Returns the object if it exists. A kind that the API server does not know has no objects.
 async fn present(api: &Api, object: &Reference) -> Result<Option<Value>, Failure> {
     match api.get(object).await {
         Err(ApiError { reason: Reason::UnknownKind { .. }, .. }) => Ok(None),
@@ -221,17 +221,17 @@ async fn present(api: &Api, object: &Reference) -> Result<Option<Value>, Failure
     }
 }
 
-/// Deletes an object of ours. One that somebody else made stays, and is told.
+/// Deletes an object that Vaultyard manages. Any other object is skipped and reported.
 async fn delete(api: &Api, object: &Reference) -> Result<(), Failure> {
     let Some(now) = present(api, object).await? else { return Ok(()) };
     if now["metadata"]["labels"][MANAGED_BY] != VAULTYARD {
-        eprintln!("left alone: {object}, which is not managed by Vaultyard");
+        eprintln!("skipped {object}: not managed by Vaultyard");
         return Ok(());
     }
     delete_this(api, object, &now).await
 }
 
-/// The same for a Secret that an admission policy keeps from everybody who does not say that he means it.
+/// Deletes a Secret that an admission policy protects unless it is annotated as deletable.
 async fn delete_kept(api: &Api, secret: &Reference) -> Result<(), Failure> {
     let Some(now) = present(api, secret).await? else { return Ok(()) };
     if now["metadata"]["labels"][MANAGED_BY] == VAULTYARD {
@@ -241,20 +241,19 @@ async fn delete_kept(api: &Api, secret: &Reference) -> Result<(), Failure> {
     delete(api, secret).await
 }
 
-/// Deletes the claim of a server. Kubernetes makes it, with the labels that the StatefulSet gives it;
-/// others call theirs by the same names.
+/// Deletes a server's PersistentVolumeClaim. Other installations use the same names, so this checks the labels that the
+/// claim inherits from the StatefulSet.
 async fn delete_claim(api: &Api, names: &Names, claim: &Reference) -> Result<(), Failure> {
     let Some(now) = present(api, claim).await? else { return Ok(()) };
     let labels = &now["metadata"]["labels"];
     if labels[INSTANCE] != names.cluster() || labels[COMPONENT] != Component::Server.as_str() {
-        eprintln!("left alone: {claim}, which no server of this cluster has had");
+        eprintln!("skipped {claim}: not used by a server of this cluster");
         return Ok(());
     }
     delete_this(api, claim, &now).await
 }
 
-/// Deletes those of the servers' pods whose StatefulSet somebody has deleted without them (`kubectl delete
-/// --cascade=orphan`): they go with nothing else.
+/// Deletes server pods orphaned by `kubectl delete --cascade=orphan` on the StatefulSet. Nothing else would delete them.
 async fn delete_orphans(api: &Api, namespace: &str, pods: &[Value]) -> Result<(), Failure> {
     let orphan = |pod: &&Value| {
         let metadata = &pod["metadata"];
@@ -269,7 +268,7 @@ async fn delete_orphans(api: &Api, namespace: &str, pods: &[Value]) -> Result<()
     Ok(())
 }
 
-/// Deletes what has this name, whoever made it.
+/// Deletes an object regardless of its owner.
 pub(crate) async fn delete_whoever(api: &Api, object: &Reference) -> Result<(), Failure> {
     match present(api, object).await? {
         Some(now) => delete_this(api, object, &now).await,
@@ -282,7 +281,7 @@ async fn delete_this(api: &Api, object: &Reference, now: &Value) -> Result<(), F
     api.delete(object, uid).await.map(drop).map_err(failed)
 }
 
-/// Waits until no pod of a part runs any more.
+/// Waits until all pods of a component have terminated.
 pub(crate) async fn ended(
     api: &Api,
     names: &Names,
@@ -299,10 +298,10 @@ pub(crate) async fn ended(
             return Ok(());
         }
         if Instant::now() > deadline {
-            let what = format!("still there after {DEADLINE:?}: {}", left.join(", "));
+            let what = format!("pods still exist after {DEADLINE:?}: {}", left.join(", "));
             return Err(Failure::text(Fault::NotInTime, what).hint(hint));
         }
-        progress.waiting(format!("{} end", left.join(", ")));
+        progress.waiting(format!("waiting for {} to terminate", left.join(", ")));
         sleep(PAUSE).await;
     }
 }

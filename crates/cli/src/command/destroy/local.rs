@@ -23,13 +23,13 @@ use crate::command::down;
 use crate::output;
 use crate::output::document::stays_elsewhere;
 
-/// What becomes of the unseal keys.
+/// What happens to the unseal keys.
 enum Keys {
     /// They are in the state directory.
     Inside,
     /// They are in this directory, and are deleted.
     Owned(PathBuf),
-    /// They stay; the sentence says why.
+    /// They are kept, for the given reason.
     Stay(String),
 }
 
@@ -89,21 +89,21 @@ async fn keys(cluster: &Cluster, state: &StateDirectory) -> Keys {
 
 fn warning(state: &StateDirectory, keys: &Keys) -> String {
     let root = state.paths().root();
-    let deleted = |at: &Path| format!("the unseal keys in {} and what opens them, ", at.display());
+    let deleted = |at: &Path| format!("the unseal keys in {} and their encryption key, ", at.display());
     let (deleted, stay) = match keys {
         Keys::Inside => (deleted(root), ""),
         Keys::Owned(directory) => (deleted(directory), ""),
         Keys::Stay(why) => (String::new(), why.as_str()),
     };
     format!(
-        "This removes the cluster {:?} in {} for good: the servers' data and its snapshots, \
+        "This permanently removes the cluster {:?} in {}: the servers' data, the snapshots, \
          {deleted}the certificates. This cannot be undone.{stay}",
         state.cluster().as_str(),
         root.display()
     )
 }
 
-/// A zone that cannot be changed does not keep the cluster from being destroyed.
+/// Removes the cluster's DNS records. A failure does not stop `destroy`.
 async fn withdraw(dns: &Dns, state: &StateDirectory, progress: &Progress) {
     let address = state.first_address().ok().flatten();
     // This cluster has stopped, so whatever answers is the original of a copied state directory.
@@ -111,7 +111,7 @@ async fn withdraw(dns: &Dns, state: &StateDirectory, progress: &Progress) {
         return eprintln!("{} stays in its zone: another cluster serves at its address", dns.host);
     }
     match names::withdraw(dns, state.instance_id(), address, Arc::new(SystemClock)).await {
-        Ok(None) => progress.done(format!("{} is taken out of its zone", dns.host)),
+        Ok(None) => progress.done(format!("{} is removed from its zone", dns.host)),
         Ok(Some(why)) => eprintln!("{} stays in its zone, {why}", dns.host),
         Err(failure) => eprintln!("{} stays in its zone: {}", dns.host, failure.message()),
     }

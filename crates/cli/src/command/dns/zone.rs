@@ -1,4 +1,4 @@
-//! `vaultyard dns plan` and `vaultyard dns ownership`: what would be done to a zone, without one.
+//! `vaultyard dns plan` and `vaultyard dns ownership`: offline previews of changes to a zone.
 
 use std::process::ExitCode;
 
@@ -15,7 +15,7 @@ use vaultyard_runtime::system::SystemRandom;
 use crate::arguments::{DnsNaming, DnsOwnership, DnsPlan, DnsPolicy};
 use crate::output;
 
-/// The largest files that are read, in bytes: a million records.
+/// The maximum file size in bytes, enough for a million records.
 const LARGEST: u64 = 256 * 1024 * 1024;
 
 fn wrong(what: impl ToString) -> Failure {
@@ -30,7 +30,7 @@ fn naming(arguments: &DnsNaming) -> Result<Naming, Failure> {
 
 fn kind(text: &str) -> Result<RecordKind, Failure> {
     RecordKind::named(text).ok_or_else(|| {
-        wrong(format!("{text:?} is no type of records that are kept")).hint("A, AAAA, CNAME or TXT")
+        wrong(format!("unsupported record type {text:?}")).hint("use A, AAAA, CNAME or TXT")
     })
 }
 
@@ -63,7 +63,7 @@ pub(in crate::command) fn show_plan(arguments: &DnsPlan) -> Result<ExitCode, Fai
     let file = arguments.desired.display();
     let desired: Vec<DnsRecord> = serde_json::from_str(&read(&arguments.desired)?)
         .map_err(|error| wrong(format!("{file}: {error}")))?;
-    // One that cannot be meant keeps no other waiting.
+    // An invalid record does not block the others.
     let (mut usable, mut unusable) = (Vec::new(), Vec::new());
     for record in desired {
         match wanted(&record) {
@@ -98,7 +98,7 @@ fn wanted(record: &DnsRecord) -> Result<Wanted, String> {
     let name = zone_file::name(&record.name)?;
     let kind = RecordKind::named(&record.kind);
     let kind =
-        kind.ok_or_else(|| format!("{:?} is no type of records that are kept", record.kind))?;
+        kind.ok_or_else(|| format!("unsupported record type {:?}", record.kind))?;
     if record.targets.is_empty() {
         return Err("there are no targets".to_owned());
     }
@@ -143,7 +143,7 @@ fn table(plan: &Planned) -> String {
     let held = plan.withheld.iter().map(|held| row("leave", &held.record, held.reason.clone()));
     let rows: Vec<_> = changes.chain(held).collect();
     if rows.is_empty() {
-        return "the zone is as it should be".to_owned();
+        return "the zone is up to date".to_owned();
     }
     output::table(&["ACTION", "NAME", "TYPE", "TARGETS OR REASON"], rows)
 }

@@ -13,18 +13,18 @@ use crate::command::destroy;
 use crate::kubernetes::find_cluster::{self, Found};
 use crate::output;
 
-/// Servers and proxies end; everything else stands, and the controllers keep it so.
+/// Stops the servers and proxies. All other objects remain, and the controllers keep reconciling them.
 pub(crate) async fn run(common: &Common) -> Result<ExitCode, Failure> {
     let Found { api, names } = find_cluster::cluster(common).await?;
     let progress = output::progress(common.quiet);
     let object = ClusterObject::new(api.clone(), &names);
     object.annotate(install::MANAGER, STOPPED, Some("true")).await.map_err(failed)?;
     let stopped = async {
-        // It is the controller that stops them.
+        // The controller stops them, so warn if it is not running.
         if let Some(why) = find_cluster::silence(&api, &names).await {
             progress.say(&why);
         }
-        let hint = "the request is stored; a cluster controller carries it out as soon as one runs: see `vaultyard status --target kubernetes`";
+        let hint = "the request is stored and takes effect once a cluster controller is running; see `vaultyard status --target kubernetes`";
         for component in [Component::Proxy, Component::Server] {
             destroy::kubernetes::ended(&api, &names, names.namespace(), component, &progress, hint)
                 .await?;

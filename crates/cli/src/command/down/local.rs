@@ -12,8 +12,7 @@ use vaultyard_target_local::StateDirectory;
 use crate::arguments::Common;
 use crate::output;
 
-/// The proxy's requests may take 10 s, the keepers' last round 30 s, and each of up to nine servers
-/// 30 s.
+/// Allows 10 s for the proxy's requests, 30 s for the last reconciliation, and 30 s for each of up to nine servers.
 const DEADLINE: Duration = Duration::from_secs(10 + 30 + 9 * 30);
 const RESTART: Duration = Duration::from_secs(60);
 const PAUSE: Duration = Duration::from_millis(100);
@@ -24,7 +23,7 @@ pub(crate) async fn run(common: &Common) -> Result<ExitCode, Failure> {
     let stopped = stop(&control, &progress).await;
     progress.end();
     stopped?;
-    // It answers no more a moment before it gives back the lock, which the next `up` needs.
+    // The process stops responding just before it releases the lock, which the next `up` needs.
     let folder = local::state::folder(common.state.as_deref())?;
     let state = StateDirectory::open(&folder).map_err(bad_input)?;
     drop(local::state::take(&folder, state.cluster()).await.map_err(failed)?);
@@ -46,7 +45,7 @@ pub(crate) async fn stop(control: &Control, progress: &Progress) -> Result<(), F
         }
     }
     asked.map_err(failed)?;
-    progress.waiting("the servers are stopped in order, the leader last");
+    progress.waiting("stopping the servers in order, the leader last");
     let gone = async {
         while !matches!(control.status().await, Err(AskError::NotRunning(_))) {
             tokio::time::sleep(PAUSE).await;
@@ -54,7 +53,7 @@ pub(crate) async fn stop(control: &Control, progress: &Progress) -> Result<(), F
     };
     let late = |_| {
         Failure::text(Kind::NotInTime, format!("still stopping after {}s", DEADLINE.as_secs()))
-            .hint("`vaultyard logs` shows what the servers do")
+            .hint("run `vaultyard logs` to see what the servers are doing")
     };
     tokio::time::timeout(DEADLINE, gone).await.map_err(late)
 }

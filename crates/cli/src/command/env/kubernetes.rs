@@ -1,9 +1,8 @@
 //! `vaultyard env --target kubernetes`
 //!
-//! Where an Ingress or a Gateway stands before the proxies, that is the address. Elsewhere it is a port
-//! of this machine that a process in the background carries to the proxies. The process belongs to
-//! the shell's session: it ends with it, and each session has one of its own, so that nothing is
-//! left behind and no terminal takes another one's away.
+//! If the proxies have an Ingress or a Gateway, that is the address. Otherwise a background process forwards a local
+//! port to them. Each shell session has its own forwarder, which exits with the session, so that no process is left
+//! behind and terminals do not interfere with each other.
 
 use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
@@ -29,10 +28,10 @@ use crate::kubernetes::find_cluster::{self, Found};
 use crate::output;
 use vaultyard_installer::forward::Forward;
 
-/// Between two looks whether the session goes on.
+/// The interval between checks that the session is alive.
 const LOOK: Duration = Duration::from_secs(1);
 
-/// Prints what a shell needs.
+/// Prints the environment variables for a shell.
 pub(crate) async fn run(common: &Common) -> Result<ExitCode, Failure> {
     let found = find_cluster::cluster(common).await?;
     let folder = Folder::of(&found).await?;
@@ -58,15 +57,15 @@ pub(crate) async fn run(common: &Common) -> Result<ExitCode, Failure> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// What stands before the proxies, and whether it shows a certificate of the cluster's own root.
+/// Returns the Ingress or Gateway address, and whether it serves a certificate from the cluster's own CA.
 fn in_front(cluster: &Cluster) -> Option<(String, bool)> {
     let front = cluster.ingress.front.as_ref()?;
     let own = matches!(front.tls, FrontTls::OwnCertificate | FrontTls::Passthrough);
     Some((format!("https://{}", cluster.dns.host), own))
 }
 
-/// The files about one cluster. Another cluster has another folder, also one of the same name that
-/// is made later or stands at another API server.
+/// The local directory for one cluster. It is keyed by UID, so a recreated cluster, or one with the same name on
+/// another API server, gets its own.
 struct Folder {
     path: PathBuf,
     cluster: Cluster,
@@ -76,27 +75,27 @@ impl Folder {
     async fn of(found: &Found) -> Result<Self, Failure> {
         let Found { api, names } = found;
         let object = ClusterObject::new(api.clone(), names).read().await.map_err(failed)?;
-        let gone = || Failure::text(Kind::Failed, "the VaultCluster was deleted meanwhile");
+        let gone = || Failure::text(Kind::Failed, "the VaultCluster has been deleted");
         let object = object.ok_or_else(gone)?;
         let cluster = declared::read(&object, names)?.cluster;
         let uid = object["metadata"]["uid"].as_str().unwrap_or_default();
         let homeless = || {
-            Failure::text(Kind::BadInput, "there is no home directory to keep the root in")
+            Failure::text(Kind::BadInput, "cannot save the root certificate: no home directory")
                 .hint("set HOME or XDG_STATE_HOME")
         };
         let beside = system::default_state().ok_or_else(homeless)?;
         let path = beside.with_file_name("vaultyard-kubernetes").join(uid);
-        make_private_folder(&path).map_err(cannot("make", &path))?;
+        make_private_folder(&path).map_err(cannot("create", &path))?;
         Ok(Self { path, cluster })
     }
 
-    /// Who forwards for this session, as he has written it down.
+    /// Returns the path of the file in which this session's forwarder records itself.
     fn record(&self, session: u32) -> PathBuf {
         self.path.join(format!("forward-{session}.json"))
     }
 }
 
-/// A process that forwards.
+/// A port forwarder process.
 #[derive(Serialize, Deserialize)]
 struct Forwarding {
     process: Identity,
@@ -104,7 +103,7 @@ struct Forwarding {
 }
 
 impl Forwarding {
-    /// The one of the record, if it still lives.
+    /// Returns the recorded forwarder if it is still running.
     fn read(record: &Path) -> Option<Self> {
         let text = read(record).ok().flatten()?;
         let known: Self = serde_json::from_slice(&text).ok()?;
@@ -116,7 +115,7 @@ fn lives(process: &Identity) -> bool {
     Identity::of(process.pid).is_ok_and(|now| now == *process)
 }
 
-/// The process that forwards for this session; it is started when there is none.
+/// Returns this session's forwarder, starting it if necessary.
 fn forwarding(common: &Common, folder: &Folder) -> Result<Forwarding, Failure> {
     let session = session().map_err(cannot("read", "/proc/self/stat"))?;
     if let Some(known) = Forwarding::read(&folder.record(session)) {
@@ -131,23 +130,23 @@ fn forwarding(common: &Common, folder: &Folder) -> Result<Forwarding, Failure> {
     if let Some(stdout) = child.stdout.take() {
         BufReader::new(stdout)
             .read_line(&mut said)
-            .map_err(cannot("read", "what carries connections says"))?;
+            .map_err(cannot("read", "the output of the port forwarder"))?;
     }
     let Ok(known) = serde_json::from_str::<Forwarding>(&said) else {
-        // It has said on standard error why.
-        child.wait().map_err(cannot("wait for", "what carries connections"))?;
-        return Err(Failure::text(Kind::Failed, "the proxies cannot be reached"));
+        // It has printed the reason to standard error.
+        child.wait().map_err(cannot("wait for", "the port forwarder"))?;
+        return Err(Failure::text(Kind::Failed, "cannot reach the proxies"));
     };
     if !common.quiet {
         let (port, pid) = (known.port, known.process.pid);
         eprintln!(
-            "Process {pid} forwards 127.0.0.1:{port} to the proxies until this session ends; `kill {pid}` ends it at once."
+            "Process {pid} forwards 127.0.0.1:{port} to the proxies until this session ends; stop it with `kill {pid}`."
         );
     }
     Ok(known)
 }
 
-/// In the process in the background: forwards until the session ends that it was started for.
+/// Runs in the background process, and forwards until its session ends.
 pub(crate) async fn forward(common: &Common, session: u32) -> Result<ExitCode, Failure> {
     leave_the_terminal()?;
     let owner = Identity::of(session).map_err(cannot("find", "the session's process"))?;
@@ -155,7 +154,7 @@ pub(crate) async fn forward(common: &Common, session: u32) -> Result<ExitCode, F
     let found = find_cluster::cluster(common).await?;
     let folder = Folder::of(&found).await?;
     let record = folder.record(session);
-    // The session of `deliver --watch` outlasts one rehearsal after the other.
+    // The session of `deliver --watch` outlives many rehearsals.
     let changes = ClusterObject::new(found.api.clone(), &found.names).watch();
     let is_copy = folder.cluster.is_rehearsal();
     let destroyed = changes.any(|now| std::future::ready(matches!(now, Ok(None))));
@@ -183,8 +182,8 @@ pub(crate) async fn forward(common: &Common, session: u32) -> Result<ExitCode, F
     outcome
 }
 
-/// The process whose end is the end of this session: its first one, or, where that is gone or in
-/// another process namespace, whoever has started us.
+/// Returns the process whose exit ends this session: the session leader, or our parent if the leader has exited or is
+/// in another PID namespace.
 fn session() -> std::io::Result<u32> {
     let stat = std::fs::read_to_string("/proc/self/stat")?;
     let (parent, session) = parent_and_session(&stat).ok_or(std::io::ErrorKind::InvalidData)?;
@@ -193,8 +192,8 @@ fn session() -> std::io::Result<u32> {
     Ok(if lasts { session } else { parent })
 }
 
-/// From a line of `/proc/PID/stat` (proc_pid_stat(5)): the fourth and the sixth field. The program's
-/// name stands in brackets and may hold anything.
+/// Parses the fourth and sixth fields of `/proc/PID/stat` (proc_pid_stat(5)). The command name is in parentheses and
+/// may contain any character.
 fn parent_and_session(stat: &str) -> Option<(u32, u32)> {
     let (_, behind_name) = stat.rsplit_once(')')?;
     let mut fields = behind_name.split_ascii_whitespace().skip(1);

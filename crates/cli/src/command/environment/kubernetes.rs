@@ -47,7 +47,7 @@ pub(crate) async fn run(common: &Common, arguments: &Environment) -> Result<Exit
     Ok(ExitCode::SUCCESS)
 }
 
-/// The copy is what the original is now; `wanted` is what it will be given afterwards.
+/// Copies the original in its current state. `wanted` is the document that is applied to the copy afterwards.
 async fn copy(
     common: &Common,
     wanted: &Document,
@@ -85,7 +85,7 @@ async fn load(copy: Names, original: &Found, progress: &Progress) -> Result<(), 
     let status = original.written_status().await?;
     let leader = leader(&status).ok_or_else(no_leader)?;
     let reads = match in_unsealer::said(api, (names, leader), &["reads"], None).await {
-        // The release that brings a newer one must get through.
+        // Do not block the release that upgrades Vaultyard.
         Err(failure) if failure.message().contains("unrecognized subcommand") => {
             progress.done("no reads are replayed: the original runs an older Vaultyard");
             Vec::new()

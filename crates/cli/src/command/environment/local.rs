@@ -25,7 +25,7 @@ pub(crate) fn run(common: &Common, arguments: &Environment) -> Result<ExitCode, 
     let folder = local::state::folder(common.state.as_deref())?;
     match &arguments.command {
         EnvironmentCommand::Permit { .. } => {
-            Err(Failure::text(Kind::BadInput, "no controller runs on one machine"))
+            Err(Failure::text(Kind::BadInput, "a local cluster has no controllers"))
         }
         EnvironmentCommand::Copy { .. } if has_cluster(&folder) => Err(no_copy(folder.display())),
         EnvironmentCommand::Copy { original } if !has_cluster(original) => Ok(ExitCode::SUCCESS),
@@ -97,7 +97,7 @@ async fn discard(common: &Common, folder: &Path) -> Result<ExitCode, Failure> {
         )
         .await?;
     }
-    // The link to the servers' programs, and the folder unless somebody else has something in it.
+    // Remove the link to the server binaries, and the directory if it is otherwise empty.
     if folder.join("binaries").is_symlink() {
         remove_folder(&folder.join("binaries"))?;
     }

@@ -15,7 +15,7 @@ use crate::arguments::images::{Advisories, AdvisoryFolder};
 use crate::output;
 use crate::output::status::age;
 
-/// What is fetched first: what official images of OpenBao and Vault are made of, and Vaultyard's own.
+/// The default sources, which cover the official images of OpenBao, Vault and Vaultyard.
 const FIRST: [Source; 6] = [
     Source::Go,
     Source::Debian,
@@ -58,7 +58,7 @@ async fn update(
 ) -> Result<ExitCode, Failure> {
     let folder = advisories(folder.folder.as_deref())?;
     if sources.is_empty() {
-        // One that is damaged is fetched anew.
+        // A corrupt database is fetched again.
         let known = Database::at(&folder).sources().unwrap_or_default();
         sources = known.iter().map(|about| about.source).collect();
     }
@@ -73,7 +73,7 @@ async fn update(
     let mut lost = 0;
     for (source, updated) in fetch(&folder, &feeds, SystemClock.now()).await.map_err(failed)? {
         match updated {
-            Ok(Updated::Unchanged) => output::data(format!("{source}: nothing new"))?,
+            Ok(Updated::Unchanged) => output::data(format!("{source}: up to date"))?,
             Ok(Updated::Changed(imported)) => {
                 let count: usize = imported.sources.iter().map(|about| about.count).sum();
                 output::data(format!("{source}: {count}"))?;
@@ -87,7 +87,7 @@ async fn update(
     match lost {
         0 => Ok(ExitCode::SUCCESS),
         _ => {
-            let what = format!("{lost} of {} could not be fetched", sources.len());
+            let what = format!("cannot fetch {lost} of {} sources", sources.len());
             let failure = Failure::text(Kind::Failed, what);
             let is_all = lost == sources.len();
             Err(if is_all { failure } else { failure.hint("the others are up to date") })

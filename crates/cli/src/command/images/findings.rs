@@ -21,7 +21,7 @@ use crate::arguments::{Format, Target};
 use crate::output;
 use crate::output::verdict::{UPDATE, allowed};
 
-/// Shows what is known; nothing is refused.
+/// Prints the known vulnerabilities without enforcing a policy.
 pub(super) async fn scan(asked: &OneImage<Findings>) -> Result<ExitCode, Failure> {
     let all = ImagePolicy {
         fixable: Severity::Critical,
@@ -39,7 +39,7 @@ pub(super) async fn scan(asked: &OneImage<Findings>) -> Result<ExitCode, Failure
     Ok(ExitCode::SUCCESS)
 }
 
-/// Holds the image against the policy.
+/// Checks the image against the policy.
 pub(super) async fn check(
     asked: &OneImage<Findings>,
     file: Option<&Path>,
@@ -96,7 +96,7 @@ fn show(asked: &OneImage<Findings>, verdict: &Verdict) -> Result<(), Failure> {
     output::print(format, &report, |_| match verdict.rows() {
         rows if !rows.is_empty() => table(&rows),
         _ if not_looked_up.is_empty() => "no known vulnerabilities".to_owned(),
-        _ => "no known vulnerabilities in what was looked up".to_owned(),
+        _ => "no known vulnerabilities in the packages that were checked".to_owned(),
     })?;
     not_looked_up.iter().for_each(|note| eprintln!("{note}"));
     Ok(())

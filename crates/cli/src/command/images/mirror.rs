@@ -15,7 +15,7 @@ use super::{sbom, unread};
 use crate::arguments::images::Mirror;
 use crate::output;
 
-/// The media type of CycloneDX in JSON, by which other tools find the document beside the image.
+/// The CycloneDX JSON media type, by which other tools find the attached SBOM.
 const SBOM: &str = "application/vnd.cyclonedx+json";
 
 pub(super) async fn run(asked: &Mirror) -> Result<ExitCode, Failure> {
@@ -39,7 +39,7 @@ pub(super) async fn run(asked: &Mirror) -> Result<ExitCode, Failure> {
     listening.abort();
     let receipt = receipt?;
     for left in &receipt.left {
-        eprintln!("not copied: {} ({}), which is no longer there", left.digest, left.media_type);
+        eprintln!("skipped {} ({}): it no longer exists in the source", left.digest, left.media_type);
     }
     if let Some((file, passing)) = asked.sbom.as_ref().zip(passing) {
         let all = passing.finish(&target.store).await.map_err(failed)?;
@@ -54,7 +54,7 @@ pub(super) async fn run(asked: &Mirror) -> Result<ExitCode, Failure> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Writes what an image holds into a file, and beside the image.
+/// Writes the SBOM to a file and attaches it to the image.
 async fn keep(examined: &Examined, file: &Path, target: &Store) -> Result<(), Failure> {
     unread(&examined.inventory);
     let document = format!("{:#}\n", sbom(examined));
@@ -63,7 +63,7 @@ async fn keep(examined: &Examined, file: &Path, target: &Store) -> Result<(), Fa
     Ok(())
 }
 
-/// The file for one of several platforms: `sbom.json` becomes `sbom.linux-arm64.json`.
+/// Returns the file name for one of several platforms: `sbom.json` becomes `sbom.linux-arm64.json`.
 fn of_platform(file: &Path, platform: &str) -> PathBuf {
     let platform = platform.replace('/', "-");
     match file.extension() {
@@ -90,7 +90,7 @@ fn told(mirrored: &MirroredImage) -> String {
     };
     let megabytes = |bytes: &u64| bytes / 1_000_000;
     format!(
-        "{image}\n{}: {} MB sent, {} MB were there{companions}",
+        "{image}\n{}: {} MB sent, {} MB already present{companions}",
         platforms.join(", "),
         megabytes(sent_bytes),
         megabytes(present_bytes)

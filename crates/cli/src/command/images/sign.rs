@@ -14,12 +14,12 @@ use vaultyard_runtime::system::SystemClock;
 use crate::arguments::images::{Sign, SignFiles};
 use crate::output;
 
-/// Where cosign looks for the password of a key.
+/// The variable from which cosign reads a key's password.
 const PASSWORD: &str = "COSIGN_PASSWORD";
-/// How cosign is told that a key is in a variable.
+/// cosign's prefix for a key in an environment variable.
 const IN_VARIABLE: &str = "env://";
 
-/// Signs an image where it lies.
+/// Signs an image in place.
 pub(super) async fn image(asked: &Sign) -> Result<ExitCode, Failure> {
     let key = key(&asked.key)?;
     let image = Image::new(&asked.image, &asked.registries.open()?).await.map_err(failed)?;
@@ -31,7 +31,7 @@ pub(super) async fn image(asked: &Sign) -> Result<ExitCode, Failure> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Signs files, each in a file beside it.
+/// Signs files, and writes each signature next to its file.
 pub(super) fn files(asked: &SignFiles) -> Result<ExitCode, Failure> {
     let key = key(&asked.key)?;
     let read = |path: &Path| std::fs::read(path).map_err(cannot("read", path));
@@ -51,7 +51,7 @@ fn write(signed: &Path, bundle: &[u8]) -> Result<(), Failure> {
     std::fs::write(&path, bundle).map_err(cannot("write", &path))
 }
 
-/// The key in a file or in a variable, as cosign takes both.
+/// Loads the key from a file or an environment variable, as cosign does.
 fn key(named: &str) -> Result<SigningKey, Failure> {
     let pem = match named.strip_prefix(IN_VARIABLE) {
         Some(variable) => secret(variable).ok_or_else(|| {
@@ -64,7 +64,7 @@ fn key(named: &str) -> Result<SigningKey, Failure> {
         let is_password = matches!(error, KeyError::Password);
         let failure = bad_input(error);
         if is_password {
-            failure.hint(format!("{PASSWORD} holds it, as for cosign"))
+            failure.hint(format!("set {PASSWORD} to the key's password, as for cosign"))
         } else {
             failure
         }

@@ -13,7 +13,7 @@ use crate::arguments::Common;
 use crate::kubernetes::{find_cluster, in_unsealer};
 use crate::output;
 
-/// Works without a cluster too, because `up` creates none while a store is foreign.
+/// Works without a cluster too, because `up` does not create one while a store has another owner.
 pub(super) async fn on_this_machine(
     common: &Common,
     file: Option<&Path>,
@@ -47,6 +47,6 @@ pub(super) async fn on_kubernetes(common: &Common, yes: Option<&str>) -> Result<
 
 fn confirm(cluster: &ClusterName, yes: Option<&str>) -> Result<(), Failure> {
     let what = "This makes the cluster the owner of the key store, snapshot store and data bucket that \
-                its document names. Continue only if the cluster that owns them no longer exists.";
+                its document specifies. Continue only if the cluster that owns them no longer exists.";
     output::ask::confirm(what, cluster.as_str(), yes, 1)
 }

@@ -10,7 +10,7 @@ use vaultyard_runtime::system::SystemRandom;
 
 use crate::output;
 
-/// Copies all of it, and says what is to be done next.
+/// Copies the whole key store, and prints the next step.
 pub(super) async fn run(
     from: Arc<dyn KeyStore>,
     to: Arc<dyn KeyStore>,
@@ -18,10 +18,10 @@ pub(super) async fn run(
 ) -> Result<ExitCode, Failure> {
     let copied = copy(&*from, &*to, &SystemRandom).await;
     let Copied { objects, before } =
-        copied.map_err(|error| failed(error).hint("the command can be repeated"))?;
+        copied.map_err(|error| failed(error).hint("it is safe to run the command again"))?;
     let (from, to) = (from.describe(), to.describe());
     output::data(format!(
-        "{to} holds all {objects} objects of {from}, {before} of which it had. {next}"
+        "{to} holds all {objects} objects of {from} ({before} were already there). {next}"
     ))?;
     Ok(ExitCode::SUCCESS)
 }

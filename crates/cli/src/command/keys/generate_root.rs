@@ -1,4 +1,4 @@
-//! `vaultyard keys generate-root`: the way back in when logins are lost.
+//! `vaultyard keys generate-root`: recovers access when no auth method works.
 
 use std::process::ExitCode;
 
@@ -28,7 +28,7 @@ pub(super) async fn run(
     let paths = known.state.paths();
     let root = paths.pki().join("ca/root.crt");
     let root = std::fs::read_to_string(&root).map_err(cannot("read", &root))?;
-    // Logins may be what was lost.
+    // Connect anonymously, because the auth methods may be what is broken.
     let trust = identities::anonymous(&root)?;
     let software = known.document.cluster.servers.software;
     let clients = identities::clients(&known.layout.sites(), software, &trust)?;

@@ -1,5 +1,5 @@
-//! `vaultyard keys --target kubernetes`. Keys are verified, exported and copied as whoever asks can read and open them, by a kubeconfig
-//! and by what this machine is given of a cloud: no pod takes part, so that this is also tried where none runs.
+//! `vaultyard keys --target kubernetes`. Verifying, exporting and copying use the caller's kubeconfig and cloud
+//! credentials. No pod is involved, so they also work when none is running.
 
 use std::path::Path;
 use std::process::ExitCode;
@@ -25,9 +25,9 @@ use crate::output::root_token;
 pub(crate) async fn run(common: &Common, keys: &Keys) -> Result<ExitCode, Failure> {
     match keys {
         Keys::Verify { restore: true, .. } => {
-            let what = "this machine starts no temporary server for a cluster on Kubernetes";
+            let what = "`keys verify --restore` is not supported for a cluster on Kubernetes";
             Err(Failure::text(Kind::BadInput, what)
-                .hint("`vaultyard snapshot verify --restore` tests the keys there"))
+                .hint("run `vaultyard snapshot verify --restore` to test the keys there"))
         }
         Keys::Verify { output, .. } => {
             let (name, (store, encryption)) = of_cluster(common).await?;
@@ -61,7 +61,7 @@ pub(crate) async fn run(common: &Common, keys: &Keys) -> Result<ExitCode, Failur
     }
 }
 
-/// Has a root token made beside the server that leads: the way back in when logins are lost.
+/// Generates a root token in the leader's pod, to recover access when no auth method works.
 async fn generate_root(common: &Common, yes: Option<&str>) -> Result<ExitCode, Failure> {
     let (found, cluster) = followed(common).await?;
     let status = found.status().await?;
@@ -73,34 +73,34 @@ async fn generate_root(common: &Common, yes: Option<&str>) -> Result<ExitCode, F
     root_token::show(common, &accessor, &token)
 }
 
-/// The cluster that is meant, its store and its encryption.
+/// Returns the selected cluster's name, key store and encryption.
 async fn of_cluster(common: &Common) -> Result<(ClusterName, Opened), Failure> {
     let (found, cluster) = followed(common).await?;
     let opened = key_store::existing(&found.api, &found.names, &cluster.keys).await?;
     Ok((cluster.name, opened))
 }
 
-/// Its store, and the one that the document in this file names.
+/// Returns the cluster's key store and the one specified in `file`.
 async fn stores(common: &Common, file: &Path) -> Result<[Arc<dyn KeyStore>; 2], Failure> {
     let (found, cluster) = followed(common).await?;
     let document = document::from_file(file, Target::Kubernetes)?.cluster;
     if document.name != cluster.name {
         let what = format!(
-            "{} declares {}, and the cluster is {}",
+            "{} declares {}, but the cluster is {}",
             file.display(),
             document.name,
             cluster.name
         );
-        return Err(Failure::text(Kind::BadInput, what).hint("name the document of this cluster"));
+        return Err(Failure::text(Kind::BadInput, what).hint("pass the document of this cluster"));
     }
     let from = key_store::store(&found.api, &found.names, &cluster.keys.store).await?;
     Ok([from, key_store::stores_from_outside(&found.api, &document).await?.keys()])
 }
 
-/// The cluster that is meant, as it is.
+/// Returns the selected cluster and the document that is in effect.
 async fn followed(common: &Common) -> Result<(Found, Cluster), Failure> {
     let found = find_cluster::cluster(common).await?;
-    // What is declared may have been refused, and the keys are where they were.
+    // The declared document may have been refused, in which case the keys have not moved.
     let followed = declared::followed(&found.api, &found.names).await.map_err(failed)?;
     let cluster = match followed {
         Some(followed) => followed.cluster,

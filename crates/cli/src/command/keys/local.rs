@@ -1,4 +1,4 @@
-//! `vaultyard keys` of a cluster on this machine
+//! `vaultyard keys` for a cluster on this machine
 
 use std::process::ExitCode;
 

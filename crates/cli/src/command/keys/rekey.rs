@@ -31,19 +31,19 @@ pub(super) async fn run(
     }
     output::ask::confirm(NEW_SHARES, cluster.name.as_str(), yes, 1)?;
     let progress = output::progress(common.quiet);
-    progress.waiting("a snapshot is taken first");
-    // Where a server dies in the middle of it, the way back is the data of before.
+    progress.waiting("taking a snapshot first");
+    // The snapshot allows recovery if a server crashes during the rekey.
     let (repository, moment) = (snapshots::repository(known)?, Moment::asked(SystemClock.now()));
     let taken = snapshots::take(known, custody, &repository, moment).await?;
     progress.done(format!("snapshot {}", taken.name));
     let LoggedIn { login, server, client } = login::log_in(known).await?;
-    progress.waiting(format!("{server} makes new shares"));
+    progress.waiting(format!("generating new shares on {server}"));
     let ports = custody.ports(cluster, client.with_token(&login.token));
     let made = ports.leader.revoke_after(rekey(&ports, wanted, SystemClock.now())).await;
     progress.end();
     let header = made.map_err(|error| match error {
         RekeyError::Split { .. } => Failure::text(Kind::BadInput, error.to_string()),
-        error => failed(error).hint("the command can be repeated"),
+        error => failed(error).hint("it is safe to run the command again"),
     })?;
     let (shares, threshold) = (header.shares.into(), header.threshold.into());
     output::data(new_shares(shares, threshold, header.recovery))?;

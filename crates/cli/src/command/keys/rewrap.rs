@@ -18,7 +18,7 @@ pub(super) async fn run(known: &Known, custody: &Custody) -> Result<ExitCode, Fa
     let LoggedIn { login, client, .. } = login::log_in(known).await?;
     let ports = custody.ports(cluster, client.with_token(&login.token));
     let kept = ports.leader.revoke_after(rewrap(&ports, SystemClock.now())).await;
-    kept.map_err(|error| failed(error).hint("the command can be repeated"))?;
+    kept.map_err(|error| failed(error).hint("it is safe to run the command again"))?;
     output::data(rewrapped(&cluster.keys.encryption.to_string()))?;
     Ok(ExitCode::SUCCESS)
 }

@@ -21,7 +21,7 @@ pub(super) async fn run(target: Target, arguments: &TakeOver) -> Result<ExitCode
     };
     let cluster = document::from_file(&arguments.file, target)?.cluster;
     if cluster.seal.is_some() {
-        let text = "the keys of vault-init unseal servers, and spec.seal names what does instead";
+        let text = "cannot take over the unseal keys of vault-init: spec.seal configures auto-unseal";
         let hint = "remove spec.seal; nothing was changed";
         return Err(Failure::text(Kind::BadInput, text).hint(hint));
     }
@@ -29,7 +29,7 @@ pub(super) async fn run(target: Target, arguments: &TakeOver) -> Result<ExitCode
         Failure::text(Kind::BadInput, format!("{text:?} is not {what}")).hint("nothing was changed")
     };
     let bucket = Bucket::new(&arguments.bucket);
-    let bucket = bucket.ok_or_else(|| wrong("the name of a bucket", &arguments.bucket))?;
+    let bucket = bucket.ok_or_else(|| wrong("a valid bucket name", &arguments.bucket))?;
     let key = GoogleKey::new(&arguments.kms_key);
     let key = key.ok_or_else(|| wrong("the full name of a key", &arguments.kms_key))?;
     let (store, encryption) = key_store::open_elsewhere(&cluster.keys)?;
@@ -41,7 +41,7 @@ pub(super) async fn run(target: Target, arguments: &TakeOver) -> Result<ExitCode
     }
     let left = key_store::left_by_vault_init(bucket, key, &cluster.name).await?;
     let left = left.ok_or_else(|| {
-        let text = format!("vault-init left no keys in the bucket {}", arguments.bucket);
+        let text = format!("cannot find keys from vault-init in the bucket {}", arguments.bucket);
         Failure::text(Kind::BadInput, text).hint("nothing was changed")
     })?;
     let left = Left {
@@ -55,8 +55,8 @@ pub(super) async fn run(target: Target, arguments: &TakeOver) -> Result<ExitCode
     let header =
         take_over(left, &*store, &*encryption, &SystemRandom, now).await.map_err(failed)?;
     output::data(format!(
-        "{} shares, of which {} unseal a server, are kept in {}, encrypted by {}. Whether they do, the \
-         first server says that they unseal; keep vault-init's objects until then.",
+        "{} shares, of which {} unseal a server, are stored in {}, encrypted by {}. Keep vault-init's \
+         objects until the shares have unsealed a server.",
         header.shares,
         header.threshold,
         store.describe(),

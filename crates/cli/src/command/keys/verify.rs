@@ -29,7 +29,7 @@ pub(super) async fn run(
     print(&found, arguments)
 }
 
-/// Shows what was found.
+/// Prints the result of the verification.
 pub(super) fn show(verified: Verified, arguments: &Output) -> Result<ExitCode, Failure> {
     print(&for_programs(verified), arguments)
 }
@@ -39,7 +39,7 @@ fn print(found: &VerifiedKeys, arguments: &Output) -> Result<ExitCode, Failure> 
     Ok(if found.faults.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-/// Has the keys that count, and no others, open the newest snapshot; its name.
+/// Unseals the newest snapshot with the current keys only, and returns its name.
 async fn prove(common: &Common, known: &Known, custody: &Custody) -> Result<String, Failure> {
     let ring = custody.load_all(&known.document.cluster.name).await?;
     let repository = snapshots::repository(known)?;
@@ -47,7 +47,7 @@ async fn prove(common: &Common, known: &Known, custody: &Custody) -> Result<Stri
     let rekey = newest.header.map_err(failed)?.rekey;
     if rekey != ring.current().header.rekey {
         let what =
-            format!("the newest snapshot, {}, was taken under other key shares", newest.name);
+            format!("the newest snapshot, {}, was taken with different key shares", newest.name);
         return Err(
             Failure::text(Kind::BadInput, what).hint("take another with `vaultyard snapshot take`")
         );
@@ -92,22 +92,22 @@ fn text(found: &VerifiedKeys) -> String {
         format!("Encryption   {}", found.encryption),
     ];
     if found.key_beside_data {
-        lines.push("             key beside data: for trials".to_owned());
+        lines.push("             encryption key stored with the data: for evaluation only".to_owned());
     }
     lines.push(match &found.last_unsealed {
         None if found.recovery => {
-            "             recovery keys: the servers' seal opens them".to_owned()
+            "             recovery keys: the servers use auto-unseal".to_owned()
         }
         Some(last) => format!("Last used    unsealed {} at {}", last.server, last.at),
-        None => "Last used    not on record here".to_owned(),
+        None => "Last used    not recorded here".to_owned(),
     });
     if found.faults.is_empty() {
-        lines.push("Verified     every share was decrypted and fits the record".to_owned());
+        lines.push("Verified     every share was decrypted and matches the record".to_owned());
     }
     if let Some(snapshot) = &found.proven_by {
-        let do_so = if found.recovery { "make a root token in" } else { "open" };
+        let do_so = if found.recovery { "generated a root token on" } else { "unsealed" };
         lines.push(format!(
-            "Proven       {} of them {do_so} a server with the snapshot {snapshot}",
+            "Tested       {} of them {do_so} a server restored from the snapshot {snapshot}",
             found.threshold
         ));
     }

@@ -19,13 +19,13 @@ use crate::arguments::Common;
 use crate::kubernetes::find_cluster::{self, Found};
 use vaultyard_installer::forward::Forward;
 
-/// For the login alone. A proxy may hold it until a server leads.
+/// The timeout for the login request. A proxy may hold it until there is a leader.
 const DEADLINE: Duration = Duration::from_secs(30);
 
-/// Logs in as the administrator. Says where.
+/// Logs in as the administrator, and returns the login and the host name.
 pub(crate) async fn log_in(common: &Common) -> Result<(Login, String), Failure> {
     let found = find_cluster::cluster(common).await?;
-    // A document that cannot be read keeps nobody out.
+    // An unreadable document must not prevent a login.
     if let Ok(document) = found.document().await {
         super::refuse_a_copy(&document.cluster)?;
     }
@@ -33,7 +33,7 @@ pub(crate) async fn log_in(common: &Common) -> Result<(Login, String), Failure> 
     Ok((login, found.names.service_host()))
 }
 
-/// Has `work` done by the administrator: with the person's own rights as that service account, through a proxy.
+/// Runs `work` as the administrator through a proxy. The ServiceAccount token is requested with the user's permissions.
 pub(crate) async fn as_administrator<T>(
     found: &Found,
     work: impl AsyncFnOnce(&Client, Login) -> T,
@@ -65,28 +65,28 @@ fn may_not(error: ApiError, names: &Names) -> Failure {
     match &error.reason {
         Reason::Forbidden { refused: Refused::Rights, .. } => {
             let what = format!(
-                "you may not log in as the administrator: that takes the right to create a token of \
+                "cannot log in as the administrator: you need permission to create a token for \
                  the ServiceAccount {account} in the namespace {namespace}"
             );
             Failure::text(Kind::Refused, what).hint(format!(
-                "who runs the cluster gives it by a Role there with the rule {{apiGroups: [\"\"], \
+                "ask an administrator for a Role in that namespace with the rule {{apiGroups: [\"\"], \
                  resources: [serviceaccounts/token], resourceNames: [{account}], verbs: [create]}}"
             ))
         }
-        Reason::NotFound => failed(error).hint("`vaultyard up --target kubernetes` makes it"),
+        Reason::NotFound => failed(error).hint("run `vaultyard up --target kubernetes` to create it"),
         _ => failed(error),
     }
 }
 
 fn refused(error: CallError) -> Failure {
     let is_refusal = matches!(error, CallError::Refused { status: 400 | 403 | 404, .. });
-    let failure = Failure::text(Kind::Failed, format!("the login failed: the server {error}"));
+    let failure = Failure::text(Kind::Failed, format!("cannot log in: the server {error}"));
     if is_refusal {
         failure.hint(
-            "`vaultyard status --target kubernetes` says whether logins with service accounts work",
+            "run `vaultyard status --target kubernetes` to check whether ServiceAccount logins work",
         )
     } else {
-        failure.hint("`vaultyard status --target kubernetes` says how the cluster is")
+        failure.hint("run `vaultyard status --target kubernetes` to check the cluster")
     }
 }
 

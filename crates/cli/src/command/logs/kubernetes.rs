@@ -15,7 +15,7 @@ use crate::output::{self, servers};
 
 type Lines = Pin<Box<dyn Stream<Item = Result<String, Failure>> + Send>>;
 
-/// Prints what the servers' containers write.
+/// Prints the logs of the server containers.
 pub(crate) async fn run(
     common: &Common,
     server: Option<&str>,
@@ -36,7 +36,7 @@ pub(crate) async fn run(
         let pod = Reference::within(POD, names.namespace(), name);
         let lines = match api.log(&pod, SERVER, tail, follow).await {
             Ok(lines) => lines,
-            // The others' are worth reading all the more.
+            // Still print the logs of the other servers.
             Err(error) if count > 1 => {
                 eprintln!("{name} | {error}");
                 without = Some(error);

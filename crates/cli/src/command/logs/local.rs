@@ -11,9 +11,9 @@ use vaultyard_runtime::failure::{Failure, cannot};
 use crate::arguments::Common;
 use crate::output;
 
-/// Between two looks for new lines.
+/// The poll interval for new lines.
 const PAUSE: Duration = Duration::from_millis(200);
-/// How much of a file's end is read for the last lines.
+/// The number of bytes to read from the end of a file for `--tail`.
 const END: u64 = 1 << 20;
 
 pub(crate) async fn run(
@@ -59,7 +59,7 @@ fn print(lines: &[String], prefix: Option<&str>) -> Result<(), Failure> {
     Ok(())
 }
 
-/// A log file that grows, and is replaced when its server starts anew.
+/// A growing log file that is replaced when its server restarts.
 struct Log {
     path: PathBuf,
     name: String,
@@ -72,7 +72,7 @@ impl Log {
         Self { path: path.to_owned(), name: name.to_owned(), position: None, rest: Vec::new() }
     }
 
-    /// The whole lines since the last call; at the first call those near the file's end.
+    /// Returns the complete lines since the last call. The first call returns those near the end of the file.
     fn news(&mut self) -> std::io::Result<Vec<String>> {
         let mut file = match std::fs::File::open(&self.path) {
             Ok(file) => file,
@@ -80,7 +80,7 @@ impl Log {
             Err(error) => return Err(error),
         };
         let length = file.metadata()?.len();
-        // A file that is shorter than before is another one.
+        // A file that has shrunk was replaced.
         let position = match self.position {
             Some(position) if position <= length => position,
             Some(_) => 0,

@@ -1,6 +1,5 @@
-//! `vaultyard plan --target kubernetes`: what `apply` would change, found out by the API server's own
-//! rehearsal of every object, with nothing written. [`dry_run`] asks, [`KubernetesPlan`] is what came out,
-//! [`picture`] shows it.
+//! `vaultyard plan --target kubernetes`: shows what `apply` would change, using a server-side dry run of every object.
+//! [`dry_run`] sends the requests, [`KubernetesPlan`] is the result, and [`picture`] formats it.
 
 pub(crate) mod picture;
 
@@ -50,12 +49,12 @@ pub(crate) async fn run(common: &Common, arguments: &Arguments) -> Result<ExitCo
     Ok(arguments.exit_code(!proposal.is_empty()))
 }
 
-/// What a kept plan is held against.
+/// Returns the state that a saved plan is compared with.
 pub(crate) fn changes(api: &Api, plan: &KubernetesPlan) -> Value {
     json!({"apiServer": api.address(), "changes": plan.changes})
 }
 
-/// Finds out what would change; refuses what could not succeed, as `up` does.
+/// Computes the plan. Like `up`, refuses a change that cannot succeed.
 pub(crate) async fn propose(
     api: &Api,
     document: &Document,
@@ -64,7 +63,7 @@ pub(crate) async fn propose(
     snapshot: bool,
     progress: &Progress,
 ) -> Result<KubernetesPlan, Failure> {
-    progress.waiting("comparing with what stands there");
+    progress.waiting("comparing with the existing objects");
     find_cluster::version(api).await?;
     let cluster = &document.cluster;
     let names = Names::of(cluster);
@@ -90,7 +89,7 @@ pub(crate) async fn propose(
     Ok(KubernetesPlan { under_way, ..proposal::plan(cluster, before, snapshot, changes, notes) })
 }
 
-/// How the cluster is; `None` where there is none.
+/// Returns the cluster's status, or `None` if there is none.
 async fn status(api: &Api, cluster: &Cluster) -> Result<Option<Status>, Failure> {
     let object = ClusterObject::new(api.clone(), &Names::of(cluster));
     match object.read().await {

@@ -1,4 +1,4 @@
-//! `vaultyard render --target kubernetes`, and what a cloud must have beforehand.
+//! `vaultyard render --target kubernetes`, and cloud prerequisites.
 
 use std::path::Path;
 
@@ -13,9 +13,8 @@ use crate::arguments::{Common, Images, Tool};
 use crate::command::check;
 use crate::kubernetes::images;
 
-/// Everything that would stand there, in the order for `kubectl apply`: what `up` installs and what
-/// the cluster controller then keeps, word for word, so that applying it again changes nothing. The definition is not among
-/// it: it belongs to all clusters.
+/// Renders all objects in the order for `kubectl apply`. They are exactly what `up` installs and the cluster controller
+/// reconciles, so applying them again changes nothing. The CRD is excluded because all clusters share it.
 pub(crate) fn objects(
     common: &Common,
     file: Option<&Path>,
@@ -30,13 +29,13 @@ pub(crate) fn objects(
     Ok(yaml(&all))
 }
 
-/// What belongs to all clusters together: the definition, and people's rights to what it defines.
+/// Renders the objects that all clusters share: the CRD and the user roles for it.
 pub(crate) fn definition() -> Result<String, Failure> {
     let definition: Value = serde_saphyr::from_str(&vaultyard_manifest::crd()).map_err(failed)?;
     Ok(yaml(&shared(&definition)))
 }
 
-/// What must be there before the cluster is brought up.
+/// Renders what must exist before the cluster is started.
 pub(crate) fn prerequisites(
     common: &Common,
     file: Option<&Path>,

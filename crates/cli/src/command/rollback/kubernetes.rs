@@ -111,19 +111,19 @@ impl Steps<'_> {
         let set = Reference::within(STATEFUL_SET, names.namespace(), names.stateful_set());
         let set = api.get(&set).await.map_err(failed)?.unwrap_or_default();
         if rollout::server_image(&set["spec"]["template"]) == Some(&self.wish.release.server) {
-            let what = format!("cannot roll back: the server image is that of {from}");
+            let what = format!("cannot roll back: the server image is still the one for {from}");
             return Err(Failure::text(Kind::BadInput, what)
-                .hint(format!("name the image of {to} with --server-image")));
+                .hint(format!("pass the image for {to} with --server-image")));
         }
         let target = OperationTarget::of(self.common).await?;
         let name = target.existing(Some(self.restore.snapshot_name())).await?.name;
-        target.ask(Work::VerifySnapshot { name }, "verifies the snapshot").await.map(drop)
+        target.ask(Work::VerifySnapshot { name }, "is verifying the snapshot").await.map(drop)
     }
 
     async fn back_up(&self) -> Result<(), Failure> {
         if self.found.status().await?.servers.iter().any(|server| server.role == "leader") {
             let target = OperationTarget::of(self.common).await?;
-            let taken = target.ask(Work::TakeSnapshot, "saves the current data").await;
+            let taken = target.ask(Work::TakeSnapshot, "is saving the current data").await;
             let name = |(taken, _): (Value, _)| taken["name"].as_str().unwrap_or("").to_owned();
             super::note_backup(taken.map(name), self.progress);
         }
@@ -196,7 +196,7 @@ impl Steps<'_> {
         self.until("the servers to start", within, are_up).await?;
         let name = self.restore.snapshot_name().to_owned();
         let target = OperationTarget::of(self.common).await?;
-        target.ask(Work::RestoreSnapshot { name }, "restores the snapshot").await?;
+        target.ask(Work::RestoreSnapshot { name }, "is restoring the snapshot").await?;
         self.progress.done(format!("{} has the data of {:.0}", cluster.name, self.restore.taken));
         let ready = up::bring(self.common, api, self.wish, self.progress).await?;
         annotate(self.found, ROLLBACK, None).await?;

@@ -66,7 +66,7 @@ pub(crate) fn run(common: &Common, arguments: &Rollback) -> Result<ExitCode, Fai
     restored.and(started)
 }
 
-/// Stops the cluster, gives it the data of the snapshot, and declares the old version.
+/// Stops the cluster, restores the snapshot, and declares the old version.
 async fn replace_data(
     common: &Common,
     known: &Known,
@@ -105,7 +105,7 @@ async fn replace_data(
     edit.map_or(Ok(()), |edit| edit.make(&old.document.text))
 }
 
-/// Starts the cluster in the background with the document that it last had, unless it runs.
+/// Starts the cluster in the background with its last document, unless it is running.
 fn start(common: &Common, known: &Known, arguments: &Rollback) -> Result<ExitCode, Failure> {
     let control = local::state::control(common.state.as_deref())?;
     if wait(async { Ok(control.status().await.is_ok()) })? {

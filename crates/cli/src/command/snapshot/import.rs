@@ -44,7 +44,7 @@ async fn import(common: &Common, arguments: &Import) -> Result<(), Failure> {
     let header =
         create(document, (&folder, arguments.document.address), (archive, keys), &progress).await?;
     progress.say(format!(
-        "The data of {} is in place, and {} shares, of which {} unseal a server, are kept.",
+        "Imported the data of {} and stored {} shares, of which {} unseal a server.",
         arguments.snapshot.display(),
         header.shares,
         header.threshold
@@ -52,7 +52,7 @@ async fn import(common: &Common, arguments: &Import) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Makes a cluster of this data in this folder. It does not run yet.
+/// Creates a cluster with this data in the state directory, without starting it.
 pub(crate) async fn create(
     document: Document,
     (folder, address): (&Path, Option<Address>),
@@ -74,17 +74,17 @@ pub(crate) async fn create(
     done
 }
 
-/// Nothing is put in the place of what a cluster has.
+/// Refuses to overwrite the data of an existing cluster.
 fn refuse_data(folder: &Path) -> Result<(), Failure> {
     let Ok(state) = StateDirectory::open(folder) else { return Ok(()) };
     let (paths, first) = (state.paths(), state.cluster().server(0));
-    // An import that was interrupted leaves the folder that it worked in.
+    // An interrupted import leaves its working directory behind.
     if !paths.server(&first).data().join("vault.db").exists() || paths.recovery().exists() {
         return Ok(());
     }
-    let what = format!("the cluster {} in {} has data already", state.cluster(), folder.display());
+    let what = format!("the cluster {} in {} already has data", state.cluster(), folder.display());
     Err(Failure::text(Kind::BadInput, what).hint(
-        "an import creates a new cluster: name another place with --state DIR, and free addresses with --address \
+        "an import creates a new cluster: choose another directory with --state DIR, and free addresses with --address \
          auto; nothing was changed",
     ))
 }

@@ -32,7 +32,7 @@ use crate::output;
 use crate::output::snapshots::restores;
 
 const PAUSE: Duration = Duration::from_millis(200);
-/// How long sealed servers may take until they have taken the keys or refused them.
+/// How long sealed servers may take to accept or reject the keys.
 const UNSEALED: Duration = Duration::from_secs(60);
 
 pub(super) async fn run(
@@ -53,7 +53,7 @@ pub(super) async fn run(
     let keys = &ring.current().header.generation;
     let encryption = &*custody.encryption;
     let progress = output::progress(common.quiet);
-    progress.waiting(format!("the snapshot {name} is verified"));
+    progress.waiting(format!("verifying the snapshot {name}"));
     let verified = sound(&name, &repository, cluster, &ring, encryption).await;
     progress.end();
     let header = verified?.header;
@@ -74,7 +74,7 @@ pub(super) async fn run(
         let _taken = local::state::take(&folder, cluster).await.map_err(failed)?;
         let (mut stops, of) = (Stops::listen()?, (&known, &custody));
         recovery::run(of, &ring, (header, unlocked), &mut stops, &progress).await?;
-        progress.done(format!("{cluster} has the data of {taken}; `vaultyard up` brings it up"));
+        progress.done(format!("{cluster} has the data of {taken}; run `vaultyard up` to start it"));
     } else {
         in_place((&known, &custody), &ring, header.rekey, unlocked, &control, &progress).await?;
         progress.done(format!("{cluster} has the data of {taken}"));
@@ -83,7 +83,7 @@ pub(super) async fn run(
     Ok(ExitCode::SUCCESS)
 }
 
-/// Whether there is nobody to give it to, which is known once each server has been asked to take the keys.
+/// Returns whether no server has the cluster's data. This is known once unsealing has been tried on each.
 async fn is_lost(known: &Known, control: &Control) -> Result<bool, Failure> {
     let began = Instant::now();
     loop {
@@ -99,7 +99,7 @@ async fn is_lost(known: &Known, control: &Control) -> Result<bool, Failure> {
     }
 }
 
-/// Gives it to the cluster that runs, in place of all data.
+/// Restores the snapshot into the running cluster, replacing all data.
 async fn in_place(
     (known, custody): (&Known, &Custody),
     ring: &KeyRing,
@@ -110,19 +110,19 @@ async fn in_place(
 ) -> Result<(), Failure> {
     let cluster = &known.document.cluster;
     let LoggedIn { login, server, client } = login::log_in(known).await?;
-    progress.waiting(format!("{server} puts the snapshot in place"));
+    progress.waiting(format!("restoring the snapshot on {server}"));
     let leader =
         Leader { cluster: &cluster.name, server: &server, client: &client, token: &login.token };
     put_in_place(leader, ring, unlocked).await?;
-    // It may be from before the certificate authority was replaced.
+    // The snapshot may predate a CA rotation.
     let paths = known.state.paths();
     let way_in = login::way_in(known, paths.server(&server).admin_socket(), paths.root_tokens())?;
     let token = way_in.log_in_soon(&client, &candidates(ring, rekey)).await?;
     client.with_token(&token).revoke_self().await.ok();
-    progress.waiting("the cluster becomes ready");
+    progress.waiting("waiting for the cluster to become ready");
     until_ready(control).await?;
     if rekey != ring.current().header.rekey {
-        progress.waiting("the shares of that time are kept as the newest");
+        progress.waiting("storing the snapshot's key shares as the newest");
         let LoggedIn { login, client, .. } = login::log_in(known).await?;
         let ports = custody.ports(cluster, client.with_token(&login.token));
         let kept =
@@ -132,12 +132,12 @@ async fn in_place(
     Ok(())
 }
 
-/// What a person is told where there is nothing to lose.
+/// Returns the confirmation text for a cluster whose data is already lost.
 fn what_of_lost(name: &Name, cluster: &str, taken: &str) -> String {
     format!(
-        "No server has data of the cluster \"{cluster}\". This stops them, and gives the first one the data of the \
-         snapshot {name}. What was written after {taken} is lost, and data of another cluster that they have instead is \
-         removed."
+        "No server has data of the cluster \"{cluster}\". This stops the servers and restores the snapshot {name} \
+         on the first one. Everything written after {taken} is lost, and any data of another cluster on these servers is \
+         deleted."
     )
 }
 
@@ -157,5 +157,5 @@ async fn until_ready(control: &Control) -> Result<(), Failure> {
 
 fn late(what: &str) -> Failure {
     Failure::text(Kind::NotInTime, format!("not ready within {IN_PLACE:?}: {what}"))
-        .hint("`vaultyard why` says what each server waits for; the command can be repeated")
+        .hint("run `vaultyard why` to see what each server is waiting for; it is safe to run the command again")
 }

@@ -15,14 +15,14 @@ use crate::output;
 pub(super) async fn run(common: &Common) -> Result<ExitCode, Failure> {
     let (known, custody) = keys::of_state(common.state.as_deref()).await?;
     let progress = output::progress(common.quiet);
-    progress.waiting("the leader gives a snapshot");
+    progress.waiting("taking a snapshot from the leader");
     let (repository, moment) = (snapshots::repository(&known)?, Moment::asked(SystemClock.now()));
     let taken = snapshots::take(&known, &custody, &repository, moment).await;
     progress.end();
     let Taken { name, header, meta } = taken?;
     if !common.quiet {
         let place = repository.describe();
-        eprintln!("snapshot of {} up to index {}; kept in {place}", header.server, meta.index);
+        eprintln!("snapshot of {} up to index {}; stored in {place}", header.server, meta.index);
     }
     output::data(name)?;
     Ok(ExitCode::SUCCESS)

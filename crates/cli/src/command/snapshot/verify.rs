@@ -46,7 +46,7 @@ pub(super) async fn run(
     Ok(ExitCode::SUCCESS)
 }
 
-/// Verifies it, and restores it into a temporary server that one of `keys` opens.
+/// Verifies the snapshot, restores it into a temporary server, and unseals that with one of `keys`.
 pub(crate) async fn prove<'a>(
     common: &Common,
     (known, custody, repository): (&Known, &Custody, &SnapshotRepository),

@@ -1,4 +1,4 @@
-//! `vaultyard up --detach`: the same `up` in a session of its own, and a watch until it is ready.
+//! `vaultyard up --detach`: runs `up` in its own session, and waits until the cluster is ready.
 
 use std::ffi::OsString;
 use std::fs::File;
@@ -21,18 +21,18 @@ use crate::arguments::Common;
 use crate::output;
 use crate::shell::SameCluster;
 
-/// Between two looks.
+/// The poll interval.
 const PAUSE: Duration = Duration::from_millis(100);
-/// The word of the command line by which the process that goes on is known.
+/// The flag that marks the background process.
 const IN_BACKGROUND: &str = "--in-background";
 
-/// The words of this very command line, but for the one that keeps it in the background.
+/// Returns this process's arguments, with `--detach` replaced by `--in-background`.
 pub(super) fn same() -> Vec<OsString> {
     let words = std::env::args_os().skip(1);
     words.map(|word| if word == "--detach" { IN_BACKGROUND.into() } else { word }).collect()
 }
 
-/// Those of an `up` with this document, where one was named.
+/// Returns the arguments for a background `up`, with the document if one is given.
 pub(crate) fn up(common: &Common, file: Option<&Path>) -> Vec<OsString> {
     let state = common.state.iter().flat_map(|state| ["--state".into(), state.clone().into()]);
     let verbose = (0..common.verbose).map(|_| "--verbose".into());
@@ -40,11 +40,11 @@ pub(crate) fn up(common: &Common, file: Option<&Path>) -> Vec<OsString> {
     state.chain(verbose).chain(["up".into(), IN_BACKGROUND.into()]).chain(file).collect()
 }
 
-/// Starts it by these words, and waits until it is ready.
+/// Starts the background process with these arguments, and waits until the cluster is ready.
 pub(crate) fn run(common: &Common, words_of_it: Vec<OsString>) -> Result<ExitCode, Failure> {
     let folder = local::state::folder(common.state.as_deref())?;
     let words = memfd_create("words", MemfdFlags::CLOEXEC);
-    let mut words = File::from(words.map_err(cannot("keep", "what the background says"))?);
+    let mut words = File::from(words.map_err(cannot("capture", "the output of the background process"))?);
     let mut background = start(words_of_it, &words)?;
     let progress = output::progress(common.quiet);
     let seen = crate::command::wait(watch(&mut background, &folder, &progress));
@@ -57,41 +57,40 @@ pub(crate) fn run(common: &Common, words_of_it: Vec<OsString>) -> Result<ExitCod
     match seen {
         StartOutcome::Ready if !common.quiet => {
             let down = SameCluster::of(common, system::variable).command("down");
-            eprintln!("It runs in the background as process {pid}; `{down}` stops it.");
+            eprintln!("Running in the background as process {pid}; `{down}` stops it.");
             Ok(ExitCode::SUCCESS)
         }
         StartOutcome::Ready => Ok(ExitCode::SUCCESS),
         StartOutcome::Late => {
-            let late = format!("it serves without being ready, in the background as process {pid}");
+            let late = format!("the cluster is serving but not ready, in the background as process {pid}");
             Err(Failure::text(Kind::NotInTime, late)
-                .hint("`vaultyard why` says what is missing; `vaultyard down` stops it"))
+                .hint("run `vaultyard why` to see what is missing, or `vaultyard down` to stop it"))
         }
         StartOutcome::Ended(code) => Ok(ExitCode::from(code)),
     }
 }
 
-/// What became of the process in the background.
+/// The outcome of starting the background process.
 #[derive(PartialEq)]
 enum StartOutcome {
     /// Its cluster is ready.
     Ready,
-    /// Its cluster serves, and was not ready in time.
+    /// Its cluster is serving, but was not ready in time.
     Late,
-    /// It has ended with this exit code.
+    /// It exited with this code.
     Ended(u8),
 }
 
-/// What it says until it is ready is kept in memory, so that it can be told where no file can be written.
+/// Starts the process. Its startup output is captured in memory, so it can be shown even if no file is writable.
 fn start(arguments: Vec<OsString>, words: &File) -> Result<Child, Failure> {
     let program = system::own_program_or_refuse()?;
     let mut command = Command::new(&program);
     command.args(arguments).stdin(Stdio::null()).stdout(Stdio::null());
-    command.stderr(words.try_clone().map_err(cannot("keep", "what the background says"))?);
+    command.stderr(words.try_clone().map_err(cannot("capture", "the output of the background process"))?);
     system::start_in_background(&mut command).map_err(cannot("start", &program))
 }
 
-/// Waits until it is ready, is late, or has ended. Who does not want to wait any
-/// longer does not want the cluster.
+/// Waits until the process is ready, times out, or exits. Interrupting the wait also stops the cluster.
 async fn watch(
     background: &mut Child,
     folder: &Path,
@@ -102,7 +101,7 @@ async fn watch(
     let (began, mut crashes) = (Instant::now(), Crashes::default());
     loop {
         let waited =
-            background.try_wait().map_err(cannot("wait for", "the process in the background"));
+            background.try_wait().map_err(cannot("wait for", "the background process"));
         if let Some(status) = waited? {
             let code = status.code().and_then(|code| u8::try_from(code).ok()).unwrap_or(1);
             return Ok(StartOutcome::Ended(code));
@@ -125,14 +124,14 @@ async fn watch(
 
 fn ask_to_stop(background: &Child) {
     let pid = i32::try_from(background.id()).ok().and_then(Pid::from_raw);
-    // It may have ended at this moment; then its exit code tells.
+    // It may have just exited, in which case the next poll returns its exit code.
     pid.map(|pid| kill_process(pid, Signal::TERM).ok());
 }
 
 fn tell(words: &mut File) -> Result<(), Failure> {
     let mut text = String::new();
     let read = words.seek(SeekFrom::Start(0)).and_then(|_| words.read_to_string(&mut text));
-    read.map_err(cannot("read", "what the background said"))?;
+    read.map_err(cannot("read", "the output of the background process"))?;
     eprint!("{text}");
     Ok(())
 }

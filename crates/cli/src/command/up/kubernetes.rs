@@ -41,22 +41,22 @@ use vaultyard_installer::retire;
 use vaultyard_installer::waiting;
 use vaultyard_installer::waits;
 
-/// Between two looks at the pods while nothing else tells what is waited for.
+/// The interval for polling the pods while the status does not change.
 const LOOK: Duration = Duration::from_secs(1);
 
-/// What is to stand there.
+/// A document and images to apply, with options.
 pub(crate) struct Wish {
     pub(crate) document: Document,
     pub(crate) release: Release,
-    /// Whether objects of others are taken over.
+    /// Whether to adopt objects that have another owner.
     pub(crate) adopt: bool,
-    /// Whether a snapshot comes before another version of the servers.
+    /// Whether to take a snapshot before a version change.
     pub(crate) snapshot: bool,
-    /// How long it may take until it is ready.
+    /// How long to wait until the cluster is ready.
     pub(crate) timeout: Duration,
 }
 
-/// Installs the cluster and waits until it is ready. It goes on by itself whatever becomes of us.
+/// Installs the cluster and waits until it is ready. The controllers continue even if this process exits.
 pub(crate) async fn run(common: &Common, arguments: &Up) -> Result<ExitCode, Failure> {
     refuse_what_is_local(arguments)?;
     let file = arguments.document.file.as_deref();
@@ -74,7 +74,7 @@ pub(crate) async fn run(common: &Common, arguments: &Up) -> Result<ExitCode, Fai
         };
         let api = find_cluster::api(&common.kubernetes).await?;
         let version = find_cluster::version(&api).await?;
-        progress.done(format!("Kubernetes {version} answers at {}", api.address()));
+        progress.done(format!("connected to Kubernetes {version} at {}", api.address()));
         let ready = bring(common, &api, &wish, &progress).await?;
         if let Some(binding) = &arguments.delete_binding {
             give_back(&api, binding).await?;
@@ -84,13 +84,13 @@ pub(crate) async fn run(common: &Common, arguments: &Up) -> Result<ExitCode, Fai
     attended(&progress, work).await
 }
 
-/// Deletes the binding that gave us our rights: nothing is asked of the API server after that.
+/// Deletes the binding that grants our permissions. This must be the last API request.
 async fn give_back(api: &Api, binding: &str) -> Result<(), Failure> {
     destroy::kubernetes::delete_whoever(api, &Reference::within(CLUSTER_ROLE_BINDING, "", binding))
         .await
 }
 
-/// Does the work and says goodbye, unless a person stops waiting for it.
+/// Runs `work` and prints its summary, unless the user interrupts it.
 pub(crate) async fn attended(
     progress: &Progress,
     work: impl Future<Output = Result<String, Failure>>,
@@ -99,14 +99,14 @@ pub(crate) async fn attended(
     let outcome = tokio::select! {
         outcome = work => outcome,
         _ = stops.next() => Err(Failure::text(Kind::Interrupted, "stopped waiting")
-            .hint("what was applied goes on by itself; `vaultyard up` again continues where it stopped")),
+            .hint("the applied changes continue in the cluster; run `vaultyard up` again to resume")),
     };
     progress.end();
     progress.say(outcome?);
     Ok(ExitCode::SUCCESS)
 }
 
-/// The release with what this Kubernetes has its own of, and what is to be applied, once nothing is in the way of it.
+/// Runs the preflight checks. Returns the release with the ports for this Kubernetes cluster, and the objects to apply.
 pub(crate) async fn checked(
     api: &Api,
     wish: &Wish,
@@ -128,7 +128,7 @@ pub(crate) async fn checked(
     Ok((release, objects))
 }
 
-/// Applies what is wished, and waits until it is ready; what to say then.
+/// Applies the request, waits until the cluster is ready, and returns a summary.
 pub(crate) async fn bring(
     common: &Common,
     api: &Api,
@@ -137,19 +137,19 @@ pub(crate) async fn bring(
 ) -> Result<String, Failure> {
     plugins::check(api, &wish.document.cluster, progress).await?;
     if let Some((document, release)) = plugins::first(api, &wish.document, &wish.release).await? {
-        // Nothing begins that cannot be finished.
+        // Do not start the first rollout unless the second can succeed.
         checked(api, wish, &Progress::quiet()).await?;
         protection::change(api, &document.cluster, &release).await.map_err(|why| {
-            why.hint("deliver the plugins in a release of their own, and then the version")
+            why.hint("deliver the plugins in a separate release before the version change")
         })?;
-        progress.say(format!("First the plugins, on {}:", document.cluster.servers.version));
+        progress.say(format!("Installing the plugins first, on {}:", document.cluster.servers.version));
         apply(common, api, &Wish { document, release, ..*wish }, progress).await?;
-        progress.say(format!("The plugins run. Now {}:", wish.document.cluster.servers.version));
+        progress.say(format!("The plugins are running. Upgrading to {}:", wish.document.cluster.servers.version));
     }
     apply(common, api, wish, progress).await
 }
 
-/// The same in one rollout.
+/// Applies the request in a single rollout.
 async fn apply(
     common: &Common,
     api: &Api,
@@ -162,7 +162,7 @@ async fn apply(
     let names = Names::of(cluster);
     let (release, objects) = checked(api, wish, progress).await?;
     let object = ClusterObject::new(api.clone(), &names);
-    // Before the version itself is said. Where there is no cluster yet nothing is said of it.
+    // These annotations must be set before the new version is declared. A new cluster needs none.
     if let Ok(Some(standing)) = object.read().await {
         let version = &cluster.servers.version;
         declared::want_snapshot(&object, &standing, version, *snapshot).await?;
@@ -172,7 +172,7 @@ async fn apply(
     let standing = object.read().await.map_err(failed)?;
     if standing.as_ref().is_some_and(declared::is_stopped) {
         object.annotate(install::MANAGER, STOPPED, None).await.map_err(failed)?;
-        progress.done("it was stopped, and is started again");
+        progress.done("starting the stopped cluster");
     }
     // The confirmation of a rollback that was abandoned must not count for a later change.
     let is_stale = |it: &Value| {
@@ -181,16 +181,16 @@ async fn apply(
     if standing.as_ref().is_some_and(is_stale) {
         object.annotate(install::MANAGER, ROLLBACK, None).await.map_err(failed)?;
     }
-    // A `destroy` that was interrupted has taken the name out of its zone.
+    // An interrupted `destroy` may have removed the DNS records.
     if standing.as_ref().is_some_and(|it| !it["metadata"]["annotations"][LEAVES].is_null()) {
         object.annotate(install::MANAGER, LEAVES, None).await.map_err(failed)?;
     }
     if standing.as_ref().and_then(find_cluster::status).is_some_and(|status| status.is_frozen()) {
         let now = SystemClock.now().to_string();
         object.annotate(install::MANAGER, RESUMED, Some(&now)).await.map_err(failed)?;
-        progress.done("the rollout was frozen, and goes on");
+        progress.done("resuming the frozen rollout");
     }
-    // What was said of a cluster that was stopped is no longer so.
+    // The status of a stopped cluster is out of date.
     let ran = standing.as_ref().filter(|object| !declared::is_stopped(object));
     let mut following = Following::new(progress, ran.and_then(find_cluster::status));
     let held = match standing {
@@ -199,7 +199,7 @@ async fn apply(
     };
     let ready = async {
         let status = until_ready(api, cluster, &release, &mut following, progress).await?;
-        // Only now: whoever still follows an earlier document would miss them.
+        // Not earlier: pods that still run the previous document need these objects.
         retire::unwanted(api, cluster, progress).await?;
         Ok::<_, Failure>(status)
     };
@@ -207,12 +207,12 @@ async fn apply(
         let why = last_words(api, &names).await;
         let what = format!("not ready within {patience:?}: {why}");
         return Err(Failure::text(Kind::NotInTime, what)
-            .hint("it goes on by itself; `vaultyard status --target kubernetes` shows how far"));
+            .hint("the controllers continue; run `vaultyard status --target kubernetes` to see the progress"));
     };
     let ready = ready?;
     let timeline = following.timeline().to_string();
     let same = SameCluster::of(common, system::variable);
-    // Clients noticed something only where servers went.
+    // Clients were affected only if servers were replaced.
     let waits = match held.filter(|_| !timeline.is_empty()) {
         Some(before) => waits::ask(api, &names, began.elapsed())
             .await
@@ -232,13 +232,13 @@ fn refuse_what_is_local(arguments: &Up) -> Result<(), Failure> {
     match local.into_iter().find(|(_, given)| *given) {
         None => Ok(()),
         Some((flag, _)) => {
-            let what = format!("{flag} has no meaning on Kubernetes");
-            Err(Failure::text(Kind::BadInput, what).hint("leave it out, or leave --target out"))
+            let what = format!("{flag} does not apply to Kubernetes");
+            Err(Failure::text(Kind::BadInput, what).hint("omit it, or omit --target"))
         }
     }
 }
 
-/// Tells what happens until the cluster is ready.
+/// Reports progress until the cluster is ready.
 async fn until_ready(
     api: &Api,
     cluster: &Cluster,
@@ -287,8 +287,8 @@ async fn until_ready(
     }
 }
 
-/// Why a status of `Ready` does not say it of what is applied: it may be of an earlier day, with
-/// nobody there to keep it true, and images are no part of what it is about.
+/// Returns why a `Ready` status does not yet describe what was applied. The status may be stale because no controller
+/// is running, and it does not cover images.
 async fn not_followed(
     api: &Api,
     cluster: &Cluster,
@@ -309,7 +309,7 @@ async fn not_followed(
     Ok(find_cluster::silence(api, names).await)
 }
 
-/// The status, when it is that of what is declared now.
+/// Returns the status if it describes the current generation.
 fn current(object: &Value) -> Option<api::Status> {
     let observed = &object["status"]["observedGeneration"];
     (*observed == object["metadata"]["generation"]).then(|| find_cluster::status(object)).flatten()
@@ -325,7 +325,7 @@ async fn last_words(api: &Api, names: &Names) -> String {
     match (status.map(|status| status.reason), more) {
         (Some(reason), Some(more)) => format!("{reason} ({more})"),
         (Some(reason), None) | (None, Some(reason)) => reason,
-        (None, None) => "the cluster controller has not said anything yet".to_owned(),
+        (None, None) => "the cluster controller has not reported a status yet".to_owned(),
     }
 }
 

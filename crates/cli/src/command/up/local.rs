@@ -52,7 +52,7 @@ async fn in_foreground(
     }
     let named = arguments.document.file.as_deref();
     let document = match inheritance.has_servers() {
-        // The file may say something else by now, which is for `apply`.
+        // The file may have changed since the start. Only `apply` picks that up.
         true => local::document::last_or_built_in(folder)?,
         false => local::document::find(named, folder)?,
     };
@@ -81,7 +81,7 @@ async fn in_foreground(
     code
 }
 
-/// From the first start of a server to the end of the last.
+/// Runs the cluster from the start of the first server until the last one has stopped.
 async fn live(
     mut assembly: Assembly,
     arguments: &Up,
@@ -106,18 +106,18 @@ async fn live(
         }
         Ok(Outcome::Degraded(failure)) => {
             progress.end();
-            progress.say(format!("{failure}; it serves requests, and continues"));
+            progress.say(format!("{failure}; the cluster is serving requests and keeps running"));
             assembly.channels.overdue.send_replace(true);
             stay(&mut assembly, arguments, progress, stops).await
         }
         Ok(Outcome::Stop) => Err(Failure::text(Kind::Interrupted, "stopped before it was ready")
-            .hint("nothing is lost: `vaultyard up` continues where it stopped")),
+            .hint("nothing is lost; run `vaultyard up` to resume")),
         Err(failure) if failure.kind() == Kind::NotInTime => {
             Err(failure
-                .hint("`vaultyard up` continues where it stopped; `vaultyard logs` shows more"))
+                .hint("run `vaultyard up` to resume, or `vaultyard logs` for details"))
         }
         Err(failure) => {
-            // Whether all data is lost is seen only while the servers run. What keeps that from being told is not the reason.
+            // Total data loss can be detected only while the servers run. An error here must not mask the original one.
             let status = assembly.channels.status.borrow().as_ref().map(api::Status::from);
             if let Some(status) = status {
                 recovery::note_loss(&assembly.prepared().known(), &status).await.ok();
@@ -138,7 +138,7 @@ async fn live(
     }
 }
 
-/// Stays with a cluster that serves until somebody wants it to stop.
+/// Keeps a serving cluster running until a stop is requested.
 async fn stay(
     assembly: &mut Assembly,
     arguments: &Up,
@@ -152,7 +152,7 @@ async fn stay(
     let mut asked = assembly.channels.end.subscribe();
     tokio::select! {
         () = tell_changes(statuses, progress) => {
-            Err(Failure::text(Kind::Failed, "the watcher ended"))
+            Err(Failure::text(Kind::Failed, "the status watcher exited"))
         }
         failure = assembly.live() => Err(failure),
         _ = stops.next() => Ok(ExitCode::SUCCESS),
@@ -171,7 +171,7 @@ fn welcome(
     progress.say(summary::ready(&known, status, began.elapsed(), in_background));
 }
 
-/// Tells what happens to a cluster that was ready, with the time, until nobody watches it.
+/// Prints timestamped status changes until the status channel closes.
 async fn tell_changes(mut statuses: watch::Receiver<Option<Status>>, progress: &Progress) {
     let mut before = statuses.borrow_and_update().as_ref().map(api::Status::from);
     while statuses.changed().await.is_ok() {

@@ -1,4 +1,4 @@
-//! What `up` says when the cluster is ready, and when it goes.
+//! The messages that `up` prints when the cluster is ready and when it stops.
 
 use std::time::Duration;
 
@@ -13,11 +13,11 @@ use vaultyard_runtime::system;
 use crate::environment;
 use crate::shell::quoted_path;
 
-/// The lines after `Ready`: where it is, what to try, and how it ends if a terminal belongs to it.
+/// Formats the summary of a ready cluster: its address, commands to try and, in the foreground, how to stop it.
 pub(crate) fn ready(known: &Known, status: &Status, took: Duration, in_background: bool) -> String {
     let cluster = &known.document.cluster;
     let names = if cluster.dns.provider == DnsProvider::Embedded {
-        format!("{} and others, answered on {}", cluster.dns.host, known.layout.dns)
+        format!("{} and others, served on {}", cluster.dns.host, known.layout.dns)
     } else {
         format!("{}, published at {}", cluster.dns.host, cluster.dns.provider)
     };
@@ -27,7 +27,7 @@ pub(crate) fn ready(known: &Known, status: &Status, took: Duration, in_backgroun
         format!("{} is ready after {}.", status.name, Short(took)),
         String::new(),
         format!("  Address  {}", status.address),
-        format!("  Names    {names}"),
+        format!("  DNS      {names}"),
         format!("  State    {}", known.state.paths().root().display()),
     ];
     lines.extend(keys.map(|condition| format!("  Keys     {}", condition.message)));
@@ -41,7 +41,7 @@ pub(crate) fn ready(known: &Known, status: &Status, took: Duration, in_backgroun
     lines.join("\n")
 }
 
-/// The commands to try. The first makes the others work as they stand.
+/// Returns the commands to try. The first one sets up the shell for the others.
 fn to_try(known: &Known) -> Vec<String> {
     let program = known.document.cluster.servers.software.program();
     let own = system::own_program();
@@ -71,15 +71,15 @@ fn to_try(known: &Known) -> Vec<String> {
     lines
 }
 
-/// Said when it begins to stop.
+/// Announces the start of a graceful shutdown.
 pub(crate) fn stopping(progress: &Progress) {
-    progress.say("stopping in order; press Ctrl-C again to end everything at once");
+    progress.say("stopping in order; press Ctrl-C again to stop everything immediately");
     progress.resume();
 }
 
-/// What a second Ctrl-C risks. The servers are killed by the kernel as this program ends.
+/// Returns the error for a second Ctrl-C. The kernel kills the servers when this process exits.
 pub(crate) fn at_once() -> Failure {
-    Failure::text(Kind::Interrupted, "ended at once, with the servers").hint(
-        "requests in flight were cut off and may or may not have been carried out; acknowledged writes are on disk. `vaultyard up` continues from there",
+    Failure::text(Kind::Interrupted, "stopped immediately; the servers were killed").hint(
+        "requests in flight were interrupted and may or may not have taken effect; acknowledged writes are on disk. Run `vaultyard up` to resume",
     )
 }

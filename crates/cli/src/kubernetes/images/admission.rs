@@ -1,4 +1,4 @@
-//! Which images may run: copied into the mirror where there is one, listed on the way, and judged.
+//! Image admission: copies an image to the mirror, if any, lists its packages in transit, and applies the policy.
 
 use std::sync::Arc;
 
@@ -19,7 +19,7 @@ use super::in_mirror;
 use crate::arguments::Images;
 use crate::output::verdict::allowed;
 
-/// What every image has to pass.
+/// The checks that every image must pass.
 pub(super) struct Admission<'a> {
     mirror: Option<&'a Repository>,
     registries: Registries,
@@ -45,7 +45,7 @@ impl<'a> Admission<'a> {
         })
     }
 
-    /// Under which name the image runs; refused by the policy, it is an error.
+    /// Returns the reference under which the image runs, or an error if the policy refuses it.
     pub(super) async fn admit(&mut self, image: &str) -> Result<String, Failure> {
         let name: ImageName = image.parse().map_err(bad_input)?;
         let source = Image::new(&name, &self.registries).await.map_err(failed)?;
@@ -72,7 +72,7 @@ impl<'a> Admission<'a> {
         Ok(there.to_string())
     }
 
-    /// `stores` are where it lies, and where it came from.
+    /// Applies the policy. `stores` are the image's current location and its origin.
     async fn judge(
         &mut self,
         image: &str,
@@ -82,7 +82,7 @@ impl<'a> Admission<'a> {
         let Some(gate) = &self.gate else { return Ok(()) };
         let verdict = gate.judge(listed, stores[0], stores[1]).await?;
         let fixed = gate.fixed((listed, &verdict), &stores, &mut self.inventories).await;
-        let all = "`vaultyard images check` shows all that is known of it";
+        let all = "run `vaultyard images check` to see all findings";
         allowed(&verdict, image, fixed, Some(all))
     }
 }

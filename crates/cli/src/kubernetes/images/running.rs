@@ -1,4 +1,4 @@
-//! `vaultyard images running`: what was let in may have become known as vulnerable since.
+//! `vaultyard images running`: finds vulnerabilities that were published after an image was admitted.
 
 use std::collections::BTreeSet;
 use std::process::ExitCode;
@@ -14,18 +14,18 @@ use crate::arguments::{Common, Images};
 use crate::kubernetes::find_cluster::{self, Found};
 use crate::output::{self, progress};
 
-/// Holds every image that the cluster runs against its policy, where the images lie. Nothing in the cluster is changed.
+/// Checks every image that the cluster runs against its policy. Changes nothing in the cluster.
 pub(crate) async fn check(common: &Common, asked: Running) -> Result<ExitCode, Failure> {
     let found = find_cluster::cluster(common).await?;
     let policy = found.document().await?.cluster.images.policy.unwrap_or_default();
-    // They lie where pods took them from.
+    // No mirror: read the images from where the pods pulled them.
     let wanted = cluster::Images { policy: Some(policy), ..Default::default() };
     let Running { registries, advisories } = asked;
     let images = Images { image: None, server_image: None, registries, advisories };
     let (progress, mut refused) = (progress(common.quiet), Vec::new());
     let mut admission = Admission::open(&images, &wanted, &progress)?;
     for image in running(&found).await? {
-        progress.waiting(format!("looking at the image {image}"));
+        progress.waiting(format!("checking the image {image}"));
         match admission.admit(&image).await {
             Ok(_) => output::data(format!("allowed: {image}"))?,
             Err(failure) if failure.kind() == Kind::Refused => refused.push(failure),
@@ -40,7 +40,7 @@ pub(crate) async fn check(common: &Common, asked: Running) -> Result<ExitCode, F
     Err(last)
 }
 
-/// The images of the servers, and Vaultyard's own.
+/// Returns the images of the servers and of Vaultyard.
 async fn running(found: &Found) -> Result<BTreeSet<String>, Failure> {
     let status = found.written_status().await?;
     let mut all: BTreeSet<_> = status.servers.into_iter().filter_map(|it| it.image).collect();

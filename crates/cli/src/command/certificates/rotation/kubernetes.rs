@@ -1,4 +1,4 @@
-//! On Kubernetes, where the certificates controller does what is asked for.
+//! CA rotation on Kubernetes, where the certificates controller performs the requested steps.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::process::ExitCode;
@@ -65,7 +65,7 @@ impl Replacing for Found {
         let of = |names: &[&str]| -> BTreeSet<String> {
             names.iter().filter_map(|name| all.get(*name)).flat_map(|pem| prints(pem)).collect()
         };
-        // Proxies ask nobody for a certificate.
+        // Proxies do not request client certificates.
         let (roots, every) = (of(&["next-root.crt"]), of(&["next-root.crt", "next-clients.crt"]));
         let signing = of(&["servers.crt", "clients.crt"]);
         let proxies = forward::ready_proxies(&self.api, &self.names).await?;
@@ -75,7 +75,7 @@ impl Replacing for Found {
         for (pod, believed) in proxies.into_iter().map(|pod| (pod, &roots)).chain(servers) {
             let name = pod.name().to_owned();
             let Some(told) = ask_pod::<Trust>(&self.api, &pod, TRUST).await else {
-                return Ok(Some(format!("{name} does not tell yet which authorities it trusts")));
+                return Ok(Some(format!("{name} has not reported which CAs it trusts yet")));
             };
             if now == Rotation::Begun && !told.believes.is_superset(believed) {
                 return Ok(Some(format!("{name} does not have the new root certificate yet")));
@@ -93,7 +93,7 @@ impl Replacing for Found {
 }
 
 impl Found {
-    /// The certificates of the authority, and of the next or the former one.
+    /// Returns the certificates of the current CA, and of the next or previous one.
     async fn authorities(&self) -> Result<BTreeMap<String, String>, Failure> {
         let secret = Reference::within(SECRET, self.names.operations(), &self.names.authority());
         Ok(self.api.certificates(&secret).await.map_err(failed)?.unwrap_or_default())

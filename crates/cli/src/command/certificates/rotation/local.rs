@@ -1,4 +1,4 @@
-//! On one machine.
+//! CA rotation for a local cluster.
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -22,7 +22,7 @@ use crate::output;
 struct Here<'a> {
     known: Known,
     control: Control,
-    /// The lock of the state directory, if the cluster does not run.
+    /// The lock on the state directory, if the cluster is not running.
     lock: Option<Lock>,
     progress: &'a Progress,
 }
@@ -31,7 +31,7 @@ pub(in crate::command) async fn run(common: &Common, goal: Goal) -> Result<ExitC
     let known = local::state::known(common.state.as_deref())?;
     let control = local::state::control(common.state.as_deref())?;
     let progress = output::progress(common.quiet);
-    // A CA that does not work can keep the cluster from starting, so an abort does not need it.
+    // A broken CA can prevent the cluster from starting, so aborting must work without a running cluster.
     let is_down = matches!(control.status().await, Err(AskError::NotRunning(_)));
     let state = &known.state;
     let lock = match is_down && goal == Goal::Abort {

@@ -1,4 +1,4 @@
-//! What was looked at and found, for eyes.
+//! Human-readable output of the preflight checks.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -12,31 +12,30 @@ use vaultyard_target_kubernetes::access_review::Act;
 
 use crate::output;
 
-/// So many names stand in a row of the table; more are counted.
+/// The maximum number of names in a table row. Above this, only the count is shown.
 const NAMES: usize = 3;
 
-/// A line for each thing that was looked at. What is in the way is told by who refuses it; what is
-/// not, and still is not as it should be, is told here.
+/// Formats one line per check, followed by the non-blocking findings. The caller reports the blocking ones.
 pub(super) fn of(plan: &Wanted<'_>, facts: &Facts, found: &[Finding]) -> String {
     let names = Names::of(plan.cluster);
     let mut text = String::new();
     let mut line = |heading: &str, says: String| {
-        // Writing to a text cannot fail.
+        // Writing to a `String` cannot fail.
         let _ = writeln!(text, "{heading:<11} {says}");
     };
     line(
-        "rights",
+        "permissions",
         match facts.missing.len() {
-            0 => "all that `up` takes".to_owned(),
+            0 => "sufficient for `up`".to_owned(),
             missing => format!("{missing} are missing"),
         },
     );
     line(
-        "definition",
+        "CRD",
         match facts.versions.as_deref() {
-            None => "unknown: you may not read the definition of VaultCluster".to_owned(),
-            Some([]) => format!("VaultCluster will be defined, version {}", findings::version()),
-            Some(versions) => format!("VaultCluster is defined, version {}", versions.join(", ")),
+            None => "unknown: no permission to read the VaultCluster CRD".to_owned(),
+            Some([]) => format!("VaultCluster will be installed, version {}", findings::version()),
+            Some(versions) => format!("VaultCluster is installed, version {}", versions.join(", ")),
         },
     );
     line("namespaces", format!("{} and {}", names.namespace(), names.operations()));
@@ -54,7 +53,7 @@ pub(super) fn of(plan: &Wanted<'_>, facts: &Facts, found: &[Finding]) -> String 
     line(
         "zones",
         match &facts.nodes {
-            None => "unknown: you may not list nodes".to_owned(),
+            None => "unknown: no permission to list nodes".to_owned(),
             Some(nodes) => match findings::zones(nodes).as_slice() {
                 [] => "none".to_owned(),
                 zones => zones.join(", "),
@@ -64,7 +63,7 @@ pub(super) fn of(plan: &Wanted<'_>, facts: &Facts, found: &[Finding]) -> String 
     line(
         "storage",
         match &facts.classes {
-            None => "unknown: you may not list StorageClasses".to_owned(),
+            None => "unknown: no permission to list StorageClasses".to_owned(),
             Some(classes) => {
                 let wanted = plan.cluster.servers.storage_class.as_ref();
                 match (findings::class(wanted, classes), wanted) {
@@ -85,7 +84,7 @@ pub(super) fn of(plan: &Wanted<'_>, facts: &Facts, found: &[Finding]) -> String 
     text
 }
 
-/// What is in the way, with the rights that are missing.
+/// Formats a finding, with a table of any missing permissions.
 pub(super) fn told(finding: &Finding) -> String {
     match finding {
         Finding::Rights(missing) => format!("{finding}:\n\n{}", rights(missing).trim_end()),
@@ -93,7 +92,7 @@ pub(super) fn told(finding: &Finding) -> String {
     }
 }
 
-/// Rights as one table: what stands in one place in one row.
+/// Formats permissions as a table with one row per namespace and resource.
 fn rights(acts: &[Act]) -> String {
     let mut rows: BTreeMap<(String, String), Gathered<'_>> = BTreeMap::new();
     for act in acts {
@@ -122,7 +121,7 @@ fn rights(acts: &[Act]) -> String {
     output::table(&["VERBS", "RESOURCE", "NAMESPACE", "NAMES"], rows.into_iter().map(row).collect())
 }
 
-/// What may not be done with one resource in one place.
+/// The denied verbs and names for one resource in one namespace.
 #[derive(Default)]
 struct Gathered<'a> {
     verbs: Vec<&'a str>,
@@ -143,7 +142,7 @@ mod tests {
         acts.push(Act::on("create", NAMESPACE, None, Some("n")));
         let said = told(&Finding::Rights(acts));
         let (sentence, table) = said.split_once(":\n\n").unwrap();
-        assert!(sentence.contains("lacks rights"), "{sentence}");
+        assert!(sentence.contains("lacks permissions"), "{sentence}");
         let rows: Vec<Vec<_>> =
             table.lines().map(|line| line.split_whitespace().collect()).collect();
         assert_eq!(rows[1], ["get,", "create", "namespaces", "-", "n"]);

@@ -1,4 +1,4 @@
-//! What stands in no namespace. Who has rights in the namespaces of a cluster alone leaves it to an administrator of Kubernetes.
+//! Deletion of cluster-scoped objects. A user with only namespaced permissions leaves them to a cluster administrator.
 
 use vaultyard_runtime::failure::{Failure, failed};
 use vaultyard_target_kubernetes::access_review::Act;
@@ -6,7 +6,7 @@ use vaultyard_target_kubernetes::{Api, Reference};
 
 use super::delete;
 
-/// Deletes these, or tells who could.
+/// Deletes the objects that the user may delete, and reports the rest.
 pub(super) async fn delete_all(
     api: &Api,
     objects: impl Iterator<Item = &Reference>,
@@ -23,17 +23,17 @@ pub(super) async fn delete_all(
     Ok(())
 }
 
-/// Whether we may; of a namespace too.
+/// Returns whether the user may delete the object, which may be a namespace.
 pub(super) async fn may_delete(api: &Api, object: &Reference) -> Result<bool, Failure> {
     let act = Act::on("delete", object.kind(), object.namespace(), Some(object.name()));
     api.may(&act).await.map_err(failed)
 }
 
-/// Tells how these go.
+/// Prints the command that deletes the remaining objects.
 pub(super) fn tell(left: &[&Reference]) {
     if !left.is_empty() {
         let names = left.iter().map(|it| format!("{}/{}", it.kind().plural, it.name()));
         let names = names.collect::<Vec<_>>().join(" ");
-        eprintln!("left to an administrator of Kubernetes: kubectl delete {names}");
+        eprintln!("ask a Kubernetes administrator to run: kubectl delete {names}");
     }
 }

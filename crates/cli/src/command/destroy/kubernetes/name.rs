@@ -1,4 +1,4 @@
-//! The name of a cluster that goes is taken out of its zone first, so that nobody is led to where nothing answers.
+//! Removes a cluster's DNS records before it is destroyed, so that they do not point to a dead address.
 
 use std::time::Duration;
 
@@ -14,21 +14,21 @@ use vaultyard_target_kubernetes::cluster::ClusterObject;
 use super::PAUSE;
 use crate::kubernetes::find_cluster::status;
 
-/// A round of who keeps names, and a change at the provider.
+/// Enough time for one DNS reconciliation and a change at the provider.
 const PATIENCE: Duration = Duration::from_secs(30);
 
-/// Has the certificates controller do it. A cluster goes all the same when that cannot be.
+/// Asks the certificates controller to remove the records. A failure does not stop `destroy`.
 pub(super) async fn withdraw(api: &Api, names: &Names, cluster: &Cluster, progress: &Progress) {
     let (object, host) = (ClusterObject::new(api.clone(), names), &cluster.dns.host);
     let what = match cluster.dns.policy {
-        DnsPolicy::Sync => format!("{host} is taken out of its zone"),
+        DnsPolicy::Sync => format!("{host} is removed from its zone"),
         _ => format!("{host} is released for another cluster"),
     };
     progress.waiting(&what);
     let until = Instant::now() + PATIENCE;
     let mut left = object.annotate(MANAGER, LEAVES, Some("true")).await.map(Some);
     while let Ok(Some(now)) = &left {
-        // None are listed before the first look at the zone.
+        // The status lists no records until the zone has been read once.
         let is_known = now["status"]["names"].is_array();
         let published = status(now).map(|status| status.names).unwrap_or_default();
         if is_known && published.iter().all(|record| record.name != host.as_str()) {

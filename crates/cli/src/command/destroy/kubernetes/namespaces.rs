@@ -1,4 +1,4 @@
-//! The last of `destroy`: namespaces, where nobody else has anything in them.
+//! The last step of `destroy`: deleting the namespaces, unless they contain unrelated objects.
 
 use serde_json::Value;
 use tokio::time::{Instant, sleep};
@@ -10,7 +10,7 @@ use vaultyard_target_kubernetes::{Api, Reference};
 
 use super::{DEADLINE, PAUSE, delete, elsewhere};
 
-/// What people keep in namespaces.
+/// The kinds that are searched for unrelated objects.
 const LOOKED_FOR: [(&str, &str); 10] = [
     ("v1", "Pod"),
     ("v1", "PersistentVolumeClaim"),
@@ -23,11 +23,11 @@ const LOOKED_FOR: [(&str, &str); 10] = [
     ("networking.k8s.io/v1", "Ingress"),
     ("vaultyard.dev/v1alpha1", "VaultCluster"),
 ];
-/// How many strangers are named.
+/// The maximum number of unrelated objects to report by name.
 const NAMED: usize = 5;
 
-/// Deletes the namespace and waits until it is gone, unless somebody else has something in it: what
-/// that is, is told, and all of it stays. Says whether it is gone.
+/// Deletes the namespace and waits for the deletion. If it contains unrelated objects, reports them and keeps it.
+/// Returns whether it was deleted.
 pub(super) async fn delete_empty(
     api: &Api,
     name: &str,
@@ -39,7 +39,7 @@ pub(super) async fn delete_empty(
         let more = others.len().saturating_sub(NAMED);
         let more = if more == 0 { String::new() } else { format!(" and {more} more") };
         let named = others.iter().take(NAMED).cloned().collect::<Vec<_>>().join(", ");
-        eprintln!("left alone: {namespace}, in which there is more: {named}{more}");
+        eprintln!("skipped {namespace}: it contains other objects: {named}{more}");
         return Ok(false);
     }
     if !elsewhere::may_delete(api, &namespace).await? {
@@ -47,23 +47,23 @@ pub(super) async fn delete_empty(
         return Ok(false);
     }
     delete(api, &namespace).await?;
-    progress.waiting(format!("{namespace} ends"));
+    progress.waiting(format!("waiting for {namespace} to terminate"));
     let deadline = Instant::now() + DEADLINE;
     while let Some(now) = api.get(&namespace).await.map_err(failed)? {
         if now["metadata"]["deletionTimestamp"].is_null() {
             return Ok(false);
         }
         if Instant::now() > deadline {
-            let what = format!("{namespace} is still there after {DEADLINE:?}");
+            let what = format!("{namespace} still exists after {DEADLINE:?}");
             return Err(Failure::text(Fault::NotInTime, what)
-                .hint("its status says what still blocks its deletion; it is deleted after that"));
+                .hint("its status shows what blocks the deletion, which completes once that is resolved"));
         }
         sleep(PAUSE).await;
     }
     Ok(true)
 }
 
-/// What in the namespace is neither Vaultyard's nor Kubernetes' own.
+/// Lists the objects in the namespace that belong to neither Vaultyard nor Kubernetes.
 async fn strangers(api: &Api, namespace: &str) -> Result<Vec<String>, Failure> {
     let mut all = Vec::new();
     for kind in LOOKED_FOR.iter().filter_map(|(version, kind)| Kind::find(version, kind)) {
@@ -78,7 +78,7 @@ fn name(object: &Value) -> &str {
     object["metadata"]["name"].as_str().unwrap_or_default()
 }
 
-/// What ends already counts no more, and every namespace has an account and its root from Kubernetes.
+/// Ignores terminating objects, and the ServiceAccount and root CA that Kubernetes adds to every namespace.
 fn is_of_others(kind: Kind, object: &Value) -> bool {
     let metadata = &object["metadata"];
     let of_kubernetes = [("ServiceAccount", "default"), ("ConfigMap", "kube-root-ca.crt")];

@@ -1,5 +1,5 @@
-//! What is left of a cluster that is declared nowhere: an `up` that failed half way, a `destroy` that kept volumes and keys,
-//! or a `VaultCluster` that somebody deleted.
+//! Finds leftovers of a cluster that has no `VaultCluster`: after a failed `up`, a `destroy` that kept volumes and keys,
+//! or a manual deletion.
 
 use std::collections::BTreeSet;
 
@@ -16,15 +16,15 @@ use vaultyard_target_kubernetes::kind::{CONFIG_MAP, SECRET, SERVICE_ACCOUNT, VOL
 
 use crate::kubernetes::find_cluster;
 
-/// Of these some are there as long as anything is.
+/// If anything is left, an object of one of these kinds is.
 const LOOKED_FOR: [vaultyard_target_kubernetes::kind::Kind; 4] =
     [SERVICE_ACCOUNT, CONFIG_MAP, SECRET, VOLUME_CLAIM];
 
-/// The clusters of which something is left, in the namespace that was named or in all.
+/// Lists the clusters that have leftovers, in the given namespace or in all.
 pub(super) async fn all(api: &Api, namespace: Option<&str>) -> Result<Vec<Names>, Failure> {
     let beside = namespace.map(|name| format!("{name}-operations"));
     let mut found = BTreeSet::new();
-    // Without a name, one look goes through all of them.
+    // Without a namespace, one request covers all namespaces.
     for place in [namespace].into_iter().chain(beside.as_deref().map(Some)) {
         for kind in LOOKED_FOR {
             let labelled = [("labelSelector", INSTANCE)];
@@ -35,8 +35,8 @@ pub(super) async fn all(api: &Api, namespace: Option<&str>) -> Result<Vec<Names>
     Ok(found.into_iter().map(|(cluster, namespace)| Names::new(&cluster, &namespace)).collect())
 }
 
-/// The last document of such a cluster: where that is gone too, the built-in one, since objects are called the same
-/// whatever a document says.
+/// Returns the last document of the cluster. Falls back to the built-in one, because object names do not depend on the
+/// rest of the document.
 pub(super) async fn document(api: &Api, names: &Names) -> Result<Document, Failure> {
     match declared::followed(api, names).await.map_err(failed)? {
         Some(document) => Ok(document),
@@ -44,7 +44,7 @@ pub(super) async fn document(api: &Api, names: &Names) -> Result<Document, Failu
     }
 }
 
-/// The cluster that an object is of. Kubernetes gives volumes their labels from the StatefulSet's template, which has fewer.
+/// Returns the cluster that an object belongs to. Volumes have fewer labels: those of the StatefulSet's template.
 fn whose(object: &Value) -> Option<(ClusterName, Namespace)> {
     let metadata = &object["metadata"];
     let labels = &metadata["labels"];

@@ -1,21 +1,21 @@
-//! A proposal for eyes, in the signs that people know from terraform.
+//! Human-readable output of a plan, in Terraform's notation.
 
 use std::fmt::Write;
 
 use serde_json::Value;
 use vaultyard_api::plan::{Action, Change, Field, KubernetesPlan};
 
-/// The longest that a value is shown; JSON has all of it.
+/// The maximum displayed length of a value. JSON output is not truncated.
 const VALUE: usize = 60;
 
-/// All of it.
+/// Formats the whole plan.
 pub(crate) fn of(proposal: &KubernetesPlan) -> String {
     let KubernetesPlan { changes, unchanged, consequences, notes, under_way, .. } = proposal;
     let mut text = String::new();
     for change in changes {
         text += &one(change);
     }
-    // Writing to a text cannot fail.
+    // Writing to a `String` cannot fail.
     if !changes.is_empty() {
         text.push('\n');
     }
@@ -24,10 +24,10 @@ pub(crate) fn of(proposal: &KubernetesPlan) -> String {
     }
     let count = |action| proposal.count(action);
     let _ = match changes.as_slice() {
-        [] => writeln!(text, "No changes: all {unchanged} objects are as the document says."),
+        [] => writeln!(text, "No changes: all {unchanged} objects match the document."),
         _ => writeln!(
             text,
-            "Plan: {} to create, {} to change, {} to delete, {} as they are.",
+            "Plan: {} to create, {} to change, {} to delete, {} unchanged.",
             count(Action::Create),
             count(Action::Update) + count(Action::Unknown),
             count(Action::Delete),
@@ -57,7 +57,7 @@ fn one(change: &Change) -> String {
     text
 }
 
-/// A value in one line, cut where it is long.
+/// Formats a value on one line, truncating it if it is long.
 fn value(value: &Value) -> String {
     let text = match value {
         Value::Null => return "(none)".to_owned(),
@@ -110,7 +110,7 @@ mod tests {
     .spec.template.spec.containers[server].image: \"a\" → (none)
 - StatefulSet old in vault  (nobody asks for it)
 
-Plan: 1 to create, 1 to change, 1 to delete, 1 as they are.
+Plan: 1 to create, 1 to change, 1 to delete, 1 unchanged.
   servers     are replaced one after another, the leader last; ";
         assert!(text.starts_with(expected), "{text}");
     }
@@ -118,7 +118,7 @@ Plan: 1 to create, 1 to change, 1 to delete, 1 as they are.
     #[test]
     fn no_change_is_said_and_long_values_are_cut() {
         let text = of(&proposal(vec![None, None]));
-        assert_eq!(text, "No changes: all 2 objects are as the document says.\n");
+        assert_eq!(text, "No changes: all 2 objects match the document.\n");
         let long = value(&json!("x".repeat(100)));
         assert!(long.ends_with("… (102 characters)"), "{long}");
     }
