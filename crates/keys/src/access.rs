@@ -1,12 +1,12 @@
-//! No standing root token: logins and policies for Vaultyard and for the administrator are made
-//! with the first root token and proven, so is the way back in when they are lost; only then the
-//! token is revoked, and that no root token is left is proven too.
+//! Replaces the initial root token with auth methods and policies for Vaultyard and the administrator.
 //!
-//! Runs once in a cluster's life. Every step can be repeated, and a process that dies at any point
-//! goes on: while the first root token lives, from the beginning; when it is gone, from the sweep.
-//! That all is done stands in the cluster itself, so that every later start finds it with one read;
-//! with it stands what was set up for service accounts, so that a later Vaultyard that sets up more
-//! does only that.
+//! The initial root token is used to set them up. It is revoked only after both logins and root token generation have
+//! been verified. A sweep then verifies that no root token remains.
+//!
+//! This runs once per cluster. Every step is idempotent. After a crash, setup resumes from the beginning if the initial
+//! root token is still valid, and otherwise from the steps that do not need it. A marker in the cluster records
+//! completion, so later starts need a single read. The marker also records the service account setup, so a newer
+//! Vaultyard applies only what has changed.
 
 pub mod decide;
 pub mod policy;
@@ -35,72 +35,72 @@ use crate::envelope::Keys;
 use crate::fault::{FaultHook, points};
 use crate::generate_root::record::RootRecord;
 
-/// The secret in Vaultyard's own mount that says that no root token is left.
+/// The path, in Vaultyard's own mount, of the marker that records that no root token remains.
 pub const MARKER_PATH: &str = "access";
 
-/// What is to be set up.
+/// The desired access configuration.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Settings {
-    /// The authorities that client certificates come from, PEM.
+    /// The CAs that issue client certificates, as PEM.
     pub client_authorities: String,
-    /// The file, relative to a server's working directory, that an audit device is enabled for; `None` where
-    /// the configuration declares it.
+    /// The file for the audit device, relative to the server's working directory. `None` if the server configuration
+    /// declares the device.
     pub audit_file: Option<String>,
-    /// Whether the servers agree by raft.
+    /// Whether the servers use raft storage.
     pub raft: bool,
-    /// Whether `secret/` is mounted too, for a cluster that people try out.
+    /// Whether to mount `secret/` as well, for a trial cluster.
     pub secret_mount: bool,
-    /// How soon a server that has joined becomes a voter, as in `1s`.
+    /// The autopilot stabilization time before a new server becomes a voter, such as `1s`.
     pub stabilization_time: String,
-    /// Who logs in with tokens of Kubernetes; `None` where the cluster does not run there.
+    /// The service accounts that use Kubernetes auth. `None` outside Kubernetes.
     pub service_accounts: Option<ServiceAccounts>,
 }
 
 /// The service accounts that may log in.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ServiceAccounts {
-    /// What each is called.
+    /// The name of each service account.
     pub names: BTreeMap<ServiceIdentity, String>,
     /// Their namespace.
     pub namespace: String,
-    /// Whom their tokens must be meant for: this cluster and no other.
+    /// The required token audience, which is unique to this cluster.
     pub audience: String,
 }
 
-/// The active server, asked in three ways.
+/// Three clients of the active server.
 #[derive(Clone, Copy)]
 pub struct Leader<'a> {
-    /// With Vaultyard's certificate.
+    /// Authenticates with Vaultyard's certificate.
     pub vaultyard: &'a Client,
-    /// With the administrator's certificate.
+    /// Authenticates with the administrator's certificate.
     pub administrator: &'a Client,
-    /// Over its unix socket.
+    /// Connects to the server's Unix socket.
     pub socket: &'a Client,
 }
 
-/// What became of one round.
+/// The outcome of one round.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Round {
     /// The step that was done.
     pub did: Option<Step>,
-    /// Why it does not go on.
+    /// Why setup is blocked.
     pub held: Option<Reason>,
-    /// Since when there is no standing root token; `None` until that is proven.
+    /// When it was verified that no root token remains. `None` until then.
     pub established: Option<Timestamp>,
     /// How long to wait before the next round.
     pub next: Duration,
 }
 
-/// What this process has done, or found out for good.
+/// The progress of this process.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Memory {
     /// Steps that were done.
     pub done: BTreeSet<Step>,
-    /// The accessor of the first root token, as long as it is not proven gone.
+    /// The accessor of the initial root token, until its revocation is verified.
     pub root_accessor: Option<String>,
-    /// Since when there is no root token, when the cluster said so and lacked something else.
+    /// The time in the cluster's marker, if the marker exists but part of the setup is out of date.
     pub marked: Option<Timestamp>,
-    /// Since when all is done.
+    /// When setup was completed.
     pub established: Option<Timestamp>,
 }
 
@@ -115,7 +115,7 @@ pub struct Access {
 }
 
 impl Access {
-    /// Access to the cluster of `keys`.
+    /// Creates the access setup for the cluster that `keys` belong to.
     pub fn new(
         settings: Settings,
         keys: Arc<Keys>,
@@ -125,7 +125,7 @@ impl Access {
         Self { settings, keys, record, faults, memory: Memory::default() }
     }
 
-    /// Looks, decides and does at most one step, at the active server.
+    /// Observes the active server, decides, and executes at most one step.
     pub async fn round(&mut self, leader: Leader<'_>, now: Timestamp) -> Round {
         let mut seen = AccessFacts {
             memory: self.memory.clone(),
@@ -203,7 +203,7 @@ impl Access {
     }
 }
 
-/// What stands in the cluster. That the login does not work yet is what a new cluster looks like.
+/// Reads the cluster's marker. A rejected login means a new cluster, which has no marker.
 async fn observe_marker(leader: Leader<'_>) -> Marker {
     let token = match execute::log_in(leader.vaultyard, Identity::Vaultyard).await {
         Ok(token) => token,

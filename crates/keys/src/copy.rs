@@ -1,32 +1,32 @@
-//! All that a store holds of a cluster, in another one too: the way to keep the keys elsewhere.
+//! Copies a cluster's objects to another key store, for migrating the keys.
 //!
-//! What is copied stays encrypted as it is. The newest comes first, so that an unsealer which is told too early to look there
-//! finds the keys that count, or none.
+//! Objects are copied without decrypting them. The newest is copied first, so an unsealer that switches stores too
+//! early finds either the current keys or none.
 
 use vaultyard_model::port::clock::Random;
 use vaultyard_model::port::custody::{CustodyError, KeyStore, ObjectName};
 
 use crate::{probe, stored};
 
-/// How many objects the other store has now, and how many of them it had before.
+/// The result of a copy.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Copied {
-    /// All of them.
+    /// The number of objects in the source, all of which are in the destination.
     pub objects: usize,
-    /// Those that it had.
+    /// The number of those that the destination already had.
     pub before: usize,
 }
 
-/// Copies what is not there yet, and reads it back. Nothing is replaced and nothing removed, so that the call can be repeated.
+/// Copies missing objects and reads them back. Never overwrites or deletes, so the call can be repeated.
 ///
 /// # Errors
-/// [`CustodyError`] of either store; `Fatal` where the other one has something else under the same name.
+/// [`CustodyError`] of either store. `Fatal` if the destination has different content under the same name.
 pub async fn copy(
     from: &dyn KeyStore,
     to: &dyn KeyStore,
     random: &dyn Random,
 ) -> Result<Copied, CustodyError> {
-    // Find every conflict first: a newer object beside another cluster's keys would hide them.
+    // Find every conflict first: a newer object next to another cluster's keys would hide them.
     let (mut copied, mut absent) = (Copied::default(), Vec::new());
     for name in names(from).await? {
         let Some(object) = from.read(&name).await? else { continue };
@@ -49,7 +49,7 @@ pub async fn copy(
     Ok(copied)
 }
 
-/// The first object that the other store lacks; `None` when it has all.
+/// Returns the first object that the destination lacks, if any.
 ///
 /// # Errors
 /// As [`copy`].
@@ -67,7 +67,7 @@ pub async fn missing(
     Ok(None)
 }
 
-/// What a store may hold, the newest first.
+/// Returns the names of the objects that the store may hold, newest first.
 async fn names(store: &dyn KeyStore) -> Result<Vec<ObjectName>, CustodyError> {
     let stored = stored::look(store).await?;
     let rekeys = (1..stored.next_rekey()).rev();
@@ -78,7 +78,7 @@ async fn names(store: &dyn KeyStore) -> Result<Vec<ObjectName>, CustodyError> {
     Ok(rekeys.chain(attempts).collect())
 }
 
-/// Whether the store has this object with these bytes.
+/// Returns whether the store has this object with these bytes.
 async fn holds(
     store: &dyn KeyStore,
     name: &ObjectName,
@@ -88,7 +88,7 @@ async fn holds(
         None => Ok(false),
         Some(object) if object.bytes == bytes => Ok(true),
         Some(_) => Err(CustodyError::Fatal(format!(
-            "{} has another {name}: it holds the keys of another cluster, or of another time of this one",
+            "{} has a different {name}: it holds the keys of another cluster, or of another initialisation or rekey of this one",
             store.describe()
         ))),
     }
@@ -127,6 +127,6 @@ mod tests {
         let other = store("other");
         other.create(&ObjectName::Keys(2), b"another's").await.unwrap();
         let refused = copy(&from, &other, &random).await.unwrap_err().to_string();
-        assert!(refused.contains("has another keys-0002.json"), "{refused}");
+        assert!(refused.contains("has a different keys-0002.json"), "{refused}");
     }
 }

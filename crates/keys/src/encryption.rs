@@ -1,4 +1,4 @@
-//! Key encryptions that need nobody's cloud, and one that comes after another.
+//! Key encryption backends that need no cloud provider, and a wrapper for migrating between backends.
 
 pub mod age;
 mod file;

@@ -1,8 +1,8 @@
-//! The envelope that keeps the keys of one cluster: a random data key encrypts them, the
-//! key-encryption key encrypts the data key, and everything else in it is authenticated.
+//! Envelope encryption for a cluster's keys: a random data key encrypts the keys, the key-encryption key encrypts the
+//! data key, and all other fields are authenticated.
 //!
-//! An envelope has exactly one form of bytes. Whoever changes a single one of them, or puts the
-//! envelope of another cluster or attempt in its place, gets an error and no keys.
+//! An envelope has one canonical encoding. Decryption fails if any byte is changed, or if the envelope belongs to
+//! another cluster or attempt.
 
 use aws_lc_rs::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use jiff::Timestamp;
@@ -17,41 +17,41 @@ use zeroize::Zeroizing;
 use crate::record::{FORMAT, Generation};
 use crate::text::base64_bytes;
 
-/// What is authenticated beside the header, so that nothing else made with the same
-/// key-encryption key is ever taken for an envelope.
+/// Authenticated with the header, so that other data encrypted with the same key-encryption key is never mistaken for
+/// an envelope.
 const PURPOSE: &str = "vaultyard unseal keys";
-/// The plain text of 255 shares fits, so the buffer never moves and leaves no copy behind.
+/// Room for the plaintext of 255 shares, so that the buffer is never reallocated and leaves no copy in memory.
 const ROOM: usize = 32 * 1024;
 
-/// What is known of the keys without opening the envelope.
+/// The metadata that can be read without decrypting the envelope.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Header {
     /// The cluster that the keys unseal.
     pub cluster: String,
-    /// Which attempt to initialise brought them.
+    /// The initialisation attempt that produced the keys.
     pub generation: Generation,
-    /// When the envelope was made.
+    /// When the envelope was created.
     pub created: Timestamp,
     /// How many shares there are.
     pub shares: u8,
-    /// How many of them are enough.
+    /// How many shares are required.
     pub threshold: u8,
     /// The server software: `openbao` or `vault`.
     pub software: String,
     /// Whether they are recovery keys, which unseal nothing.
     #[serde(default, skip_serializing_if = "is_false")]
     pub recovery: bool,
-    /// Which rekey made these shares; `None` for those that the attempt brought.
+    /// The rekey that generated these shares. `None` for the initial shares.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rekey: Option<u32>,
-    /// The rekey whose shares these are too, encrypted once more; 0 for those that the attempt brought.
+    /// The rekey whose shares these are a re-encrypted copy of. 0 for the initial shares.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub same_as: Option<u32>,
 }
 
 impl Header {
-    /// The header of the keys that one attempt brought.
+    /// Creates the header for the keys of one initialisation attempt.
     pub fn new(
         cluster: &ClusterName,
         generation: Generation,
@@ -72,7 +72,7 @@ impl Header {
         }
     }
 
-    /// The same keys, split anew by a rekey.
+    /// Returns the header for the shares that a rekey generated.
     pub fn after_rekey(&self, number: u32, split: Split, created: Timestamp) -> Self {
         Self {
             created,
@@ -85,7 +85,7 @@ impl Header {
         }
     }
 
-    /// What the shares are good for.
+    /// Returns whether the shares are unseal keys or recovery keys.
     pub fn kind(&self) -> KeyKind {
         if self.recovery { KeyKind::Recovery } else { KeyKind::Unseal }
     }
@@ -98,33 +98,33 @@ fn is_false(value: &bool) -> bool {
 /// How the unseal key, or the recovery key, is split.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Split {
-    /// Which of the two.
+    /// The kind of key.
     pub kind: KeyKind,
-    /// Into how many shares.
+    /// The number of shares.
     pub shares: u8,
-    /// How many of them are enough.
+    /// How many shares are required.
     pub threshold: u8,
 }
 
-/// The keys of a cluster, in the clear, in memory only.
+/// The decrypted keys of a cluster. They exist only in memory.
 pub struct Keys {
-    /// What they are.
+    /// The metadata.
     pub header: Header,
-    /// The shares as the server gave them, base64.
+    /// The shares as the server returned them, in base64.
     pub shares: Vec<Secret>,
-    /// The first root token. It is revoked as soon as the cluster has logins.
+    /// The initial root token. It is revoked as soon as auth methods are set up.
     pub root_token: Secret,
 }
 
 impl Keys {
-    /// Whether both hold the same header, shares and token.
+    /// Returns whether both hold the same header, shares and token.
     pub fn same_as(&self, other: &Self) -> bool {
         self.header == other.header
             && self.same_shares_as(other)
             && self.root_token.same_as(&other.root_token)
     }
 
-    /// Whether both hold the same shares.
+    /// Returns whether both hold the same shares.
     pub fn same_shares_as(&self, other: &Self) -> bool {
         self.shares.len() == other.shares.len()
             && self.shares.iter().zip(&other.shares).all(|(a, b)| a.same_as(b))
@@ -157,26 +157,26 @@ struct PlainIn {
     root_token: Hidden,
 }
 
-/// Why keys cannot be put into an envelope.
+/// Why keys cannot be encrypted.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum SealError {
     /// The key-encryption key could not be used.
-    #[error("the data key cannot be encrypted: {0}")]
+    #[error("cannot encrypt the data key: {0}")]
     Custody(#[from] CustodyError),
-    /// The operating system gave no randomness.
-    #[error("no randomness: {0}")]
+    /// The operating system's random number generator failed.
+    #[error("cannot generate random bytes: {0}")]
     Random(String),
-    /// The library refused; it does so only for texts beyond its limits.
-    #[error("the keys cannot be encrypted")]
+    /// The cipher rejected the input, which happens only if it exceeds the cipher's limits.
+    #[error("cannot encrypt the keys")]
     Refused,
 }
 
-/// Why an envelope gives no keys.
+/// Why an envelope cannot be decrypted. Messages follow the name of the object.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum OpenError {
     /// Truncated, or not an envelope at all.
     #[error(
-        "is not an envelope of keys, or only a part of one (JSON at line {line} column {column}); \
+        "is not a key envelope, or is truncated (JSON at line {line} column {column}); \
          restore this object from a backup or from an older version of the store"
     )]
     NotAnEnvelope {
@@ -185,10 +185,10 @@ pub enum OpenError {
         /// The column, from 1.
         column: usize,
     },
-    /// A later version wrote it.
-    #[error("has format {0}, and this version of Vaultyard reads format {FORMAT}; use a newer one")]
+    /// A newer version of Vaultyard wrote it.
+    #[error("has format {0}, but this version of Vaultyard reads format {FORMAT}; upgrade Vaultyard")]
     Newer(u32),
-    /// Its bytes are not those that were written.
+    /// It was modified after it was written.
     #[error(
         "was changed after it was written; restore this object from a backup or from an older \
          version of the store"
@@ -199,25 +199,25 @@ pub enum OpenError {
         "holds keys of the cluster {found:?}, not of {expected:?}; the wrong store is configured"
     )]
     OtherCluster {
-        /// Whose keys it holds.
+        /// The cluster in the envelope.
         found: String,
-        /// Whose were asked for.
+        /// The expected cluster.
         expected: String,
     },
     /// It belongs to another attempt.
     #[error(
-        "holds the keys of attempt {found}, not of {expected}; somebody has renamed objects in the \
-         store: undo that"
+        "holds the keys of attempt {found}, not of attempt {expected}; objects in the store were \
+         renamed: restore their names"
     )]
     OtherAttempt {
-        /// Whose keys it holds.
+        /// The attempt in the envelope.
         found: u32,
-        /// Whose were asked for.
+        /// The expected attempt.
         expected: u32,
     },
     /// It belongs to another rekey.
     #[error(
-        "holds the keys of another rekey; somebody has renamed objects in the store: undo that"
+        "holds the keys of another rekey; objects in the store were renamed: restore their names"
     )]
     OtherRekey,
     /// The key-encryption key could not be used.
@@ -226,20 +226,20 @@ pub enum OpenError {
 }
 
 impl OpenError {
-    /// Whether it is worth trying again without a change.
+    /// Returns whether a retry may succeed.
     pub fn is_retryable(&self) -> bool {
         matches!(self, Self::Custody(error) if error.is_retryable())
     }
 }
 
-/// Which envelope is asked for.
+/// Identifies the expected envelope.
 #[derive(Debug, Clone, Copy)]
 pub struct Expected<'a> {
-    /// Of which cluster.
+    /// The cluster.
     pub cluster: &'a ClusterName,
-    /// Of which attempt.
+    /// The initialisation attempt.
     pub attempt: u32,
-    /// Of which rekey.
+    /// The rekey. `None` for the initial shares.
     pub rekey: Option<u32>,
 }
 
@@ -286,7 +286,7 @@ pub async fn seal(
 /// Decrypts keys.
 ///
 /// # Errors
-/// [`OpenError`], which says what to do.
+/// [`OpenError`].
 pub async fn open(
     bytes: &[u8],
     expected: Expected<'_>,
@@ -350,13 +350,13 @@ fn write(document: &Document) -> Option<Vec<u8>> {
     Some(bytes)
 }
 
-/// What the key-encryption key authenticates: the purpose, the format and the header.
+/// Returns the associated data for the key-encryption key: the purpose, the format and the header.
 fn context(header: &Header) -> Result<Vec<u8>, SealError> {
     let header = serde_json::to_string(header).map_err(|_| SealError::Refused)?;
     Ok(format!("{PURPOSE} {FORMAT}\n{header}").into_bytes())
 }
 
-/// What the data key authenticates: all that, and which key-encryption key holds the data key.
+/// Returns the associated data for the data key: the context, the key ID and the wrapped data key.
 fn authenticated(context: &[u8], key_id: &str, wrapped_key: &[u8]) -> Vec<u8> {
     let lengths = [context.len(), key_id.len(), wrapped_key.len()];
     let parts = [context, key_id.as_bytes(), wrapped_key];

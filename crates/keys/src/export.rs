@@ -1,51 +1,50 @@
-//! `vaultyard keys export`: hand shares to people, each share encrypted to one of them.
+//! `vaultyard keys export`: encrypts each key share to one recipient.
 //!
-//! The first share goes to the first recipient, the second to the second, and so on; when there
-//! are more shares than recipients the dealing begins again with the first. Nobody may get as many
-//! as unseal a server, unless the caller says that this is wanted. No share is ever in the clear.
+//! Shares are assigned to recipients round-robin. No recipient may receive enough shares to reach the threshold unless
+//! the caller allows it. Shares are never output in plaintext.
 
 use age::x25519;
 use vaultyard_model::Secret;
 
 use crate::envelope::Keys;
 
-/// One share for one person.
+/// One share, encrypted to one recipient.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ExportedShare {
-    /// Which share, from 1.
+    /// The share's number, from 1.
     pub number: usize,
-    /// To whom it is encrypted.
+    /// The age recipient.
     pub recipient: String,
-    /// The share (base64, as `unseal` takes it), encrypted and armoured; `age -d` opens it.
+    /// The share (base64, as `unseal` expects), encrypted and ASCII-armoured. Decrypt it with `age -d`.
     pub armored: String,
 }
 
-/// Why shares are not handed out. None is, then.
+/// Why the export failed. No shares are exported in that case.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ExportError {
-    /// Nobody to give them to.
-    #[error("no recipient is given; add --recipient age1... for each person")]
+    /// The list of recipients is empty.
+    #[error("no recipient specified; add --recipient age1... for each person")]
     NoRecipient,
-    /// Not a key of age.
+    /// A recipient is not an age public key.
     #[error(
-        "{recipient:?} is not an age recipient ({why}); it looks like age1... and is what \
-         `age-keygen` prints as the public key"
+        "{recipient:?} is not an age recipient ({why}); use the public key that `age-keygen` prints \
+         (age1...)"
     )]
     Recipient {
-        /// What was given.
+        /// The recipient as given.
         recipient: String,
-        /// What is wrong with it.
+        /// The cause.
         why: String,
     },
-    /// The same person twice.
-    #[error("{0} is given twice; one person must not get two people's shares")]
+    /// A recipient is listed twice.
+    #[error("recipient {0} is specified twice; one person must not get two people's shares")]
     Twice(String),
-    /// More shares than there are, or none.
-    #[error("{asked} shares were asked for; 1 to {there} can be handed out")]
+    /// The number of shares is out of range.
+    #[error("cannot export {asked} shares: the number must be between 1 and {there}")]
     Number {
-        /// How many were asked for.
+        /// The requested number.
         asked: usize,
-        /// How many there are.
+        /// The number of stored shares.
         there: usize,
     },
     /// Fewer shares than people.
@@ -56,46 +55,46 @@ pub enum ExportError {
         /// How many recipients.
         recipients: usize,
     },
-    /// Somebody could unseal a server alone.
+    /// One recipient could unseal a server alone.
     #[error(
-        "with {shares} shares for {recipients} recipients one of them gets {each}, and {threshold} \
-         unseal a server: name more recipients, or allow it with --allow-threshold"
+        "with {shares} shares for {recipients} recipients, one recipient gets {each}, and {threshold} \
+         unseal a server: add more recipients, or allow it with --allow-threshold"
     )]
     Threshold {
         /// How many shares.
         shares: usize,
         /// How many recipients.
         recipients: usize,
-        /// How many the first gets.
+        /// How many shares the first recipient gets.
         each: usize,
         /// How many unseal a server.
         threshold: u8,
     },
-    /// The library refused.
-    #[error("share {number} cannot be encrypted: {why}")]
+    /// Encryption failed.
+    #[error("cannot encrypt share {number}: {why}")]
     Encrypt {
         /// Which share.
         number: usize,
-        /// Why.
+        /// The cause.
         why: String,
     },
 }
 
-/// What is handed out.
+/// The parameters of an export.
 #[derive(Debug, Clone, Copy)]
 pub struct Export<'a> {
     /// How many shares, beginning with the first.
     pub shares: usize,
-    /// To whom: recipients of age (`age1...`).
+    /// The age recipients (`age1...`).
     pub recipients: &'a [String],
-    /// Whether one person may get as many shares as unseal a server.
+    /// Whether one recipient may get enough shares to unseal a server.
     pub allow_threshold: bool,
 }
 
 /// Encrypts the first shares to their recipients.
 ///
 /// # Errors
-/// [`ExportError`]; nothing was handed out then.
+/// [`ExportError`]. No shares are exported in that case.
 pub fn export(keys: &Keys, export: Export<'_>) -> Result<Vec<ExportedShare>, ExportError> {
     let recipients = check(keys, export)?;
     let dealt = keys.shares.iter().take(export.shares).zip(recipients.iter().cycle());

@@ -1,14 +1,13 @@
-//! Named fault points: a test can end the process before or after every step. The hook is a port:
-//! the program that people get is given one that does nothing.
+//! Named fault points that let tests kill the process before or after any step. Release builds use a no-op hook.
 
-/// Is told of every fault point that is reached. Points are named `keys/STEP/before`,
-/// `keys/STEP/after`, and so on for `access`, `rekey` and `rollout`.
+/// A hook called at every fault point. Points are named `keys/STEP/before` and `keys/STEP/after`, and likewise for
+/// `access`, `rekey` and `rollout`.
 pub trait FaultHook: Send + Sync {
-    /// Called at the point; a hook that wants a fault does not return.
+    /// Called at each point. To inject a fault, do not return.
     fn reached(&self, point: &str);
 }
 
-/// Nothing happens at any point.
+/// A hook that does nothing.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct NoFaults;
 
@@ -16,7 +15,7 @@ impl FaultHook for NoFaults {
     fn reached(&self, _point: &str) {}
 }
 
-/// Both points of a step.
+/// Returns the names of the points before and after a step.
 pub fn points(area: &str, step: &str) -> [String; 2] {
     [format!("{area}/{step}/before"), format!("{area}/{step}/after")]
 }

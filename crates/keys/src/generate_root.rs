@@ -1,11 +1,11 @@
-//! The way back in when logins are lost: a root token from the stored shares.
+//! Generates a root token from the stored shares, to recover access when auth methods are lost.
 //!
-//! Only what makes it goes over the server's own unix socket. A client there has no address, and where a quota limits
-//! the rate of requests, servers answer those with 500 that are not exempt from it (OpenBao's
-//! vault/quotas/quotas_rate_limit.go, `allow`).
+//! Only the generation requests use the server's Unix socket. Clients on that socket have no address, so under a rate
+//! limit quota the server returns 500 for all requests that are not exempt (`allow` in OpenBao's
+//! vault/quotas/quotas_rate_limit.go).
 //!
-//! A root token that was made is kept on record until it is revoked, and so is an attempt whose
-//! end is not known: its token may live without anybody having it.
+//! A generated token stays on record until it is revoked. So does an attempt with an unknown outcome, because it may
+//! have created a valid token that was never received.
 
 pub mod record;
 
@@ -22,8 +22,8 @@ use vaultyard_vault::{Authorised, Client, RootAttempt, RootProgress, TokenSeen};
 use self::record::RootRecord;
 use crate::envelope::Keys;
 
-/// Between two tries to learn of a new token, or to revoke it: another server may come to lead meanwhile, or a quota have
-/// room again.
+/// The delays between retries when looking up or revoking a new token. They allow for a leader election, or for a rate
+/// limit to reset.
 const PAUSES: [Duration; 5] = [
     Duration::from_millis(200),
     Duration::from_millis(500),
@@ -32,30 +32,30 @@ const PAUSES: [Duration; 5] = [
     Duration::from_secs(4),
 ];
 
-/// One server, asked in two ways.
+/// Two clients of one server.
 #[derive(Clone, Copy)]
 pub struct Ways<'a> {
-    /// Over its unix socket, where it makes root tokens.
+    /// Connects to the Unix socket, to generate root tokens.
     pub socket: &'a Client,
-    /// Over TLS, for all else.
+    /// Connects over TLS, for all other requests.
     pub tls: &'a Client,
 }
 
 /// A new root token.
 pub struct GeneratedRoot {
-    /// The token. It lives until it is revoked.
+    /// The token. It is valid until it is revoked.
     pub token: Secret,
-    /// Finds the token without being it.
+    /// The token's accessor.
     pub accessor: String,
-    /// Whether it may do everything.
+    /// Whether it has the `root` policy.
     pub is_root: bool,
 }
 
 impl GeneratedRoot {
-    /// Ends it; tried for some seconds.
+    /// Revokes the token, retrying for a few seconds.
     ///
     /// # Errors
-    /// [`GenerateRootError::Lives`], and that of the record.
+    /// [`GenerateRootError::Lives`], or an error from updating the record.
     pub async fn revoke(&self, tls: &Client, record: &RootRecord) -> Result<(), GenerateRootError> {
         revoke(tls.with_token(&self.token)).await.map_err(|error| GenerateRootError::Lives {
             how: by_hand(tls, Some(&self.accessor)),
@@ -65,20 +65,20 @@ impl GeneratedRoot {
     }
 }
 
-/// Why there is no root token.
+/// Why generating or revoking a root token failed.
 #[derive(Debug, thiserror::Error)]
 pub enum GenerateRootError {
-    /// The server did not do it.
+    /// A request failed.
     #[error("{doing}: the server {error}")]
     Call {
-        /// What was tried.
+        /// The operation.
         doing: &'static str,
-        /// Why not.
+        /// The cause.
         error: CallError,
     },
     /// The server needs more shares than there are.
     #[error(
-        "the server needs {needed} shares, and {there} are stored; the keys are not this server's"
+        "the server needs {needed} shares, but only {there} are stored; the keys do not belong to this server"
     )]
     TooFew {
         /// How many it needs.
@@ -86,20 +86,20 @@ pub enum GenerateRootError {
         /// How many there are.
         there: usize,
     },
-    /// The server's answer does not hold a token.
-    #[error("the server's answer does not hold a token; a root token that nobody has may be valid")]
+    /// The response contains no token.
+    #[error("the server's response contains no token; it may still have created a valid root token")]
     NotAToken,
-    /// What is begun or made cannot be kept on record, so there is none.
-    #[error("the record of root tokens cannot be written: {0}")]
+    /// The attempt or the token cannot be recorded, so no token is returned.
+    #[error("cannot write the record of root tokens: {0}")]
     Record(#[from] io::Error),
-    /// It was made, and cannot be revoked.
+    /// The token was generated but cannot be revoked.
     #[error(
-        "a new root token is still valid, because the server {error} when it was revoked; {how}"
+        "cannot revoke a new root token, which is still valid: the server {error}; {how}"
     )]
     Lives {
-        /// Why not.
+        /// The cause.
         error: CallError,
-        /// How a person ends it.
+        /// Instructions for revoking it manually.
         how: String,
     },
 }
@@ -108,19 +108,19 @@ fn failed(doing: &'static str) -> impl Fn(CallError) -> GenerateRootError {
     move |error| GenerateRootError::Call { doing, error }
 }
 
-/// Makes a root token. An attempt that somebody has abandoned is cancelled first. One that cannot be handed out is revoked.
+/// Generates a root token, first cancelling any abandoned attempt. A token that cannot be returned is revoked.
 ///
 /// # Errors
-/// [`GenerateRootError`]. What may live all the same stands in the record.
+/// [`GenerateRootError`]. Any token that may still be valid stays on record.
 pub async fn generate_root(
     Ways { socket, tls }: Ways<'_>,
     keys: &Keys,
     record: &RootRecord,
     now: Timestamp,
 ) -> Result<GeneratedRoot, GenerateRootError> {
-    // Without that nobody could use the token, nor revoke it.
-    tls.health().await.map_err(failed("asking for its health"))?;
-    socket.cancel_root().await.map_err(failed("cancelling an attempt before"))?;
+    // Without TLS access, the token could be neither used nor revoked.
+    tls.health().await.map_err(failed("checking the server's health"))?;
+    socket.cancel_root().await.map_err(failed("cancelling the previous attempt"))?;
     let begun = record.begin(now)?;
     let (attempt, encoded) = match attempt(socket, keys).await {
         Ok(ended) => ended,
@@ -145,7 +145,7 @@ pub async fn generate_root(
     };
     match revoke(root).await {
         Ok(()) => {
-            // Else the record says that one may live, which is looked into.
+            // If this fails, the attempt stays on record and is checked later.
             record.abandon(begun).ok();
             Err(why)
         }
@@ -155,7 +155,7 @@ pub async fn generate_root(
     }
 }
 
-/// Looks a token up with itself; tried for some seconds.
+/// Calls `lookup-self`, retrying for a few seconds.
 async fn look_up(root: Authorised<'_>) -> Result<TokenSeen, CallError> {
     let mut pauses = PAUSES.into_iter();
     loop {
@@ -166,12 +166,12 @@ async fn look_up(root: Authorised<'_>) -> Result<TokenSeen, CallError> {
     }
 }
 
-/// Revokes a token with itself; tried for some seconds.
+/// Calls `revoke-self`, retrying for a few seconds.
 async fn revoke(root: Authorised<'_>) -> Result<(), CallError> {
     let mut pauses = PAUSES.into_iter();
     loop {
         match (root.revoke_self().await, pauses.next()) {
-            // It may do everything while it is one: it is none any more, and an answer was lost.
+            // A valid root token is never denied, so an earlier try succeeded and its response was lost.
             (Err(CallError::Refused { status: 403, .. }), _) => return Ok(()),
             (Err(_), Some(pause)) => tokio::time::sleep(pause).await,
             (ended, _) => return ended,
@@ -179,25 +179,25 @@ async fn revoke(root: Authorised<'_>) -> Result<(), CallError> {
     }
 }
 
-/// How a person revokes a root token that nobody has.
+/// Returns instructions for revoking a root token by its accessor.
 fn by_hand(tls: &Client, accessor: Option<&str>) -> String {
     let program = tls.software().program();
     match accessor {
-        Some(accessor) => format!("`{program} token revoke -accessor {accessor}` does it"),
+        Some(accessor) => format!("revoke it with `{program} token revoke -accessor {accessor}`"),
         None => format!(
-            "`vaultyard status` tells its accessor as soon as the servers answer, and `{program} token \
+            "`vaultyard status` shows its accessor as soon as the servers respond, and `{program} token \
              revoke -accessor ACCESSOR` revokes it"
         ),
     }
 }
 
 async fn attempt(socket: &Client, keys: &Keys) -> Result<(RootAttempt, Secret), GenerateRootError> {
-    let attempt = socket.begin_root().await.map_err(failed("beginning"))?;
+    let attempt = socket.begin_root().await.map_err(failed("starting the attempt"))?;
     let encoded = give_shares(socket, keys, &attempt).await?;
     Ok((attempt, encoded))
 }
 
-/// Whether the attempt has certainly made no token: it was not reached, or refused.
+/// Returns whether the attempt certainly created no token, because the server was unreachable or rejected it.
 fn leaves_no_token(error: &GenerateRootError) -> bool {
     match error {
         GenerateRootError::Call { error, .. } => matches!(
@@ -216,14 +216,14 @@ async fn give_shares(
 ) -> Result<Secret, GenerateRootError> {
     for share in keys.shares.iter().take(usize::from(attempt.required)) {
         let progress = socket.continue_root(attempt, share).await;
-        if let RootProgress::Complete(token) = progress.map_err(failed("giving a share"))? {
+        if let RootProgress::Complete(token) = progress.map_err(failed("submitting a share"))? {
             return Ok(token);
         }
     }
     Err(GenerateRootError::TooFew { needed: attempt.required, there: keys.shares.len() })
 }
 
-/// The token is the decoded answer XORed with the one-time pad of the same length.
+/// Decodes the token by XORing the response with the one-time pad, which has the same length.
 fn decode(encoded: &Secret, otp: &Secret) -> Option<Secret> {
     let mut token = STANDARD_NO_PAD.decode(encoded.expose()).ok()?;
     if token.len() != otp.expose().len() {

@@ -1,8 +1,9 @@
-//! The unsealer of one server: initialises the first server of a cluster once, and unseals every
-//! server whenever it is sealed.
+//! The unsealer of one server. It initialises the cluster's first server once, and unseals its server whenever it is
+//! sealed.
 //!
-//! Each round observes (I/O), decides (pure, [`decide`](decide::decide)) and executes at most one
-//! step (I/O, no choices). The steps of initialising, in order, with what stands where afterwards:
+//! Each round observes (I/O), decides (pure, [`decide`](decide::decide)) and executes at most one step (I/O). The table
+//! lists the initialisation steps in order, with the records that exist after each. The "answer" is the response of
+//! `sys/init`.
 //!
 //! | step | store | server's volume |
 //! |---|---|---|
@@ -17,20 +18,18 @@
 //! | unseal | intent, keys | intent, answer, released |
 //! | forget-answer | intent, keys | intent, released |
 //!
-//! A process that dies after any of them finds on its next run one line of this table, and each
-//! line has one way on. Only the line of `request` has lost something: the answer may have been
-//! given and is gone. There is nothing in such a server yet, so it is wiped, under the conditions
-//! of invariant 1, and the next attempt gets the next number. After the fourth that one process has
-//! lost it waits before the next, longer each time.
+//! After a crash, the records match one row of this table, and each row has exactly one next step. Only a crash at
+//! `request` loses anything: the server may have sent a response that was never saved. Such a server holds no data yet,
+//! so it is wiped under the conditions of invariant 1, and the next attempt gets the next number. After four lost
+//! responses in one process, further attempts back off exponentially.
 //!
-//! A server with a seal of its own opens itself as soon as it is initialised, and what comes of
-//! `request` are recovery keys. They take the same way through the same steps, but for `unseal`. Nobody
-//! can have used a server that is open and whose answer is lost: its only token was in the answer. The
-//! others have no list of whom to join (`vaultyard-render`), and are told to when the keys are in the
-//! store; so the condition that no other server is initialised means the same.
+//! With auto-unseal, the server unseals itself as soon as it is initialised, and `request` returns recovery keys. They
+//! go through the same steps except `unseal`. If the response is lost, the unsealed server cannot have been used,
+//! because its only token was in that response. The other servers have no list of peers to join (`vaultyard-render`)
+//! and are joined only once the keys are in the store, so the check that no other server is initialised still applies.
 //!
-//! Servers that keep their data in one bucket are all initialised with the first, and none joins. There nothing is wiped
-//! ever: where an answer is lost, somebody has to empty the bucket.
+//! Servers that share a storage bucket are all initialised together with the first, and none joins. The bucket is never
+//! wiped: if the response is lost, an operator must empty it.
 
 mod caught_up;
 pub mod decide;
@@ -68,30 +67,29 @@ use crate::fault::{FaultHook, points};
 use crate::last_unsealed::UnsealLog;
 use crate::stored::KeyRing;
 
-/// How much room a server's disk must have before it is initialised. A server initialises on 4 MB
-/// and is lost with the first write that does not fit.
+/// The free disk space required to initialise a server. Initialisation needs only 4 MB, but the first write that does
+/// not fit breaks the server.
 pub const LEAST_FREE_BYTES: u64 = 100 << 20;
 
-/// How long shares that were given may take to unseal the server before they are given again. A
-/// server that joins takes about a second, on a busy machine several.
+/// How long to wait for the server to unseal before submitting the shares again. A joining server takes about a second,
+/// or several on a busy machine.
 const GIVEN_LASTS: SignedDuration = SignedDuration::from_secs(10);
-/// How long a server may say that it is not initialised while the others work. One that can join
-/// does so within seconds.
+/// How long a server may stay uninitialised while the cluster is up. A server that can join does so within seconds.
 const JOIN_LASTS: SignedDuration = SignedDuration::from_secs(30);
-/// How long after a server was told to join it is told again. Once told it is about to be unsealed.
+/// The interval between join requests. After a successful one, the server is about to be unsealed.
 const JOIN_AGAIN: SignedDuration = SignedDuration::from_secs(5);
-/// How often it is looked whether an unsealed server still is a member, and for how long the leader must say
-/// that it is none before it begins anew.
+/// How often to check that an unsealed server is still a raft member, and how long the leader must report that it is
+/// not before it is replaced.
 const MEMBER_LOOK: SignedDuration = SignedDuration::from_secs(10);
 const OUTSIDE_LASTS: SignedDuration = SignedDuration::from_secs(10);
-/// How long a server takes itself for removed before it is replaced.
+/// How long a server must report itself as removed before it is replaced.
 const REMOVED_LASTS: SignedDuration = SignedDuration::from_secs(30);
-/// How long after refused keys they are tried again. Long enough for what a refusal leads to.
+/// The delay before retrying rejected keys. It leaves time to restart or replace the server.
 const REFUSED_RETRY: SignedDuration = SignedDuration::from_secs(30);
-/// There are six things to look at; every decision asks for one that was not looked at yet.
+/// There are six kinds of observation, and a decision requests each at most once.
 const MOST_LOOKS: usize = 6;
 
-/// Which server, and of what cluster.
+/// The server that an unsealer manages, and its cluster's settings.
 #[derive(Debug, Clone)]
 pub struct Subject {
     /// The cluster.
@@ -100,51 +98,51 @@ pub struct Subject {
     pub server: ServerName,
     /// How the unseal key is split when the cluster is initialised.
     pub split: Split,
-    /// What the server runs.
+    /// The server software.
     pub software: Software,
-    /// The authority of the servers' certificates, as PEM.
+    /// The CA of the server certificates, as PEM.
     pub authority: String,
-    /// The bucket that all servers keep their data in, when they do not agree by raft.
+    /// The storage bucket that all servers share, if they do not use raft.
     pub bucket: Option<String>,
 }
 
-/// Everything outside that an unsealer needs.
+/// The external dependencies of an unsealer.
 pub struct Ports {
     /// The server.
     pub own: Arc<dyn Server>,
     /// The other servers of the cluster; asked only before initialising and wiping.
     pub peers: BTreeMap<ServerName, Arc<dyn Server>>,
-    /// What holds the server.
+    /// The host that runs the server.
     pub host: Arc<dyn Host>,
     /// The records on the server's volume.
     pub volume: Arc<dyn Volume>,
-    /// Where keys are kept.
+    /// The key store.
     pub store: Arc<dyn KeyStore>,
-    /// What encrypts them.
+    /// The key encryption backend.
     pub encryption: Arc<dyn KeyEncryption>,
     /// Randomness for ids and data keys.
     pub random: Arc<dyn Random>,
-    /// The cluster as Vaultyard's own login sees it, for replacing a server with foreign data.
+    /// Cluster access as Vaultyard's own identity, for replacing a server with foreign data.
     pub operator: Option<Arc<dyn Operator>>,
-    /// Where the last unsealing is kept.
+    /// The log of each server's last unseal.
     pub log: Option<UnsealLog>,
     /// Fault points.
     pub faults: Arc<dyn FaultHook>,
 }
 
-/// What became of one round.
+/// The outcome of one round.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Round {
     /// The step that was done.
     pub did: Option<Step>,
     /// Why nothing was done, or why the step failed; `None` when all is well.
     pub held: Option<Reason>,
-    /// How long to wait before the next round. A change of the server's process is a reason not
-    /// to wait: an unsealer that is called at once unseals at once.
+    /// How long to wait before the next round. If the server's process changes, call the unsealer at once so that it
+    /// unseals without delay.
     pub next: Duration,
 }
 
-/// The secrets of this process; what is known of them stands in [`Memory`].
+/// The secrets that this process holds. Their metadata is in [`Memory`].
 #[derive(Default)]
 struct Secrets {
     answer: Option<HeldAnswer>,
@@ -157,7 +155,7 @@ struct HeldAnswer {
     envelope: Option<Vec<u8>>,
 }
 
-/// The unsealer of one server. One task owns it and calls [`round`](Self::round) again and again.
+/// The unsealer of one server. One task owns it and calls [`round`](Self::round) in a loop.
 pub struct Unsealer {
     subject: Subject,
     ports: Ports,
@@ -170,16 +168,16 @@ pub struct Unsealer {
 }
 
 impl Unsealer {
-    /// An unsealer that knows nothing yet.
+    /// Creates an unsealer with no prior state.
     pub fn new(subject: Subject, ports: Ports) -> Self {
         let (memory, secrets) = (Memory::default(), Secrets::default());
         Self { subject, ports, memory, secrets, meter: None, failures: 0, last: None }
     }
 
-    /// Looks, decides and does at most one step.
+    /// Observes, decides and executes at most one step.
     ///
-    /// Must run to its end: when it is dropped while the server is being initialised, the answer
-    /// is lost and the server has to be wiped.
+    /// Not cancel-safe: if the future is dropped during initialisation, the response is lost and the server must be
+    /// wiped.
     pub async fn round(&mut self, now: Timestamp) -> Round {
         let own = self.observe_own(now).await;
         let decision = self.decide(own, now).await;
@@ -232,7 +230,7 @@ impl Unsealer {
                 }
                 decided => return decided,
             }
-            // What was looked at may have brought keys into memory, or shown that they are others.
+            // An observation may have loaded keys into memory or discarded them.
             seen.memory = self.memory.clone();
         }
         decide(seen)
@@ -259,7 +257,7 @@ impl Unsealer {
         }
     }
 
-    /// A reason is logged when it is new, not every time it is found again.
+    /// Logs the reason for being blocked when it changes.
     fn tell(&mut self, round: &Round) {
         if round.held != self.last {
             match &round.held {

@@ -1,4 +1,4 @@
-//! When and where the present keys last unsealed a server: the best proof that they are good.
+//! Records when each server was last unsealed, and with which keys. This is the best evidence that the keys work.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -12,16 +12,16 @@ use vaultyard_model::ServerName;
 use crate::record::{self, FORMAT, Generation};
 use vaultyard_durable::{self as durable, PRIVATE};
 
-/// One unsealing.
+/// One successful unseal.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Unsealing {
-    /// Whose keys.
+    /// The generation of the keys.
     pub generation: Generation,
-    /// Which rekey of them.
+    /// The rekey of the keys.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rekey: Option<u32>,
-    /// When.
+    /// When the server was unsealed.
     pub at: Timestamp,
 }
 
@@ -32,8 +32,7 @@ struct Document {
     servers: BTreeMap<String, Unsealing>,
 }
 
-/// The small file that keeps the last unsealing of each server. It holds no secret. Clones write
-/// one after the other.
+/// The file that records each server's last unseal. It holds no secrets. Writes from clones are serialised.
 #[derive(Debug, Clone)]
 pub struct UnsealLog {
     path: PathBuf,
@@ -41,15 +40,15 @@ pub struct UnsealLog {
 }
 
 impl UnsealLog {
-    /// The file `path`; its folder must exist.
+    /// Uses the file at `path`, whose directory must exist.
     pub fn new(path: PathBuf) -> Self {
         Self { path, writing: Arc::default() }
     }
 
-    /// Keeps an unsealing in place of the one before of the same server.
+    /// Records an unseal, replacing the server's previous entry.
     ///
     /// # Errors
-    /// The file system's error.
+    /// An I/O error.
     pub fn keep(&self, unsealing: Unsealing, server: &ServerName) -> io::Result<()> {
         let _writing = self.writing.lock().unwrap_or_else(PoisonError::into_inner);
         let mut servers = self.unsealings();
@@ -61,20 +60,20 @@ impl UnsealLog {
         )
     }
 
-    /// The last unsealing of each server, by its name. Empty when there was none, or when the
-    /// file cannot be read: it only ever adds to what is known.
+    /// Returns each server's last unseal, by name. An unreadable file counts as empty, because the log is only
+    /// supporting evidence.
     pub fn unsealings(&self) -> BTreeMap<String, Unsealing> {
         let bytes = durable::read_from_standing_folder(&self.path).ok().flatten();
         let document = bytes.and_then(|bytes| record::read::<Document>(&bytes).ok());
         document.map(|document| document.servers).unwrap_or_default()
     }
 
-    /// Whether every server was unsealed after `since`, with keys of this rekey.
+    /// Returns whether every server was unsealed after `since` with the keys of this rekey.
     pub fn all_since(&self, since: Timestamp, rekey: Option<u32>) -> bool {
         self.unsealings().values().all(|last| last.at > since && last.rekey == rekey)
     }
 
-    /// On which server, and when, keys of `generation` last unsealed one, and of which rekey they were.
+    /// Returns the most recent unseal with keys of `generation`, and the server's name.
     pub fn last_of(&self, generation: &Generation) -> Option<(String, Unsealing)> {
         let of_this =
             self.unsealings().into_iter().filter(|(_, last)| last.generation == *generation);

@@ -1,16 +1,16 @@
-//! The unseal keys: made once, never lost, used to unseal.
+//! Generates, stores and uses a cluster's unseal keys.
 //!
-//! - [`initialise`]: the state machine beside each server that initialises the first one and
-//!   unseals all of them.
-//! - [`access`]: logins and policies instead of a standing root token.
-//! - [`envelope`]: how keys are encrypted; [`encryption`], [`store`] and [`volume`]: where what
-//!   opens them, the keys and the records of initialising are kept.
-//! - [`probe`]: whether a store and an encryption do what they are for.
-//! - [`loss`]: whether only a snapshot brings the data back.
-//! - [`rekey`]: new shares in place of the old ones.
-//! - [`generate_root`], [`verify`], [`export`], [`take_over`], [`written`]: what people do with keys.
+//! - [`initialise`]: the per-server state machine that initialises the first server and unseals all servers.
+//! - [`access`]: replaces the initial root token with auth methods and policies.
+//! - [`envelope`]: the encrypted format of the keys.
+//! - [`encryption`], [`store`] and [`volume`]: backends for the key-encryption key, the keys and the initialisation
+//!   records.
+//! - [`probe`]: tests that a store and an encryption backend work.
+//! - [`loss`]: detects that only a snapshot can restore the data.
+//! - [`rekey`]: replaces the key shares.
+//! - [`generate_root`], [`verify`], [`export`], [`take_over`], [`written`]: operator commands.
 //!
-//! A key is never lost: ARCHITECTURE.md, invariant 1, is what [`initialise`] is tested against.
+//! [`initialise`] is tested against invariant 1 of ARCHITECTURE.md: a key is never lost.
 
 pub mod access;
 pub mod copy;

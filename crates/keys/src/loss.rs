@@ -1,11 +1,11 @@
-//! Whether a cluster has lost its data, so that only a snapshot brings it back. Pure.
+//! Detects that a cluster has lost its data and needs a snapshot restore. Performs no I/O.
 
 use vaultyard_model::observed::State;
 
 use crate::initialise::reason::{HANGS_JOINING, KEYS_REFUSED};
 
-/// Whether no majority can ever have data of this cluster: `servers` are the states of all of them, each with what its unsealer
-/// says. One that hangs in the middle of joining may have been given other data too, and never say so.
+/// Returns whether no quorum can have this cluster's data. `servers` holds each server's state and its unsealer's
+/// messages. A server that hangs while joining may also have foreign data without ever reporting it.
 pub fn is_lost<'a>(servers: impl IntoIterator<Item = (Option<State>, &'a [String])>) -> bool {
     let (mut all, mut without) = (0, 0);
     for (state, said) in servers {

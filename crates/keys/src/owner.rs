@@ -16,7 +16,7 @@ const TRIES: u32 = 4;
 /// One cluster, from its creation until it is destroyed. Clusters can share a name, but not an id.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Instance {
-    /// What identifies it.
+    /// The unique ID.
     pub id: String,
     /// The name of the cluster.
     pub cluster: String,
@@ -55,7 +55,7 @@ struct Record {
     instance: Instance,
 }
 
-/// Who owns a store.
+/// The ownership of a store.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Ownership {
     /// The owner, and how it became the owner.

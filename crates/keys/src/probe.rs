@@ -1,4 +1,4 @@
-//! Whether an encryption and a store do what they are for, found out on what nobody needs.
+//! Tests an encryption backend and a key store with throwaway data.
 
 use vaultyard_model::Secret;
 use vaultyard_model::port::clock::Random;
@@ -8,10 +8,10 @@ use crate::text::hex;
 
 const CONTEXT: &[u8] = b"vaultyard probe";
 
-/// Encrypts a key of no use and decrypts it again.
+/// Encrypts a random key and decrypts it again.
 ///
 /// # Errors
-/// [`CustodyError`]; `Fatal` when another key comes back.
+/// [`CustodyError`]. `Fatal` if the decrypted key differs.
 pub async fn encryption(
     encryption: &dyn KeyEncryption,
     random: &dyn Random,
@@ -26,27 +26,27 @@ pub async fn encryption(
     Err(CustodyError::Fatal(format!("{place} does not decrypt what it has encrypted")))
 }
 
-/// Creates an object of no use, reads it, finds that it cannot be replaced, and deletes it.
+/// Creates a random object, reads it, checks that it cannot be overwritten, and deletes it.
 ///
 /// # Errors
-/// [`CustodyError`]; `Fatal` when the store does not keep what it has taken, or replaces it.
+/// [`CustodyError`]. `Fatal` if the store loses or overwrites the object.
 pub async fn store(store: &dyn KeyStore, random: &dyn Random) -> Result<(), CustodyError> {
     let (id, bytes) = (hex(&bytes(random)?[..16]), bytes(random)?);
     let name = ObjectName::Probe(id.clone());
     let lies =
         |what: &str| CustodyError::Fatal(format!("{} {what}; use another store", store.describe()));
     if store.create(&name, &bytes).await? == Create::Exists {
-        return Err(lies("says that an object with a random name exists"));
+        return Err(lies("reports that an object with a random name exists"));
     }
     match store.read(&name).await? {
         None => return Err(lies("accepts an object but does not return it")),
         Some(object) if object.bytes != bytes => {
-            return Err(lies("returns other bytes than were written"));
+            return Err(lies("returns different bytes than were written"));
         }
         Some(_) => {}
     }
     if store.create(&name, b"another").await? != Create::Exists {
-        return Err(lies("replaces objects that must only be created"));
+        return Err(lies("overwrites objects that must only be created"));
     }
     store.discard_probe(&id).await
 }

@@ -1,5 +1,4 @@
-//! The records of initialising: what one attempt is called, and what stands about it in the store
-//! and on the server's volume.
+//! Initialisation records: the identity of an attempt, and its records in the store and on the server's volume.
 
 use jiff::Timestamp;
 use serde::de::DeserializeOwned;
@@ -9,7 +8,7 @@ use vaultyard_model::{ClusterName, ServerName};
 
 use crate::text::hex;
 
-/// The form of all records that this version writes and reads.
+/// The format version of all records that this version writes and reads.
 pub const FORMAT: u32 = 1;
 
 /// The random id of one intent to initialise: 128 bits, hexadecimal.
@@ -18,17 +17,17 @@ pub const FORMAT: u32 = 1;
 pub struct IntentId(String);
 
 impl IntentId {
-    /// A new one.
+    /// Generates a random ID.
     ///
     /// # Errors
-    /// The text of the operating system's error when it has no randomness.
+    /// The operating system's error if its random number generator fails.
     pub fn random(random: &dyn Random) -> Result<Self, String> {
         let mut bytes = [0; 16];
         random.fill(&mut bytes)?;
         Ok(Self(hex(&bytes)))
     }
 
-    /// The id as text.
+    /// Returns the ID as text.
     pub fn as_str(&self) -> &str {
         &self.0
     }
@@ -40,7 +39,7 @@ impl std::fmt::Display for IntentId {
     }
 }
 
-/// Names one attempt to initialise, and the keys that it brought.
+/// Identifies one initialisation attempt and the keys that it produced.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Generation {
     /// The number of the attempt, from 1.
@@ -55,8 +54,7 @@ impl std::fmt::Display for Generation {
     }
 }
 
-/// The intent to initialise: stands in the store and on the server's own volume, byte for byte
-/// the same, before the server is asked.
+/// The intent to initialise. Identical copies are written to the store and the server's volume before the request.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Intent {
@@ -73,7 +71,7 @@ pub struct Intent {
 }
 
 impl Intent {
-    /// The intent of one attempt.
+    /// Creates the intent of one attempt.
     pub fn new(
         generation: Generation,
         cluster: &ClusterName,
@@ -85,19 +83,19 @@ impl Intent {
     }
 }
 
-/// Says that the keys of `generation` are proven to be in the store.
+/// Records that the keys of `generation` were verified to be in the store.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Released {
     format: u32,
-    /// Whose keys.
+    /// The generation of the keys.
     pub generation: Generation,
     /// When it was written.
     pub at: Timestamp,
 }
 
 impl Released {
-    /// The record for `generation`.
+    /// Creates the record for `generation`.
     pub fn new(generation: Generation, at: Timestamp) -> Self {
         Self { format: FORMAT, generation, at }
     }
@@ -106,7 +104,7 @@ impl Released {
 /// Why a record cannot be read.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum RecordError {
-    /// It is not what Vaultyard writes.
+    /// The record is malformed.
     #[error("is damaged (JSON at line {line} column {column}); restore it from a backup")]
     Damaged {
         /// The line, from 1.
@@ -114,8 +112,8 @@ pub enum RecordError {
         /// The column, from 1.
         column: usize,
     },
-    /// A later version wrote it.
-    #[error("has format {0}, and this version of Vaultyard reads format {FORMAT}; use a newer one")]
+    /// A newer version of Vaultyard wrote it.
+    #[error("has format {0}, but this version of Vaultyard reads format {FORMAT}; upgrade Vaultyard")]
     Newer(u32),
 }
 
@@ -124,7 +122,7 @@ struct AnyFormat {
     format: u32,
 }
 
-/// Reads a record, or says why not. A record of a newer format is told apart from a damaged one.
+/// Parses a record, distinguishing a newer format from a damaged record.
 ///
 /// # Errors
 /// [`RecordError`].
@@ -139,7 +137,7 @@ pub fn read<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, RecordError> {
     }
 }
 
-/// The bytes of a record. Always the same for the same record.
+/// Serialises a record deterministically.
 ///
 /// # Errors
 /// The serialiser's error; the records of this module have none.

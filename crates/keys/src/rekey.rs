@@ -1,22 +1,22 @@
-//! New shares in place of the old ones, which open nothing afterwards that is written from then on.
+//! Replaces the key shares. The old shares cannot decrypt data written afterwards.
 //!
-//! The server hands new shares out and goes on with the old ones until the new ones are given back to it.
-//! So these are first kept like those of an initialisation: created where nothing is, read back,
-//! decrypted and compared. What is given back is what was read from the store.
+//! The server returns new shares but keeps using the old ones until the new ones are submitted for verification. So the
+//! new shares are first stored like those of an initialisation: created without overwriting, read back, decrypted and
+//! compared. The copy read from the store is the one that is submitted.
 //!
-//! | step | store | what opens the cluster |
+//! | step | store | valid shares |
 //! |---|---|---|
 //! | probe | | old |
 //! | request | | old |
 //! | store-keys | new | old |
 //! | prove-keys | new | old |
 //! | give-back | new | new |
-//! | record | new, proven | new |
-//! | mark | new, proven | new, and the cluster's own data says so |
+//! | record | new, verified | new |
+//! | mark | new, verified | new, also recorded in the cluster's data |
 //!
-//! A process that dies between `store-keys` and `record` leaves open which of them count. Unsealers try
-//! all that are kept, the newest first, and the next rekey finds out by which ones the server takes.
-//! Nothing is ever deleted: a snapshot needs the keys of its time.
+//! After a crash between `store-keys` and `record`, it is unknown which shares are valid. Unsealers try all stored
+//! shares, newest first, and the next rekey determines which ones the server accepts. Nothing is ever deleted, because
+//! a snapshot needs the keys that were valid when it was taken.
 
 use std::sync::Arc;
 
@@ -40,17 +40,17 @@ use crate::stored::{self, KeyRing, LoadError};
 pub const STEPS: [&str; 7] =
     ["probe", "request", "store-keys", "prove-keys", "give-back", "record", "mark"];
 
-/// Everything outside that a rekey needs.
+/// The external dependencies of a rekey.
 pub struct Ports<'a> {
     /// The cluster.
     pub cluster: &'a ClusterName,
-    /// What its shares are good for.
+    /// Whether the shares are unseal keys or recovery keys.
     pub kind: KeyKind,
-    /// The server that leads, with a login that may rotate.
+    /// The leader, with a token that may rekey.
     pub leader: Authorised<'a>,
-    /// Where keys are kept.
+    /// The key store.
     pub store: &'a dyn KeyStore,
-    /// What encrypts them.
+    /// The key encryption backend.
     pub encryption: &'a dyn KeyEncryption,
     /// Randomness for data keys.
     pub random: &'a dyn Random,
@@ -58,69 +58,69 @@ pub struct Ports<'a> {
     pub faults: Arc<dyn FaultHook>,
 }
 
-/// How the new shares are wanted; what is not said stays as it was.
+/// The requested split. Fields that are `None` keep their current value.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Wanted {
-    /// How many.
+    /// The number of shares.
     pub shares: Option<u8>,
-    /// How many of them are enough.
+    /// How many shares are required.
     pub threshold: Option<u8>,
 }
 
-/// Why there are no new shares. Unless it says otherwise, the old ones count.
+/// Why a rekey failed. The old shares remain valid unless the variant states otherwise.
 #[derive(Debug, thiserror::Error)]
 pub enum RekeyError {
-    /// The keys that are kept cannot be read.
+    /// The stored keys cannot be read.
     #[error(transparent)]
     Load(#[from] LoadError),
-    /// The store or the encryption does not do what it is for.
-    #[error("{0}; the keys are as they were")]
+    /// The store or the encryption backend failed.
+    #[error("{0}; the keys are unchanged")]
     Custody(#[from] CustodyError),
-    /// So many shares and such a threshold protect nothing, or cannot be met.
+    /// The threshold is too low to protect the key, or exceeds the number of shares.
     #[error(
-        "{threshold} of {shares} shares: the threshold is from 2 to the number of shares, or both are 1"
+        "invalid threshold {threshold} for {shares} shares: it must be between 2 and the number of shares, unless both are 1"
     )]
     Split {
         /// How many shares.
         shares: u8,
-        /// How many would be enough.
+        /// The threshold.
         threshold: u8,
     },
-    /// The server did not do it.
-    #[error("{doing}: the server {error}; the keys are as they were")]
+    /// A request failed.
+    #[error("{doing}: the server {error}; the keys are unchanged")]
     Call {
-        /// What was tried.
+        /// The operation.
         doing: &'static str,
-        /// Why not.
+        /// The cause.
         error: CallError,
     },
-    /// None of the keys that are kept are the server's.
+    /// None of the stored keys belong to the server.
     #[error("the server accepts none of the stored keys: {0}")]
     OtherKeys(String),
     /// The new keys cannot be encrypted.
-    #[error("{0}; the keys are as they were")]
+    #[error("{0}; the keys are unchanged")]
     Seal(#[from] SealError),
-    /// The store does not keep what it has taken.
-    #[error("{place} does not give {object} back as it was: {why}; the keys are as they were")]
+    /// The new keys cannot be read back from the store.
+    #[error("cannot verify {object} in {place}: {why}; the keys are unchanged")]
     Lost {
         /// The store.
         place: String,
         /// The new keys.
         object: ObjectName,
-        /// What came back.
+        /// The cause.
         why: String,
     },
-    /// The new shares were given back, and it is not known what came of it.
+    /// The new shares were submitted for verification, and the outcome is unknown.
     #[error(
         "confirming the new shares: the server {0}. It is not known whether the new or the old shares are valid; both are stored and tried"
     )]
     Unknown(CallError),
-    /// They count, and that cannot be noted everywhere.
-    #[error("the new shares are valid and stored; but {what} cannot be written: {why}")]
+    /// The new shares are valid, but that cannot be recorded everywhere.
+    #[error("the new shares are valid and stored, but {what} cannot be written: {why}")]
     Unrecorded {
-        /// What says so.
+        /// The record.
         what: String,
-        /// Why not.
+        /// The cause.
         why: String,
     },
 }
@@ -129,10 +129,10 @@ fn failed(doing: &'static str) -> impl Fn(CallError) -> RekeyError {
     move |error| RekeyError::Call { doing, error }
 }
 
-/// Has the leader make new shares, keeps them, and has them count; what they are.
+/// Has the leader generate new shares, stores them, and activates them. Returns their header.
 ///
 /// # Errors
-/// [`RekeyError`], which says which shares count.
+/// [`RekeyError`], which states which shares are valid.
 pub async fn rekey(
     ports: &Ports<'_>,
     wanted: Wanted,
@@ -158,23 +158,22 @@ pub async fn rekey(
     let Kept { keys, object } = match kept {
         Ok(kept) => kept,
         Err(error) => {
-            // Shares that nobody has must not be given back. The server forgets them with its lead too.
+            // Shares that are not stored must never be activated. The server also discards them if it loses leadership.
             ports.leader.cancel_rotation(split.kind).await.ok();
             return Err(error);
         }
     };
-    info!(%object, "new keys are kept, and given back to the server");
+    info!(%object, "stored the new keys; submitting them to the server for verification");
     ports.step("give-back", ports.give_back(&keys, &verification)).await?;
     ports.step("record", ports.record(number, &keys.header, now)).await?;
     ports.step("mark", ports.mark(number)).await?;
     Ok(keys.header)
 }
 
-/// After data of an earlier time was put in place: keeps the shares of that time as the newest, which count
-/// again.
+/// Stores the shares of an earlier rekey as the newest, after data from that time was restored.
 ///
 /// # Errors
-/// [`RekeyError`]. The shares are kept all the same, and open servers.
+/// [`RekeyError`]. The shares remain stored and can still unseal servers.
 pub async fn reinstate(
     ports: &Ports<'_>,
     ring: &KeyRing,
@@ -194,10 +193,10 @@ pub async fn reinstate(
     Ok(keys.header)
 }
 
-/// Keeps the shares that count once more, encrypted as they would be if they were new; what they are.
+/// Stores a copy of the current shares, encrypted with the current backend. Returns their header.
 ///
 /// # Errors
-/// [`RekeyError`]. The shares are kept all the same, as they were.
+/// [`RekeyError`]. The existing copy of the shares is unchanged.
 pub async fn rewrap(ports: &Ports<'_>, now: Timestamp) -> Result<Header, RekeyError> {
     probe::encryption(ports.encryption, ports.random).await?;
     let ring = stored::load_all(ports.cluster, ports.store, ports.encryption).await?;
@@ -219,7 +218,7 @@ fn split(kind: KeyKind, ring: &KeyRing, wanted: Wanted) -> Result<Split, RekeyEr
     }
 }
 
-/// New keys that the store has given back.
+/// New keys as read back from the store.
 struct Kept {
     keys: Keys,
     object: ObjectName,
@@ -238,7 +237,7 @@ impl Ports<'_> {
         Ok(done)
     }
 
-    /// Has the server make new shares for those that it takes; both.
+    /// Requests new shares, trying each stored set. Returns the set that the server accepted and the new shares.
     async fn request<'k>(
         &self,
         ring: &'k KeyRing,
@@ -246,29 +245,29 @@ impl Ports<'_> {
     ) -> Result<(&'k Keys, NewShares), RekeyError> {
         let mut refused = None;
         for keys in ring.newest_first() {
-            // Somebody has died over it, or it was begun with other keys.
+            // Cancel a rekey that was abandoned or started with other keys.
             let cancelled = self.leader.cancel_rotation(split.kind).await;
-            cancelled.map_err(failed("cancelling a rekey before"))?;
+            cancelled.map_err(failed("cancelling the previous rekey"))?;
             let Split { kind, shares, threshold } = split;
             let begun = self.leader.begin_rotation(kind, shares, threshold).await;
-            let rotation = begun.map_err(failed("beginning"))?;
+            let rotation = begun.map_err(failed("starting the rekey"))?;
             match self.give_old(keys, &rotation).await {
                 Ok(Some(new)) => return Ok((keys, new)),
                 Ok(None) => {}
-                // Vault says 500 to it.
+                // Vault returns 500 for wrong keys.
                 Err(CallError::Refused { status: 400 | 500, errors }) if of_other_keys(&errors) => {
                     refused = refused.or(Some(errors.join("; ")));
                 }
                 Err(error) => {
-                    return Err(RekeyError::Call { doing: "giving the old shares", error });
+                    return Err(RekeyError::Call { doing: "submitting the old shares", error });
                 }
             }
         }
         self.leader.cancel_rotation(split.kind).await.ok();
-        Err(RekeyError::OtherKeys(refused.unwrap_or_else(|| "it takes more shares".to_owned())))
+        Err(RekeyError::OtherKeys(refused.unwrap_or_else(|| "it needs more shares".to_owned())))
     }
 
-    /// The new shares; `None` when there are not enough old ones.
+    /// Submits the old shares and returns the new ones, or `None` if there are too few old shares.
     async fn give_old(
         &self,
         keys: &Keys,
@@ -303,7 +302,7 @@ impl Ports<'_> {
         let create = async {
             match self.store.create(&object, &envelope).await? {
                 Create::Created(_) => Ok(()),
-                Create::Exists => Err(self.lost(&object, "somebody else has made it meanwhile")),
+                Create::Exists => Err(self.lost(&object, "another process created it first")),
             }
         };
         self.step("store-keys", create).await?;
@@ -311,10 +310,10 @@ impl Ports<'_> {
         Ok(Kept { keys, object })
     }
 
-    /// The keys as the store gives them back.
+    /// Reads the keys back from the store and compares them.
     async fn prove(&self, keys: &Keys, object: &ObjectName) -> Result<Keys, RekeyError> {
         let read = self.store.read(object).await?;
-        let read = read.ok_or_else(|| self.lost(object, "there is none"))?;
+        let read = read.ok_or_else(|| self.lost(object, "it does not exist"))?;
         let Header { generation, rekey, .. } = &keys.header;
         let (cluster, attempt) = (self.cluster, generation.attempt);
         let expected = Expected { cluster, attempt, rekey: *rekey };
@@ -332,7 +331,7 @@ impl Ports<'_> {
         RekeyError::Lost { place, object, why: why.to_owned() }
     }
 
-    /// From the moment that the last share is sent the old ones may count no more.
+    /// Submits the new shares for verification. Once the last one is sent, the old shares may be invalid.
     async fn give_back(&self, keys: &Keys, verification: &str) -> Result<(), RekeyError> {
         let kind = keys.header.kind();
         for share in keys.shares.iter().take(usize::from(keys.header.threshold)) {
@@ -340,13 +339,13 @@ impl Ports<'_> {
                 Ok(true) => return Ok(()),
                 Ok(false) => {}
                 Err(error) if changes_nothing(&error) => {
-                    return Err(failed("giving the new shares back")(error));
+                    return Err(failed("confirming the new shares")(error));
                 }
                 Err(error) => return Err(RekeyError::Unknown(error)),
             }
         }
-        let what = "goes on asking for shares".to_owned();
-        Err(failed("giving the new shares back")(CallError::Malformed(what)))
+        let what = "it keeps asking for more shares".to_owned();
+        Err(failed("confirming the new shares")(CallError::Malformed(what)))
     }
 
     async fn record(&self, number: u32, header: &Header, now: Timestamp) -> Result<(), RekeyError> {
@@ -358,7 +357,7 @@ impl Ports<'_> {
         created.map(drop).map_err(|error| unrecorded(error.to_string()))
     }
 
-    /// By this an unsealer knows a store that was brought back from before.
+    /// Records the rekey in the cluster, so that an unsealer can detect a store that was rolled back.
     async fn mark(&self, number: u32) -> Result<(), RekeyError> {
         let fields = [(REKEY_FIELD.to_owned(), number.to_string())].into();
         let marked = self.leader.write_kv(OWN_MOUNT, REKEY_PATH, &fields).await;
@@ -369,8 +368,8 @@ impl Ports<'_> {
     }
 }
 
-/// Whether a refusal to take a share back has certainly changed nothing. A server that fails in the middle
-/// says 400 too.
+/// Returns whether a failed verification request certainly changed nothing. The status alone is not enough: a server
+/// that fails midway also returns 400.
 fn changes_nothing(error: &CallError) -> bool {
     let known = ["no rotation", "no rekey", "nonce", "incorrect key shares"];
     match error {

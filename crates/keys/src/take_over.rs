@@ -1,8 +1,7 @@
-//! Keys that another program has made, kept as if they had been made here.
+//! Imports keys that another tool generated, storing them like those of an initialisation.
 //!
-//! Nothing of the other program is touched. Store and encryption prove themselves before, and what
-//! was written is read back and opened after, as for keys of one's own. Whether the shares unseal
-//! anything only a server can say.
+//! The source is not modified. The store and the encryption backend are probed first, and the written keys are read
+//! back and decrypted. Only a server can confirm that the shares unseal it.
 
 use jiff::Timestamp;
 use vaultyard_model::port::clock::Random;
@@ -15,72 +14,72 @@ use crate::record::{self, Generation, Intent, IntentId};
 use crate::verify::{self, Fault};
 use crate::{probe, stored};
 
-/// What is taken over.
+/// The keys to import.
 pub struct Left {
-    /// Whose keys these are.
+    /// The cluster that they belong to.
     pub cluster: ClusterName,
-    /// Which software made them.
+    /// The server software that generated them.
     pub software: Software,
-    /// How many shares unseal a server. Nobody has noted it but the servers.
+    /// How many shares unseal a server. Only the servers record this.
     pub threshold: u8,
     /// All shares, base64.
     pub shares: Vec<Secret>,
-    /// The first root token. It may have been revoked since.
+    /// The initial root token. It may have been revoked since.
     pub root_token: Secret,
 }
 
-/// Why nothing was taken over.
+/// Why the import failed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum TakeOverError {
-    /// The shares cannot be those of a cluster.
-    #[error("these are not the shares of a cluster: {0}")]
+    /// The shares are invalid.
+    #[error("invalid key shares: {0}")]
     Shares(Fault),
-    /// More shares than there can be.
-    #[error("there are {0} shares, and a cluster has 255 at most")]
+    /// There are too many shares.
+    #[error("found {0} shares, but a cluster has at most 255")]
     TooMany(usize),
-    /// There are records already, which nothing may be put beside.
+    /// The store already holds records.
     #[error(
-        "{store} holds records of this cluster already; keys are taken over into an empty place \
-         alone: name another prefix in the document, or use what is there"
+        "{store} already holds records of this cluster, and keys can only be imported into an empty \
+         store: set another prefix in spec.keys.store, or use the existing keys"
     )]
     NotEmpty {
         /// The store.
         store: String,
     },
-    /// Store or encryption does not do its part.
+    /// The store or the encryption backend failed.
     #[error(transparent)]
     Custody(#[from] CustodyError),
     /// The keys cannot be encrypted.
     #[error(transparent)]
     Seal(#[from] SealError),
-    /// What was written cannot be opened.
-    #[error("{object} in {store} {error}")]
+    /// The written keys cannot be decrypted.
+    #[error("{object} in {store}: {error}")]
     Open {
         /// The object.
         object: ObjectName,
         /// The store.
         store: String,
-        /// Why.
+        /// The cause.
         error: OpenError,
     },
-    /// What was written is not what stands there.
-    #[error("{store} does not give {object} back as it was written; use another store")]
+    /// The object read back differs from the one written.
+    #[error("{store} does not return {object} as it was written; use another store")]
     Lost {
         /// The object.
         object: ObjectName,
         /// The store.
         store: String,
     },
-    /// The operating system gives no randomness.
-    #[error("no randomness: {0}")]
+    /// The operating system's random number generator failed.
+    #[error("cannot generate random bytes: {0}")]
     Random(String),
 }
 
 impl Left {
-    /// The keys as ones of a first initialisation here.
+    /// Converts the shares into the keys of a first initialisation attempt.
     ///
     /// # Errors
-    /// [`TakeOverError`], also when the shares cannot be those of a cluster.
+    /// [`TakeOverError`], including for invalid shares.
     pub fn into_keys(self, random: &dyn Random, now: Timestamp) -> Result<Keys, TakeOverError> {
         let Self { cluster, software, threshold, shares, root_token } = self;
         let count = u8::try_from(shares.len()).map_err(|_| TakeOverError::TooMany(shares.len()))?;
@@ -96,10 +95,10 @@ impl Left {
     }
 }
 
-/// Writes the keys into a store that has none. Returns what was noted of them.
+/// Writes the keys to an empty store and returns their header.
 ///
 /// # Errors
-/// [`TakeOverError`]. What was read is still where it was.
+/// [`TakeOverError`]. The source is unchanged.
 pub async fn take_over(
     left: Left,
     store: &dyn KeyStore,
@@ -111,7 +110,7 @@ pub async fn take_over(
     keep(&cluster, left.into_keys(random, now)?, store, encryption, random).await
 }
 
-/// The same for keys of this cluster that were made of what was left.
+/// Like [`take_over`], for keys that are already converted.
 ///
 /// # Errors
 /// [`TakeOverError`].
@@ -132,7 +131,7 @@ pub async fn keep(
     let Header { generation, created, .. } = &keys.header;
     let intent = Intent::new(generation.clone(), cluster, &cluster.server(0), *created);
     let intent = record::write(&intent).map_err(|_| SealError::Refused)?;
-    // The keys come last: who is cut off between the two has taken nothing over.
+    // The keys are written last, so an interrupted import leaves no keys.
     put(store, ObjectName::Intent(1), &intent).await?;
     let stands = put(store, ObjectName::Keys(1), &sealed).await?;
     let failed = |error| {
@@ -144,7 +143,7 @@ pub async fn keep(
     if opened.same_as(&keys) { Ok(keys.header) } else { Err(failed(OpenError::Changed)) }
 }
 
-/// Creates an object, and gives back what then stands there.
+/// Creates an object and reads it back.
 async fn put(
     store: &dyn KeyStore,
     object: ObjectName,

@@ -1,4 +1,4 @@
-//! Bytes as text.
+//! Text encodings for bytes.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -8,25 +8,25 @@ use serde::{Deserialize, Deserializer, Serializer};
 pub mod base64_bytes {
     use super::{Deserialize, Deserializer, Engine, STANDARD, Serializer};
 
-    /// Writes them.
+    /// Serialises bytes as base64.
     ///
     /// # Errors
-    /// The serialiser's.
+    /// The serialiser's error.
     pub fn serialize<S: Serializer>(bytes: &[u8], serializer: S) -> Result<S::Ok, S::Error> {
         serializer.serialize_str(&STANDARD.encode(bytes))
     }
 
-    /// Reads them.
+    /// Deserialises bytes from base64.
     ///
     /// # Errors
-    /// What is no base64 is named as such.
+    /// Fails if the text is not base64.
     pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<u8>, D::Error> {
         let text = String::deserialize(deserializer)?;
         STANDARD.decode(text).map_err(|_| serde::de::Error::custom("not base64"))
     }
 }
 
-/// Lower-case hexadecimal.
+/// Encodes bytes as lower-case hexadecimal.
 pub fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }

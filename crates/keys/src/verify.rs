@@ -1,4 +1,4 @@
-//! `vaultyard keys verify`: are the keys that unseal this cluster really there?
+//! `vaultyard keys verify`: checks that the cluster's keys are stored and intact.
 
 use std::collections::BTreeSet;
 
@@ -14,81 +14,81 @@ use crate::last_unsealed::UnsealLog;
 use crate::record::{self, Intent};
 use crate::stored::{self, LoadError};
 
-/// What was found.
+/// The result of a verification.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Verified {
-    /// What the envelope says of the keys; it was authenticated.
+    /// The envelope's authenticated header.
     pub header: Header,
-    /// Where the keys are.
+    /// The location of the keys.
     pub store: String,
-    /// What encrypts them.
+    /// The key encryption backend.
     pub custody: Custody,
-    /// On which server, and when, these keys last unsealed one; `None` when that is not on record.
+    /// The server that these keys last unsealed, and when. `None` if no unseal is on record.
     pub last_unsealed: Option<(String, Timestamp)>,
-    /// What is wrong; empty when all is well.
+    /// The problems found, if any.
     pub faults: Vec<Fault>,
 }
 
-/// Something wrong with keys that could be decrypted.
+/// A problem with keys that could be decrypted.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Fault {
-    /// Not as many shares as the header says.
-    #[error("{found} shares are there, and the header says {expected}")]
+    /// The number of shares differs from the header.
+    #[error("found {found} shares, but the header specifies {expected}")]
     Count {
         /// How many there are.
         found: usize,
         /// How many there should be.
         expected: u8,
     },
-    /// Fewer shares than are enough.
-    #[error("{found} shares are there, and {threshold} are needed")]
+    /// There are fewer shares than the threshold.
+    #[error("found {found} shares, but {threshold} are required")]
     BelowThreshold {
         /// How many there are.
         found: usize,
         /// How many are needed.
         threshold: u8,
     },
-    /// A share that no server takes.
-    #[error("share {0} is not a share: it is not base64 of at least 16 bytes")]
+    /// A share is malformed.
+    #[error("share {0} is invalid: it must be base64 of at least 16 bytes")]
     NotAShare(usize),
     /// A share whose length differs from that of the first.
-    #[error("share {0} has another length than the first one")]
+    #[error("share {0} differs in length from the first share")]
     Length(usize),
-    /// The same share twice.
-    #[error("share {0} is the same as one before it")]
+    /// A share is duplicated.
+    #[error("share {0} duplicates an earlier share")]
     Repeated(usize),
-    /// Nobody knows whether these or later ones count.
+    /// It is unknown whether these keys or later ones are valid.
     #[error(
         "there are later keys of an unfinished rekey; `vaultyard keys rekey` finds out which are valid, and finishes it"
     )]
     Unsettled,
-    /// A server goes by the shares of before.
+    /// A server still uses earlier shares.
     #[error(
-        "{server} was unsealed with the shares of another rekey at {at}, so its data is of that time; run `vaultyard keys rekey` to make valid shares"
+        "{server} was unsealed with the shares of another rekey at {at}, so its data dates from that rekey; run `vaultyard keys rekey` to generate valid shares"
     )]
     OtherShares {
-        /// Which.
+        /// The server.
         server: String,
-        /// When.
+        /// When it was unsealed.
         at: Timestamp,
     },
     /// The intent of these keys is not in the store.
     #[error("{0} is not in the store; the keys themselves are not affected")]
     NoIntent(ObjectName),
-    /// The intent in the store is of another initialisation.
+    /// The intent in the store belongs to another initialisation.
     #[error("{object} in the store does not belong to these keys: {why}")]
     Intent {
-        /// Which.
+        /// The intent object.
         object: ObjectName,
-        /// What differs.
+        /// The difference.
         why: String,
     },
 }
 
-/// The shortest share that a server takes, in bytes.
+/// The minimum length of a share, in bytes.
 const SHORTEST: usize = 16;
 
-/// Decrypts the keys and checks every share against the record, and against the log of unsealings where there is one.
+/// Decrypts the keys and checks them against the header, the intent and, if given, the unseal log.
 ///
 /// # Errors
 /// [`LoadError`] when there are no keys to check.
@@ -110,7 +110,7 @@ pub async fn verify(
     let last = log.and_then(|log| log.last_of(&generation));
     let (last, other): (Option<_>, Option<_>) = match last {
         Some((server, last)) if last.rekey == keys.header.rekey => (Some((server, last.at)), None),
-        // One that was down meanwhile is opened by the old ones, and has the data of all in a moment.
+        // One server that was down during the rekey unseals with the old shares and then catches up, which is no fault.
         Some((server, last))
             if log.is_some_and(|log| log.all_since(keys.header.created, last.rekey)) =>
         {
@@ -165,10 +165,10 @@ fn intent_fault(header: &Header, bytes: &[u8]) -> Option<String> {
     match record::read::<Intent>(bytes) {
         Err(wrong) => Some(wrong.to_string()),
         Ok(intent) if intent.generation != header.generation => {
-            Some(format!("it is of {}", intent.generation))
+            Some(format!("it belongs to {}", intent.generation))
         }
         Ok(intent) if intent.cluster != header.cluster => {
-            Some(format!("it is of the cluster {:?}", intent.cluster))
+            Some(format!("it belongs to the cluster {:?}", intent.cluster))
         }
         Ok(_) => None,
     }

@@ -7,21 +7,21 @@ use serde::Deserialize;
 use vaultyard_model::Secret;
 use zeroize::Zeroizing;
 
-/// What was written down.
+/// The parsed unseal keys.
 pub struct Written {
     /// The shares, base64.
     pub shares: Vec<Secret>,
-    /// How many unseal a server, where that was written down too.
+    /// How many shares unseal a server, if the input specifies it.
     pub threshold: Option<u8>,
 }
 
-/// Why it cannot be used.
+/// Why the input cannot be used.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum WrittenError {
-    /// There is none in it.
-    #[error("there is no unseal key in it")]
+    /// The input contains no unseal key.
+    #[error("it contains no unseal key")]
     None,
-    /// A seal unseals these servers.
+    /// The input contains only recovery keys.
     #[error(
         "it holds recovery keys, which cannot unseal: servers with auto-unseal are unsealed by their seal"
     )]
@@ -41,7 +41,7 @@ struct InitOutput {
     unseal_threshold: Option<u8>,
 }
 
-/// Reads what was written down.
+/// Parses unseal keys in any supported format.
 ///
 /// # Errors
 /// [`WrittenError`]
@@ -104,7 +104,7 @@ fn of_lines(text: &str) -> (Written, bool) {
     (Written { shares, threshold }, recovery)
 }
 
-/// The share in this text as the servers' API gives it: base64 of the key, and behind it, where there are several, which one it is.
+/// Parses a hex or base64 share and returns it as base64. A share is the key, plus an index byte if the key is split.
 fn as_share(text: &str) -> Option<Secret> {
     let is_share = |bytes: &[u8]| matches!(bytes.len(), 16 | 17 | 32 | 33);
     if text.len().is_multiple_of(2) && text.bytes().all(|byte| byte.is_ascii_hexdigit()) {

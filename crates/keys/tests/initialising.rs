@@ -1,4 +1,4 @@
-//! The unsealer against a model of servers, a store and volumes that die, fail, vanish and lie.
+//! Tests the unsealer against fake servers, stores and volumes that crash, fail, vanish and return wrong data.
 
 #![allow(clippy::unwrap_used)] // A test may end where it does not find what it expects.
 

@@ -1,4 +1,4 @@
-//! A key encryption in a token of SoftHSM, which is a hardware security module without hardware.
+//! Tests PKCS#11 key encryption against SoftHSM.
 
 #![allow(clippy::unwrap_used)] // A test may end where it does not find what it expects.
 
@@ -24,8 +24,7 @@ const MODULE: &str = "/usr/lib/softhsm/libsofthsm2.so";
 const CONFIGURATION: &str = "SOFTHSM2_CONF";
 const PIN: &str = "5678";
 
-/// Runs a test in a process of its own with a token of its own: the library finds its tokens through
-/// the environment, and reads it once.
+/// Runs a test in its own process with its own token, because the library reads its environment only once.
 fn with_token(test: &str, body: impl FnOnce(&Path)) {
     if let Some(configuration) = std::env::var_os(CONFIGURATION) {
         return body(Path::new(&configuration).parent().unwrap());
@@ -52,7 +51,7 @@ fn with_token(test: &str, body: impl FnOnce(&Path)) {
     assert!(said.contains("1 passed"), "{test} was not run: {said}");
 }
 
-/// Makes AES keys in the token.
+/// Generates AES keys in the token.
 fn make_keys(keys: &[(&str, u8)]) {
     let library = Pkcs11::new(MODULE).unwrap();
     library.initialize(CInitializeArgs::new(CInitializeFlags::OS_LOCKING_OK)).unwrap();
@@ -112,7 +111,7 @@ fn a_key_of_a_token_keeps_the_contract_of_a_key_encryption() {
     });
 }
 
-/// The token as a module shows it that takes no nonce from others.
+/// Returns the token as seen through a module that generates its own nonces.
 fn module_with_own_nonces(folder: &Path) -> PathBuf {
     let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/module/own_nonces.c");
     let module = folder.join("own_nonces.so");
@@ -133,7 +132,7 @@ fn a_module_that_makes_its_own_nonces_keeps_the_contract_too() {
     });
 }
 
-/// Gives the token's user another PIN, as the token's officer.
+/// Changes the user PIN as the security officer.
 fn change_pin(pin: &str) {
     let library = Pkcs11::new(MODULE).unwrap();
     let slot = library.get_slots_with_initialized_token().unwrap()[0];
@@ -169,7 +168,7 @@ fn a_token_or_key_that_is_not_there_is_said() {
         run(async {
             let absent = wrap(&encryption(folder, "no-such-token", "unseal")).await.unwrap_err();
             assert!(absent.is_retryable(), "a module can be plugged in: {absent}");
-            for (key, said) in [("no-such-key", "shows 0 AES keys"), ("twice", "shows 2 AES keys")]
+            for (key, said) in [("no-such-key", "has 0 AES keys"), ("twice", "has 2 AES keys")]
             {
                 let Err(CustodyError::Fatal(text)) = wrap(&encryption(folder, "vault", key)).await
                 else {
@@ -190,5 +189,5 @@ fn a_library_that_is_none_is_said() {
         pin_file: "/nowhere".into(),
     };
     let error = Pkcs11Encryption::new(place, Arc::new(SeededRandom::new(5))).err().unwrap();
-    assert!(error.to_string().contains("/etc/hostname cannot be loaded"), "{error}");
+    assert!(error.to_string().contains("cannot load the module /etc/hostname"), "{error}");
 }

@@ -1,4 +1,4 @@
-//! The unsealer, access and the way back in, on real OpenBao servers.
+//! Tests the unsealer, the access setup and root token generation against real OpenBao servers.
 
 #![allow(clippy::unwrap_used)] // A test may end where it does not find what it expects.
 

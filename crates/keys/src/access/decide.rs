@@ -1,4 +1,4 @@
-//! What is done next for access, and why. Pure.
+//! Decides the next step of the access setup. Performs no I/O.
 
 use std::collections::BTreeMap;
 
@@ -8,46 +8,46 @@ use super::Memory;
 use super::step::Step;
 use crate::record::Generation;
 
-/// All that a decision is made from. What was not looked at is `None`.
+/// The inputs of a decision. Facts that have not been observed yet are `None`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct AccessFacts {
-    /// What this process has done.
+    /// The progress of this process.
     pub memory: Memory,
-    /// Whose keys are stored.
+    /// The generation of the stored keys.
     pub keys: Generation,
     /// Whether an audit device is to be enabled.
     pub audit: bool,
-    /// Whether the servers agree by raft.
+    /// Whether the servers use raft storage.
     pub raft: bool,
-    /// Whether `secret/` is wanted.
+    /// Whether to mount `secret/`.
     pub secret_mount: bool,
-    /// What is wanted for service accounts, as a fingerprint; `None` when they do not log in.
+    /// The fingerprint of the desired service account setup. `None` if service accounts do not log in.
     pub service_accounts: Option<String>,
-    /// From which authorities client certificates are taken, as a fingerprint.
+    /// The fingerprint of the client CAs.
     pub client_authorities: String,
-    /// What stands in the cluster.
+    /// The marker in the cluster.
     pub marker: Option<Marker>,
-    /// How the first root token is.
+    /// The state of the initial root token.
     pub root: Option<Root>,
 }
 
-/// What stands in the cluster about access.
+/// The record in the cluster that access has been set up.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Marker {
-    /// Nothing, or the login that reads it does not work yet.
+    /// There is no marker, or the login needed to read it does not work yet.
     Absent,
-    /// All was done for this generation at this time.
+    /// Setup was completed for a generation.
     Present {
-        /// Whose root token was revoked.
+        /// The intent ID of the generation whose root token was revoked.
         intent: String,
-        /// When that was proven.
+        /// When the revocation was verified.
         at: Timestamp,
-        /// What was set up for service accounts, as a fingerprint.
+        /// The fingerprint of the service account setup.
         service_accounts: Option<String>,
-        /// The authorities that the roles were written with, as a fingerprint; an earlier Vaultyard did not note them.
+        /// The fingerprint of the CAs in the roles. Older versions of Vaultyard did not record it.
         client_authorities: Option<String>,
     },
-    /// It cannot be told now.
+    /// The marker cannot be read.
     Unknown(String),
 }
 
@@ -57,7 +57,7 @@ const SERVICE_ACCOUNTS: &str = "service_accounts";
 const CLIENT_AUTHORITIES: &str = "client_authorities";
 
 impl Marker {
-    /// The fields that stand in the cluster.
+    /// Returns the fields to store in the cluster.
     pub fn fields(
         keys: &Generation,
         at: Timestamp,
@@ -74,13 +74,12 @@ impl Marker {
         fields.map(|(name, value)| (name.to_owned(), value)).collect()
     }
 
-    /// Whether all was done for these keys: the last steps prove the way back in with them.
+    /// Returns whether setup was completed with these keys, which shows that they can generate a root token.
     pub fn is_of(&self, keys: &Generation) -> bool {
         matches!(self, Self::Present { intent, .. } if intent == keys.intent.as_str())
     }
 
-    /// What the fields say. Fields that say nothing are as if there were none: the work is done
-    /// again.
+    /// Parses the stored fields. An incomplete marker counts as absent, so setup runs again.
     pub fn from_fields(fields: &BTreeMap<String, String>) -> Self {
         let at = fields.get(AT).and_then(|text| text.parse().ok());
         match (fields.get(INTENT), at) {
@@ -94,68 +93,67 @@ impl Marker {
     }
 }
 
-/// How the first root token is.
+/// The state of the initial root token.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Root {
-    /// The server takes it.
+    /// The server accepts it.
     Lives,
     /// The server refuses it.
     Gone,
-    /// It cannot be told now.
+    /// The lookup failed.
     Unknown(String),
 }
 
-/// What comes next.
+/// The next action.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Decision {
-    /// Look at this and decide again.
+    /// Observe this and decide again.
     Look(Look),
-    /// Do this.
+    /// Execute this step.
     Do(Step),
-    /// It does not go on now.
+    /// Setup is blocked.
     Hold(Reason),
-    /// No root token stands since then, and something else is still to be done: remember that and
-    /// decide again.
+    /// The root token was revoked at this time, but part of the setup is out of date. Record that and decide again.
     MakeUp(Timestamp),
-    /// Nothing is to be done; no root token stands since then.
+    /// Setup has been complete since this time.
     Established(Timestamp),
 }
 
-/// Something that was not looked at yet.
+/// A fact that has not been observed yet.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Look {
-    /// What stands in the cluster.
+    /// The marker in the cluster.
     Marker,
-    /// How the first root token is.
+    /// The state of the initial root token.
     Root,
 }
 
-/// Why it does not go on.
+/// Why setup is blocked.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Reason {
-    /// The server cannot say.
-    #[error("the leader cannot report whether logins are set up: the server {0}")]
+    /// The state of the setup cannot be read.
+    #[error("cannot check whether auth methods are set up: the leader {0}")]
     Unknown(String),
-    /// A step failed; it is tried again.
+    /// A step failed and will be retried.
     #[error("{step}: {why}")]
     Failed {
-        /// Which.
+        /// The step.
         step: Step,
-        /// Why.
+        /// The cause.
         why: String,
     },
 }
 
-/// The next step, or what keeps it back.
+/// Returns the next step, or the reason that setup is blocked.
 pub fn decide(seen: &AccessFacts) -> Decision {
     if let Some(at) = seen.memory.established {
         return Decision::Established(at);
     }
-    // What the mark says is done stays done; what came later is made up for.
+    // In a marked cluster, only the parts that can change are applied again.
     if seen.memory.marked.is_some() {
         return Decision::Do(next(seen, Step::follows_a_mark));
     }
-    // A process that has begun does not ask what stands in the cluster again.
+    // The marker is read only before the first step.
     if seen.memory.done.is_empty() {
         match &seen.marker {
             None => return Decision::Look(Look::Marker),
@@ -181,26 +179,25 @@ pub fn decide(seen: &AccessFacts) -> Decision {
     match &seen.root {
         None => Decision::Look(Look::Root),
         Some(Root::Unknown(why)) => Decision::Hold(Reason::Unknown(why.clone())),
-        // We revoke it only after everything that needs it was proven, but somebody else may have.
-        // So the proofs that need none are made again.
+        // The token may have been revoked externally before verification, so repeat the checks that do not need it.
         Some(Root::Gone) => Decision::Do(self::next(seen, |step| !step.needs_root())),
         Some(Root::Lives) => Decision::Do(next),
     }
 }
 
-/// The first step among these that is not done.
+/// Returns the first pending step that `among` selects.
 fn next(seen: &AccessFacts, among: impl Fn(Step) -> bool) -> Step {
     let wanted = |step: &Step| match step {
         Step::EnableAudit => seen.audit,
         Step::SetAutopilot => seen.raft,
         Step::MountSecret => seen.secret_mount,
-        // Without a mark they were written just now.
+        // In an unmarked cluster, `WriteRoles` has just written them.
         Step::RenewRoles => seen.memory.marked.is_some(),
         Step::AllowServiceAccounts => seen.service_accounts.is_some(),
         _ => true,
     };
     let open = |step: &Step| among(*step) && !seen.memory.done.contains(step);
-    // After the last step the process has only to read what it has written.
+    // If no step is pending, write the marker again.
     Step::ALL.into_iter().filter(wanted).find(open).unwrap_or(Step::Mark)
 }
 

@@ -1,4 +1,4 @@
-//! Doing (I/O, no choices): each function does exactly the step it is named after.
+//! Executes the steps of the access setup. Makes no decisions.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -17,7 +17,7 @@ use super::{Access, Leader, MARKER_PATH, ServiceAccounts};
 use crate::generate_root::{GenerateRootError, Ways, generate_root};
 
 pub(super) const LOGIN: Duration = Duration::from_secs(5);
-/// As it is called where the configuration declares it.
+/// Matches the name of the device that the server configuration declares.
 const AUDIT_DEVICE: &str = "file";
 const SECRET_MOUNT: &str = "secret";
 const CERTIFICATES: &str = "cert";
@@ -30,9 +30,9 @@ pub(super) enum Failure {
     Call(#[from] CallError),
     #[error("{}: the server {error}", identity.as_str())]
     As { identity: Identity, error: CallError },
-    #[error("the first root token is revoked and the administrator cannot log in: the server {0}")]
+    #[error("the initial root token is revoked and the administrator cannot log in: the server {0}")]
     NoWayIn(CallError),
-    #[error("making a root token from the stored shares: {0}")]
+    #[error("cannot generate a root token from the stored shares: {0}")]
     WayBack(#[from] GenerateRootError),
     #[error(
         "cannot write to {path}: {why}. If that mount was replaced or reconfigured, move it away with \
@@ -40,13 +40,13 @@ pub(super) enum Failure {
         path.trim_end_matches('/')
     )]
     UnusableMount { command: &'static str, path: String, why: String },
-    #[error("the record of root tokens: {0}")]
+    #[error("cannot access the record of root tokens: {0}")]
     Record(#[from] std::io::Error),
     #[error("the root token is still accepted after it was revoked")]
     RootLives,
-    #[error("a token made from the stored shares is not a root token")]
+    #[error("the token generated from the stored shares is not a root token")]
     NotRoot,
-    #[error("{0} root tokens are left after revoking all")]
+    #[error("{0} root tokens remain after all were revoked")]
     RootsLeft(usize),
 }
 
@@ -113,7 +113,7 @@ impl Access {
         let token = log_in(client, Identity::Administrator).await.map_err(Failure::NoWayIn)?;
         let administrator = client.with_token(&token);
         let swept = self.sweep_as(administrator).await;
-        // Also when it failed: it is tried again, each time with a token of its own.
+        // Revoke even after a failure, because each retry logs in again.
         administrator.revoke_self().await?;
         swept?;
         self.memory.root_accessor = None;
@@ -121,7 +121,7 @@ impl Access {
     }
 
     async fn sweep_as(&self, administrator: Authorised<'_>) -> Result<(), Failure> {
-        // Nobody has logged in yet where the first root token was revoked just now.
+        // No client can be logging in yet if this process has just revoked the initial root token.
         let new = self.memory.done.contains(&Step::RevokeRoot);
         let being_made = if new { Duration::ZERO } else { BEING_MADE };
         let roots = root_accessors(administrator, being_made).await?;
@@ -134,11 +134,11 @@ impl Access {
                 return Err(Failure::RootsLeft(left));
             }
         }
-        // The list could have been cut short; the accessor of the first one is asked for by name.
+        // The list may be truncated, so look up the initial root token's accessor directly.
         let Some(first) = &self.memory.root_accessor else { return Ok(()) };
         match administrator.look_up_accessor(first).await {
             Ok(Some(_)) => Err(Failure::RootLives),
-            // Others could be looked up.
+            // Other lookups succeeded, so a 403 does not mean missing permissions.
             Ok(None) | Err(CallError::Refused { status: 403, .. }) => Ok(()),
             Err(error) => Err(error.into()),
         }
@@ -177,7 +177,7 @@ async fn enable_audit(root: Authorised<'_>, file: &str) -> Result<(), Failure> {
     Ok(root.enable_audit_file(AUDIT_DEVICE, file).await?)
 }
 
-/// As the administrator: the root token may be gone long since.
+/// Rewrites the roles as the administrator, because the root token may already be revoked.
 async fn renew_roles(leader: Leader<'_>, client_authorities: &str) -> Result<(), Failure> {
     let token = as_identity(leader.administrator, Identity::Administrator).await?;
     let administrator = leader.administrator.with_token(&token);
@@ -186,7 +186,7 @@ async fn renew_roles(leader: Leader<'_>, client_authorities: &str) -> Result<(),
     Ok(written?)
 }
 
-/// The same.
+/// Sets up Kubernetes auth as the administrator, because the root token may already be revoked.
 async fn allow_service_accounts(
     leader: Leader<'_>,
     accounts: &ServiceAccounts,
@@ -194,7 +194,7 @@ async fn allow_service_accounts(
     let token = as_identity(leader.administrator, Identity::Administrator).await?;
     let administrator = leader.administrator.with_token(&token);
     let allowed = allow_as(administrator, accounts).await;
-    // Also when it failed: it is tried again, each time with a token of its own.
+    // Revoke even after a failure, because each retry logs in again.
     administrator.revoke_self().await?;
     allowed
 }
@@ -217,7 +217,7 @@ async fn write_policies(root: Authorised<'_>) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Has both identities log in with certificates of these authorities, PEM, and no others.
+/// Writes the certificate roles of both identities so that they trust only these CAs (PEM).
 ///
 /// # Errors
 /// [`CallError`]; the call can be repeated.
@@ -240,8 +240,8 @@ async fn write_probe(root: Authorised<'_>, now: Timestamp) -> Result<(), Failure
     Ok(root.write_kv(OWN_MOUNT, PROBE_PATH, &fields).await?)
 }
 
-/// Each identity does what it cannot be without: Vaultyard reads the probe and the members, the
-/// administrator lists all tokens, which the sweep needs.
+/// Verifies the essential permissions of each identity: Vaultyard reads the probe and the cluster members, and the
+/// administrator lists token accessors for the sweep.
 async fn prove_logins(leader: Leader<'_>, raft: bool) -> Result<(), Failure> {
     let failed = |identity| move |error| Failure::As { identity, error };
 

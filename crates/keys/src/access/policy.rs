@@ -1,4 +1,4 @@
-//! Who may do what: the policies and roles of a cluster's first minute.
+//! The policies and roles that Vaultyard creates in a new cluster.
 
 use aws_lc_rs::digest::{SHA256, digest};
 use vaultyard_model::access::{Identity, SERVICE_ACCOUNT_MOUNT, ServiceIdentity};
@@ -6,8 +6,8 @@ use vaultyard_vault::{CertificateRole, ServiceAccountRole};
 
 use super::ServiceAccounts;
 
-/// Vaultyard: watches raft, takes members out, reads and writes its own mount, and sees whether root
-/// tokens live. It cannot read anybody's secrets.
+/// Vaultyard's policy: read the raft configuration, remove peers, read and write its own mount, and look for root
+/// tokens. It cannot read users' secrets.
 const VAULTYARD: &str = r#"
 path "sys/storage/raft/configuration"   { capabilities = ["read"] }
 path "sys/storage/raft/remove-peer"     { capabilities = ["update"] }
@@ -20,12 +20,12 @@ path "auth/token/lookup-self"           { capabilities = ["read"] }
 path "auth/token/revoke-self"           { capabilities = ["update"] }
 "#;
 
-/// The administrator: everything, for an hour at a time, by a certificate that can be revoked.
+/// The administrator's policy: full access. Tokens last an hour and require a revocable certificate.
 const ADMINISTRATOR: &str = r#"
 path "*" { capabilities = ["create", "read", "update", "patch", "delete", "list", "sudo"] }
 "#;
 
-/// Who logs in to see that logging in works.
+/// The policy of the account that logs in only to test the auth method.
 const TOKEN_REVIEWER: &str = r#"
 path "auth/token/revoke-self" { capabilities = ["update"] }
 "#;
@@ -36,7 +36,7 @@ const TOKEN_REVIEWER_NAME: &str = "vaultyard-token-reviewer";
 const MINUTE: u64 = 60;
 const HOUR: u64 = 60 * MINUTE;
 
-/// The policy of an identity, in the server's own language.
+/// Returns the policy of an identity, as HCL.
 pub fn policy(identity: Identity) -> &'static str {
     match identity {
         Identity::Vaultyard => VAULTYARD,
@@ -44,7 +44,7 @@ pub fn policy(identity: Identity) -> &'static str {
     }
 }
 
-/// The role of an identity: bound to its authority and to its name.
+/// Returns the certificate role of an identity, bound to the client CAs and the identity's common name.
 pub fn role(identity: Identity, client_authorities: &str) -> CertificateRole {
     let name = identity.as_str().to_owned();
     let (ttl, max_ttl, default_policy) = match identity {
@@ -62,8 +62,8 @@ pub fn role(identity: Identity, client_authorities: &str) -> CertificateRole {
     }
 }
 
-/// The policies that only service accounts have: name and text. The administrator has that of his
-/// certificate.
+/// Returns the name and text of each policy that only service accounts use. The administrator's account shares the
+/// policy of the administrator's certificate.
 pub fn service_policies(accounts: &ServiceAccounts) -> Vec<(&'static str, &'static str)> {
     let policy = |identity: &ServiceIdentity| match identity {
         ServiceIdentity::Administrator => None,
@@ -72,8 +72,7 @@ pub fn service_policies(accounts: &ServiceAccounts) -> Vec<(&'static str, &'stat
     accounts.names.keys().filter_map(policy).collect()
 }
 
-/// The roles of service accounts: each bound to one account of one namespace, and to tokens that
-/// are meant for this cluster.
+/// Returns the Kubernetes auth roles. Each is bound to one service account, one namespace and this cluster's audience.
 pub fn service_roles(accounts: &ServiceAccounts) -> Vec<ServiceAccountRole> {
     let role = |(identity, account): (&ServiceIdentity, &String)| {
         let (policy, ttl, default_policy) = match identity {
@@ -94,14 +93,13 @@ pub fn service_roles(accounts: &ServiceAccounts) -> Vec<ServiceAccountRole> {
     accounts.names.iter().map(role).collect()
 }
 
-/// A text that is another one whenever anything differs that is set up for service accounts, so
-/// that a cluster that was set up before gets what came later.
+/// Returns a fingerprint of the service account setup, used to detect that an existing cluster needs an update.
 pub fn service_fingerprint(accounts: &ServiceAccounts) -> String {
     let all = (SERVICE_ACCOUNT_MOUNT, service_policies(accounts), service_roles(accounts));
     fingerprint(&format!("{all:?}"))
 }
 
-/// The same of any text.
+/// Returns the SHA-256 digest of `text` in hexadecimal.
 pub fn fingerprint(text: &str) -> String {
     let digest = digest(&SHA256, text.as_bytes());
     digest.as_ref().iter().map(|byte| format!("{byte:02x}")).collect()

@@ -1,4 +1,4 @@
-//! Detects and restores what Vaultyard's own logins need after a user has deleted or changed it.
+//! Detects and repairs deleted or changed auth methods, roles, policies and mounts that Vaultyard needs.
 
 use std::time::Duration;
 
@@ -51,9 +51,9 @@ pub enum Missing {
     Probe,
 }
 
-/// Why the logins were not restored.
+/// Why the repair failed.
 #[derive(Debug, thiserror::Error)]
-#[error("cannot restore Vaultyard's logins: {0}")]
+#[error("cannot restore Vaultyard's auth methods and policies: {0}")]
 pub struct RepairError(String);
 
 /// Logs in as both identities and returns the first thing that is missing.

@@ -1,19 +1,18 @@
-//! Which tokens may do everything.
+//! Finds root tokens.
 
 use std::time::Duration;
 
 use vaultyard_model::port::server::CallError;
 use vaultyard_vault::Authorised;
 
-/// A token is made in several writes, of which the last one is its lease. This is longer than they
-/// take together.
+/// An upper bound on the time to create a token, which takes several writes. The lease is written last.
 pub const BEING_MADE: Duration = Duration::from_secs(5);
 
-/// The accessors of all tokens with the policy `root`. Every token of the cluster is looked up, so
-/// this is for rare use. A token that ends in between is none.
+/// Returns the accessors of all tokens with the `root` policy. This looks up every token in the cluster, so use it
+/// rarely. Tokens that expire in the meantime are skipped.
 ///
-/// A server revokes a token that is looked up before its lease is stored. So there must be
-/// `BEING_MADE` between the list and the lookups wherever others can log in.
+/// The server revokes a token that is looked up before its lease is stored. If other clients can log in, pass
+/// `BEING_MADE` as the delay between the list and the lookups.
 ///
 /// # Errors
 /// [`CallError`].
@@ -26,7 +25,7 @@ pub async fn root_accessors(
     roots_of(authorised, all).await
 }
 
-/// Those of tokens with the policy `root` among these.
+/// Returns those of `accessors` that belong to tokens with the `root` policy.
 ///
 /// # Errors
 /// [`CallError`].
@@ -38,7 +37,7 @@ pub async fn living_roots(
     roots_of(authorised, accessors).await
 }
 
-/// The token that asks must be among them.
+/// Filters `accessors`, which must include that of the calling token.
 async fn roots_of(
     authorised: Authorised<'_>,
     accessors: Vec<String>,
@@ -51,12 +50,11 @@ async fn roots_of(
     roots_among(found)
 }
 
-/// What was found about a token: whether it is a root token, if there is such a token.
+/// The result of a lookup: whether the token is a root token, or `None` if it does not exist.
 type Found = Result<Option<bool>, CallError>;
 
-/// A server that is killed while it makes or ends a token may keep its accessor for ever, and
-/// answers 403 when that is looked up. This is no want of rights as long as another can be looked
-/// up: the token that asks is one of them.
+/// Selects the root tokens. A server killed while creating or revoking a token can leave an orphaned accessor, whose
+/// lookup returns 403. A 403 is therefore ignored if any other lookup succeeded, such as that of the calling token.
 fn roots_among(found: Vec<(String, Found)>) -> Result<Vec<String>, CallError> {
     let allowed = found.iter().any(|(_, token)| matches!(token, Ok(Some(_))));
     let mut roots = Vec::new();

@@ -1,44 +1,43 @@
-//! The steps of setting up access, in order: first what people wait for, then what only Vaultyard
-//! needs, then the proofs. Each has a name, which is also its fault point.
+//! The steps of the access setup, in order: those that users wait for, those that only Vaultyard needs, then
+//! verification. Each step's name is also its fault point.
 
-/// One thing to do. It can be repeated.
+/// An idempotent setup step.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Step {
     /// Enable an audit device, where the configuration cannot declare one.
     EnableAudit,
-    /// Enable the login by client certificate.
+    /// Enable the `cert` auth method.
     EnableLogin,
     /// Write the policies.
     WritePolicies,
-    /// Write the roles of the login.
+    /// Write the roles of the `cert` auth method.
     WriteRoles,
     /// Mount `secret/`.
     MountSecret,
-    /// Mount Vaultyard's own secrets.
+    /// Mount Vaultyard's own KV engine.
     MountOwn,
-    /// Write the secret that the probe of life reads.
+    /// Write the secret that the liveness probe reads.
     WriteProbe,
-    /// Let servers that join vote soon.
+    /// Shorten the time until a new server becomes a voter.
     SetAutopilot,
-    /// Log in as everybody who has a role, and do what each must be able to do.
+    /// Log in as each identity and verify its essential permissions.
     ProveLogins,
-    /// Make a root token from the stored shares over the unix socket, use it, and revoke it.
+    /// Generate a root token from the stored shares over the Unix socket, use it, and revoke it.
     ProveWayBack,
-    /// Revoke the first root token, and see that it is refused.
+    /// Revoke the initial root token and verify that it is rejected.
     RevokeRoot,
-    /// Look up every accessor, revoke what has the policy `root`, and see that none is left.
+    /// Look up every accessor, revoke all root tokens, and verify that none remains.
     Sweep,
-    /// Write the roles again in a cluster that was marked before: the authorities of client certificates are others now.
+    /// Rewrite the roles in a marked cluster, because the client CAs may have changed.
     RenewRoles,
-    /// Let service accounts of Kubernetes log in: the method, its policies and its roles. Only where
-    /// the cluster runs there.
+    /// Set up the Kubernetes auth method with its policies and roles. Only on Kubernetes.
     AllowServiceAccounts,
-    /// Write into the cluster that all is done.
+    /// Write the marker that records completion.
     Mark,
 }
 
 impl Step {
-    /// All of them, in order.
+    /// All steps, in order.
     pub const ALL: [Self; 15] = [
         Self::EnableAudit,
         Self::EnableLogin,
@@ -57,7 +56,7 @@ impl Step {
         Self::Mark,
     ];
 
-    /// Its name.
+    /// Returns the step's name.
     pub fn name(self) -> &'static str {
         match self {
             Self::EnableAudit => "enable-audit",
@@ -78,14 +77,13 @@ impl Step {
         }
     }
 
-    /// Whether it is done with the first root token; the others use the new logins.
+    /// Returns whether the step uses the initial root token. Other steps use the new auth methods.
     pub fn needs_root(self) -> bool {
         let others = [Self::ProveLogins, Self::ProveWayBack, Self::Sweep];
         !others.contains(&self) && !self.follows_a_mark()
     }
 
-    /// Whether it is done also in a cluster that was marked before: what it sets up may have changed
-    /// since.
+    /// Returns whether the step also runs in a marked cluster, because its desired state can change.
     pub fn follows_a_mark(self) -> bool {
         matches!(self, Self::RenewRoles | Self::AllowServiceAccounts | Self::Mark)
     }

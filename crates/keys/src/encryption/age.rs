@@ -1,4 +1,4 @@
-//! A key encryption whose keys are recipients of age, of which one is kept where Vaultyard runs.
+//! Key encryption to age recipients. The identity of one recipient is stored where Vaultyard runs.
 
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
@@ -15,37 +15,36 @@ use zeroize::Zeroizing;
 use super::file::{FileError, read_private};
 use crate::text::hex;
 
-/// What all names of keys begin with.
+/// The prefix of all key IDs.
 const KIND: &str = "age/";
 /// SHA-256.
 const DIGEST: usize = 32;
-/// A data key and a digest fit, so that neither is moved in memory.
+/// Room for a data key and a digest, so that the buffer is never reallocated.
 const ROOM: usize = 256;
 
-/// Encrypts data keys to recipients of age. The format has no place for what is only authenticated, so
-/// a digest of that is encrypted with the key, and compared when it comes back.
+/// Encrypts data keys to age recipients. The age format has no associated data, so a digest of that data is encrypted
+/// with the key and checked after decryption.
 pub struct AgeEncryption {
     recipients: Vec<x25519::Recipient>,
     key_id: String,
     identity_file: PathBuf,
 }
 
-/// Why there is no encryption.
+/// Why age encryption cannot be set up.
 #[derive(Debug, thiserror::Error)]
 pub enum AgeError {
-    /// Not a key of age.
-    #[error("{recipient} is not a public key of age that can be used here: {why}")]
+    /// A recipient is invalid.
+    #[error("{recipient} is not a supported age public key: {why}")]
     Recipient {
-        /// What was given.
+        /// The recipient as given.
         recipient: String,
-        /// What is wrong with it.
+        /// The cause.
         why: String,
     },
 }
 
 impl AgeEncryption {
-    /// Encrypts to all `recipients`; decrypts with the identity in the file, which is read for each
-    /// use.
+    /// Creates a backend that encrypts to all `recipients` and decrypts with `identity_file`, read on each use.
     ///
     /// # Errors
     /// [`AgeError`].
@@ -67,7 +66,7 @@ impl AgeEncryption {
     }
 }
 
-/// What the encrypted text is bound to: under which name, and beside what.
+/// Returns a digest that binds the ciphertext to its key ID and context.
 fn binding(key_id: &str, context: &[u8]) -> Vec<u8> {
     let length = (key_id.len() as u64).to_be_bytes();
     digest(&SHA256, &[&length, key_id.as_bytes(), context].concat()).as_ref().to_vec()
@@ -78,12 +77,12 @@ fn failed(error: FileError) -> CustodyError {
     if error.passes() { CustodyError::Retryable(text) } else { CustodyError::Fatal(text) }
 }
 
-/// The identities in a file of age: one a line, among comments.
+/// Reads an age identity file: one identity per line, ignoring comments.
 fn identities(path: &Path) -> Result<Vec<x25519::Identity>, CustodyError> {
     let bytes = read_private(path).map_err(failed)?;
     let none = || {
         CustodyError::Fatal(format!(
-            "{} does not hold an identity of age (a line AGE-SECRET-KEY-1..., as `age-keygen` writes it)",
+            "{} does not contain an age identity (a line AGE-SECRET-KEY-1..., as written by `age-keygen`)",
             path.display()
         ))
     };
@@ -98,7 +97,7 @@ fn identities(path: &Path) -> Result<Vec<x25519::Identity>, CustodyError> {
 impl KeyEncryption for AgeEncryption {
     fn describe(&self) -> Custody {
         let (count, file) = (self.recipients.len(), self.identity_file.display());
-        let location = format!("age (recipients: {count}), opened with the file {file}");
+        let location = format!("age (recipients: {count}), identity file {file}");
         Custody { location, key_beside_data: false }
     }
 
@@ -107,7 +106,7 @@ impl KeyEncryption for AgeEncryption {
         plain.extend_from_slice(key.expose());
         plain.extend_from_slice(&binding(&self.key_id, context));
         let refused = |why: &dyn std::fmt::Display| {
-            CustodyError::Fatal(format!("age cannot encrypt a data key: {why}"))
+            CustodyError::Fatal(format!("cannot encrypt a data key with age: {why}"))
         };
         let recipients = self.recipients.iter().map(|recipient| recipient as &dyn Recipient);
         let encryptor = Encryptor::with_recipients(recipients).map_err(|why| refused(&why))?;
@@ -121,8 +120,8 @@ impl KeyEncryption for AgeEncryption {
     async fn unwrap_key(&self, key: &WrappedKey, context: &[u8]) -> Result<Secret, CustodyError> {
         if !key.key_id.starts_with(KIND) {
             return Err(CustodyError::Fatal(format!(
-                "it was encrypted under the key {}, which is none of age; put the right \
-                 spec.keys.encryption back",
+                "it was encrypted with the key {}, which is not an age key; restore the previous \
+                 spec.keys.encryption",
                 key.key_id
             )));
         }
@@ -142,10 +141,10 @@ fn decrypt(file: &Path, wrapped: &[u8]) -> Result<Zeroizing<Vec<u8>>, CustodyErr
     let identities = identities(file)?;
     let refused = |why: DecryptError| match why {
         DecryptError::NoMatchingKeys => CustodyError::Fatal(format!(
-            "the identity in {} is none of the recipients it was encrypted to; put the right one back",
+            "the identity in {} matches none of the recipients it was encrypted to; restore the correct identity file",
             file.display()
         )),
-        why => CustodyError::Fatal(format!("age cannot decrypt the data key: {why}")),
+        why => CustodyError::Fatal(format!("age reports: {why}")),
     };
     let decryptor = Decryptor::new(wrapped).map_err(refused)?;
     let identities = identities.iter().map(|identity| identity as &dyn Identity);
@@ -234,6 +233,6 @@ mod tests {
         fs::write(&file, "AGE-SECRET-KEY-1NONSENSE\n").unwrap();
         fs::set_permissions(&file, fs::Permissions::from_mode(0o600)).unwrap();
         let text = said().await.to_string();
-        assert!(text.contains("does not hold an identity") && !text.contains("NONSENSE"), "{text}");
+        assert!(text.contains("does not contain an age identity") && !text.contains("NONSENSE"), "{text}");
     }
 }

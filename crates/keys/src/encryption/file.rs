@@ -1,4 +1,4 @@
-//! Secrets that somebody else puts into files.
+//! Reads secrets from externally managed files.
 
 use std::io;
 use std::os::unix::fs::PermissionsExt;
@@ -6,19 +6,19 @@ use std::path::{Path, PathBuf};
 
 use zeroize::Zeroizing;
 
-/// Why a file gives no secret.
+/// Why a secret file cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum FileError {
-    /// It cannot be read.
+    /// The file cannot be read.
     #[error("{}: {error}", path.display())]
     File {
         /// The file.
         path: PathBuf,
-        /// Why.
+        /// The cause.
         error: io::Error,
     },
-    /// Everybody may read it.
-    #[error("everybody on this machine may read {} (mode {mode:03o}); if nobody has, run `chmod o-rwx` on it", path.display())]
+    /// The file is world-readable.
+    #[error("{} is world-readable (mode {mode:03o}); if the secret has not leaked, run `chmod o-rwx` on it", path.display())]
     Open {
         /// The file.
         path: PathBuf,
@@ -28,19 +28,19 @@ pub enum FileError {
 }
 
 impl FileError {
-    /// Whether the file may be there soon: it is just being replaced.
+    /// Returns whether the error may be transient, as when the file is being replaced.
     pub(crate) fn passes(&self) -> bool {
         matches!(self, Self::File { error, .. } if error.kind() == io::ErrorKind::NotFound)
     }
 }
 
-/// Reads a file that the world may read: a short-lived token, as Kubernetes writes them.
+/// Reads a file that may be world-readable, such as a short-lived Kubernetes token.
 pub(crate) fn read(path: &Path) -> Result<Zeroizing<Vec<u8>>, FileError> {
     let read = std::fs::read(path).map(Zeroizing::new);
     read.map_err(|error| FileError::File { path: path.to_owned(), error })
 }
 
-/// Reads a file that the world may not read. A group may: pods have their secrets that way.
+/// Reads a file that must not be world-readable. Group access is allowed, because pods mount Secrets that way.
 ///
 /// # Errors
 /// [`FileError`]

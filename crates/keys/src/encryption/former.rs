@@ -1,4 +1,4 @@
-//! An encryption that came in place of another one, which goes on opening what it has encrypted.
+//! Migration between key encryption backends: the former backend still decrypts what it encrypted.
 
 use std::sync::Arc;
 
@@ -6,11 +6,11 @@ use async_trait::async_trait;
 use vaultyard_model::Secret;
 use vaultyard_model::port::custody::{Custody, CustodyError, KeyEncryption, WrappedKey};
 
-/// Encrypts by the current one, and opens by both.
+/// Encrypts with the current backend and decrypts with either.
 pub struct WithFormer {
-    /// What encrypts.
+    /// The backend that encrypts.
     pub current: Arc<dyn KeyEncryption>,
-    /// What encrypted before.
+    /// The previous backend, used only to decrypt.
     pub former: Arc<dyn KeyEncryption>,
 }
 
@@ -20,7 +20,7 @@ impl KeyEncryption for WithFormer {
         let (current, former) = (self.current.describe(), self.former.describe());
         Custody {
             location: format!("{}, formerly {}", current.location, former.location),
-            // What was kept before is still there, and opens the same servers.
+            // Keys encrypted by the former backend remain in the store and unseal the same servers.
             key_beside_data: current.key_beside_data || former.key_beside_data,
         }
     }
@@ -38,10 +38,10 @@ impl KeyEncryption for WithFormer {
             Ok(opened) => return Ok(opened),
             Err(former) => former,
         };
-        // The one that is away for a while may be the one that opens it.
+        // A backend that is temporarily unavailable may hold the right key.
         Err(match (current, former) {
             (CustodyError::Fatal(current), CustodyError::Fatal(former)) => {
-                CustodyError::Fatal(format!("{current}; by what encrypted before: {former}"))
+                CustodyError::Fatal(format!("{current}; with spec.keys.formerEncryption: {former}"))
             }
             (passing @ CustodyError::Retryable(_), _) | (_, passing) => passing,
         })

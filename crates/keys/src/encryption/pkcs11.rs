@@ -1,4 +1,4 @@
-//! A key encryption that is an AES key in a hardware security module.
+//! Key encryption with an AES key in a hardware security module (PKCS#11).
 
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -22,16 +22,16 @@ use vaultyard_model::port::custody::{Custody, CustodyError, KeyEncryption, Wrapp
 use super::file::read_private;
 use crate::text::hex;
 
-/// What AES-GCM is meant to be used with, in bytes and bits.
+/// The recommended AES-GCM nonce length in bytes, and tag length in bits.
 const NONCE: usize = 12;
 const TAG_BITS: u64 = 128;
-/// Where a module writes a nonce of its own.
+/// The placeholder that a module overwrites with its own nonce.
 const UNSAID: [u8; NONCE] = [0; NONCE];
 
-/// Where a key is.
+/// The location of a key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ModuleKey {
-    /// The library that speaks to the module.
+    /// The PKCS#11 library.
     pub module: PathBuf,
     /// The label of the token.
     pub token: Label,
@@ -50,38 +50,37 @@ pub struct Pkcs11Encryption {
 struct Module {
     place: ModuleKey,
     library: Pkcs11,
-    /// One call at a time: a module has one login for the whole program. Kept with it is a digest of
-    /// the PIN that the module refused, which is never shown to it again: the third wrong one in a row
-    /// locks a token.
+    /// Serialises calls, because a PKCS#11 login is process-wide. Holds a digest of the PIN that the module rejected,
+    /// which is not retried: three wrong PINs in a row lock a token.
     refused_pin: Mutex<Option<Vec<u8>>>,
 }
 
-/// Why there is no encryption.
+/// Why the module cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum ModuleError {
     /// The library cannot be loaded.
     #[error(
-        "the module {} cannot be loaded: {why}; it must be a library of PKCS#11 for this machine, and \
-         a program without shared libraries, as in our image, loads none", path.display()
+        "cannot load the module {}: {why}; it must be a PKCS#11 library for this platform, and a \
+         statically linked binary, such as the one in Vaultyard's image, cannot load libraries", path.display()
     )]
     Load {
         /// The library.
         path: PathBuf,
-        /// Why.
+        /// The cause.
         why: Error,
     },
-    /// It cannot be made ready.
-    #[error("the module {} cannot be used: {why}", path.display())]
+    /// The library cannot be initialised.
+    #[error("cannot initialise the module {}: {why}", path.display())]
     Initialise {
         /// The library.
         path: PathBuf,
-        /// Why.
+        /// The cause.
         why: Error,
     },
 }
 
 impl Pkcs11Encryption {
-    /// Loads the module's library. Token and key are looked for at each use.
+    /// Loads the module's library. The token and the key are looked up on each use.
     ///
     /// # Errors
     /// [`ModuleError`].
@@ -108,14 +107,14 @@ impl Pkcs11Encryption {
 }
 
 impl Module {
-    /// Runs `work` in a session of the token's user, with every key of the label and its name.
+    /// Runs `work` in a user session, passing the handle and ID of every key with the configured label.
     fn with_keys<T>(
         &self,
         work: impl FnOnce(&Session, Vec<(ObjectHandle, String)>) -> Result<T, CustodyError>,
     ) -> Result<T, CustodyError> {
         let mut refused_pin = self.refused_pin.lock().unwrap_or_else(PoisonError::into_inner);
         let slot = self.slot()?;
-        // Nothing is written, but AWS CloudHSM opens no others.
+        // Nothing is written, but AWS CloudHSM supports only read-write sessions.
         let session = self.library.open_rw_session(slot);
         let session = session.map_err(|why| self.failed("open a session", &why))?;
         self.log_in(&session, &mut refused_pin)?;
@@ -125,7 +124,7 @@ impl Module {
 
     fn slot(&self) -> Result<Slot, CustodyError> {
         let wanted = self.place.token.as_str();
-        let act = "look for its token";
+        let act = "look up its token";
         let slots = self.library.get_slots_with_token().map_err(|why| self.failed(act, &why))?;
         let mut found = Vec::new();
         for slot in slots {
@@ -137,12 +136,12 @@ impl Module {
         match found.as_slice() {
             [slot] => Ok(*slot),
             [] => Err(CustodyError::Retryable(format!(
-                "{} shows no token with the label {wanted:?}; is the module connected, and is \
-                 spec.keys.encryption.pkcs11.tokenLabel right?",
+                "{} has no token with the label {wanted:?}; check that the module is connected and that \
+                 spec.keys.encryption.pkcs11.tokenLabel is correct",
                 self.place.module.display()
             ))),
             several => Err(CustodyError::Fatal(format!(
-                "{} shows {} tokens with the label {wanted:?}; give each its own label",
+                "{} has {} tokens with the label {wanted:?}; give each its own label",
                 self.place.module.display(),
                 several.len()
             ))),
@@ -155,13 +154,13 @@ impl Module {
             let text = format!("spec.keys.encryption.pkcs11.pinFile: {error}");
             if error.passes() { CustodyError::Retryable(text) } else { CustodyError::Fatal(text) }
         })?;
-        let no_text = |_| CustodyError::Fatal(format!("{file} does not hold a PIN"));
+        let no_text = |_| CustodyError::Fatal(format!("{file} does not contain a PIN"));
         let pin = std::str::from_utf8(bytes.trim_ascii()).map_err(no_text)?;
         let fingerprint = digest(&SHA256, pin.as_bytes()).as_ref().to_vec();
         let wrong = || {
             CustodyError::Fatal(format!(
-                "the token {} refuses the PIN in {file}; it is not tried again, so that the token is \
-                 not locked: write the right one",
+                "the token {} refuses the PIN in {file}; write the correct PIN to that file. A rejected \
+                 PIN is not retried, to avoid locking the token",
                 self.place.token
             ))
         };
@@ -185,7 +184,7 @@ impl Module {
     }
 
     fn keys(&self, session: &Session) -> Result<Vec<(ObjectHandle, String)>, CustodyError> {
-        let act = "look for the key";
+        let act = "look up the key";
         let wanted = [
             Attribute::Class(ObjectClass::SECRET_KEY),
             Attribute::KeyType(KeyType::AES),
@@ -211,11 +210,10 @@ impl Module {
         if passes(why) { CustodyError::Retryable(text) } else { CustodyError::Fatal(text) }
     }
 
-    /// What was encrypted is thrown away: two keys under one nonce give each other away.
+    /// Returns the error for an unknown nonce. The ciphertext is discarded, because nonce reuse would expose data keys.
     fn without_nonce(&self) -> CustodyError {
         CustodyError::Fatal(format!(
-            "the module {} takes no nonce and tells none of its own, so that nothing can be encrypted safely; use \
-             another module",
+            "cannot encrypt safely: the module {} neither accepts a nonce nor returns its own; use another module",
             self.place.module.display()
         ))
     }
@@ -230,18 +228,18 @@ impl Module {
             let [(handle, key_id)] = keys.as_slice() else {
                 let ModuleKey { token, key, .. } = &self.place;
                 return Err(CustodyError::Fatal(format!(
-                    "the token {token} shows {} AES keys with the label {key}, and one is needed",
+                    "the token {token} has {} AES keys with the label {key}; exactly one is required",
                     keys.len()
                 )));
             };
-            // Some modules make their own nonce, and write it over the one that they are given.
+            // Some modules generate their own nonce and overwrite the one passed in.
             let seal = |nonce: &mut [u8; NONCE]| {
                 let gcm = GcmParams::new(nonce, context, TAG_BITS.into())?;
                 session.encrypt(&Mechanism::AesGcm(gcm), *handle, key.expose())
             };
             let mut sealed = seal(&mut nonce);
             if sealed.as_ref().is_err_and(|why| !passes(why)) {
-                // Of these, AWS CloudHSM takes nothing but zeros in its place
+                // AWS CloudHSM does so, and requires the nonce passed in to be all zeros
                 // (<https://docs.aws.amazon.com/cloudhsm/latest/userguide/pkcs11-mechanisms.html>).
                 let mut own = UNSAID;
                 if let Ok(bytes) = seal(&mut own) {
@@ -263,8 +261,8 @@ impl Module {
             let Some((handle, _)) = named else {
                 let ModuleKey { token, key, .. } = &self.place;
                 return Err(CustodyError::Fatal(format!(
-                    "it was encrypted under {}, and the token {token} has no such key with the label \
-                     {key}; put the right one back",
+                    "it was encrypted with {}, but the token {token} has no such key with the label \
+                     {key}; restore the correct key",
                     wrapped.key_id
                 )));
             };
@@ -279,7 +277,7 @@ impl Module {
     }
 }
 
-/// Whether it may be otherwise later.
+/// Returns whether the error may be transient.
 fn passes(why: &Error) -> bool {
     matches!(
         why,

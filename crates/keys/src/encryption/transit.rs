@@ -1,4 +1,4 @@
-//! A key encryption that is a key in the transit engine of another cluster.
+//! Key encryption with a key in another cluster's transit secrets engine.
 
 use std::future::Future;
 use std::path::{Path, PathBuf};
@@ -26,7 +26,7 @@ use super::file::{FileError, read};
 /// A login writes a token, so it may have to wait for the disk.
 const LOGIN: Duration = Duration::from_secs(10);
 
-/// A key in a transit engine. It must be of a kind that takes associated data.
+/// A key in a transit engine. Its type must support associated data.
 pub struct TransitEncryption {
     client: Client,
     transit: Transit,
@@ -39,30 +39,30 @@ struct TransitToken {
     until: Instant,
 }
 
-/// Why there is no encryption.
+/// Why transit encryption cannot be set up.
 #[derive(Debug, thiserror::Error)]
 pub enum TransitError {
-    /// The file with the authority cannot be read.
+    /// The CA file cannot be read.
     #[error("spec.keys.encryption.transit.caCert: {0}")]
     File(#[from] FileError),
-    /// It holds no certificate.
-    #[error("spec.keys.encryption.transit.caCert: {} holds no certificate in PEM", path.display())]
+    /// The CA file contains no certificate.
+    #[error("spec.keys.encryption.transit.caCert: {} contains no PEM certificate", path.display())]
     NoCertificate {
         /// The file.
         path: PathBuf,
     },
-    /// The platform's authorities cannot be used, or no name can be verified.
-    #[error("no TLS to {address}: {why}")]
+    /// The address is not HTTPS, its host name is invalid, or the system trust store cannot be used.
+    #[error("cannot set up TLS to {address}: {why}")]
     Tls {
-        /// Where to.
+        /// The address of the other cluster.
         address: String,
-        /// Why.
+        /// The cause.
         why: String,
     },
 }
 
 impl TransitEncryption {
-    /// A client of the other cluster. Nothing is sent yet.
+    /// Creates a client for the other cluster without connecting.
     ///
     /// # Errors
     /// [`TransitError`].
@@ -70,7 +70,7 @@ impl TransitEncryption {
         let address = transit.address.address();
         let no_tls = |why: String| TransitError::Tls { address: transit.address.to_string(), why };
         if !transit.address.tls() {
-            return Err(no_tls("it is http, and data keys go there: write https".to_owned()));
+            return Err(no_tls("data keys must not be sent over http; use https".to_owned()));
         }
         let tls_name = match &address.host {
             Host::Ip(ip) => ServerName::from(*ip),
@@ -90,7 +90,7 @@ impl TransitEncryption {
         Ok(Self { client, transit, held: Mutex::default() })
     }
 
-    /// The token, and whether it comes from a login of some time ago.
+    /// Returns a token, and whether it is cached from an earlier login.
     async fn token(&self) -> Result<(Arc<Secret>, bool), CustodyError> {
         let (mount, role, token_file) = match &self.transit.login {
             TransitLogin::TokenFile(file) => return Ok((Arc::new(from_file(file)?), false)),
@@ -105,18 +105,18 @@ impl TransitEncryption {
             self.client.log_in_as_service_account(mount.as_str(), role.as_str(), &jwt, LOGIN);
         let login = login.await.map_err(|error| {
             let act = format!("log in as {role} at auth/{mount}");
-            let needs = "the role must accept this account: spec.keys.encryption.transit.auth";
+            let needs = "the role in spec.keys.encryption.transit.auth must accept this service account";
             self.failed(&act, &error, needs)
         })?;
         let Login { token, lease } = login;
         let token = Arc::new(token);
-        // Half of its life: enough of the rest for every call that has begun.
+        // Cache for half the TTL, which leaves enough time for calls in progress.
         let until = Instant::now() + lease / 2;
         *held = Some(TransitToken { token: token.clone(), until });
         Ok((token, false))
     }
 
-    /// Runs a call; once more with a new token when an older one is not accepted any more.
+    /// Runs a call, and retries it with a new token if the cached token is rejected.
     async fn run<T, F>(&self, act: &str, call: impl Fn(Arc<Secret>) -> F) -> Result<T, CustodyError>
     where
         F: Future<Output = Result<T, CallError>>,
@@ -132,16 +132,16 @@ impl TransitEncryption {
         };
         let Transit { mount, key, .. } = &self.transit;
         let needs = format!(
-            "the bytes must be unchanged, and the token needs update on {mount}/encrypt/{key} and \
+            "the ciphertext must be unmodified, and the token needs the update capability on {mount}/encrypt/{key} and \
              {mount}/decrypt/{key}"
         );
         result.map_err(|error| self.failed(act, &error, &needs))
     }
 
-    /// A call that was not done. `needs` says what must be so for it to work.
+    /// Converts a failed call into an error. `needs` states what the call requires.
     fn failed(&self, act: &str, error: &CallError, needs: &str) -> CustodyError {
         let address = &self.transit.address;
-        let text = format!("the transit engine at {address} cannot {act}: it {error}");
+        let text = format!("cannot {act}: the transit engine at {address} {error}");
         match error {
             CallError::Unreachable(_) | CallError::NoAnswer(_) => CustodyError::Retryable(text),
             // Sealed or without a leader, throttled, not yet replicated.
@@ -152,7 +152,7 @@ impl TransitEncryption {
         }
     }
 
-    /// The name of one version of the key.
+    /// Returns the ID of one version of the key.
     fn key_id(&self, version: &str) -> String {
         format!("{}{version}", self.key_prefix())
     }
@@ -173,16 +173,16 @@ fn authorities(path: &Path) -> Result<RootCertStore, TransitError> {
     if roots.is_empty() { Err(none()) } else { Ok(roots) }
 }
 
-/// A token, without the line's end that people and programs put behind it.
+/// Reads a token from a file, trimming whitespace such as a trailing newline.
 fn from_file(path: &Path) -> Result<Secret, CustodyError> {
     let bytes = read(path).map_err(|error| {
-        let text = format!("the token for the transit engine: {error}");
+        let text = format!("cannot read the token for the transit engine: {error}");
         if error.passes() { CustodyError::Retryable(text) } else { CustodyError::Fatal(text) }
     })?;
     Ok(Secret::new(bytes.trim_ascii().to_vec()))
 }
 
-/// What the server gives, `vault:v1:BASE64`, as the version and the bytes.
+/// Splits `vault:v1:BASE64` into the key version and the bytes.
 fn split(cipher: &str) -> Option<(&str, Vec<u8>)> {
     let (version, text) = cipher.strip_prefix("vault:v")?.split_once(':')?;
     Some((version, STANDARD.decode(text).ok()?))
@@ -203,8 +203,8 @@ impl KeyEncryption for TransitEncryption {
             self.client.with_token(&token).transit_encrypt(mount, name, key, context).await
         });
         let cipher = encrypted.await?;
-        let odd = || CallError::Malformed("the cipher text is not vault:v1:BASE64".to_owned());
-        let needs = "find out what answers there";
+        let odd = || CallError::Malformed("the ciphertext is not vault:v1:BASE64".to_owned());
+        let needs = "check spec.keys.encryption.transit.address";
         let (version, bytes) = split(&cipher).ok_or_else(|| self.failed(&act, &odd(), needs))?;
         Ok(WrappedKey { key_id: self.key_id(version), bytes })
     }
@@ -215,8 +215,8 @@ impl KeyEncryption for TransitEncryption {
         let version = version.filter(|text| text.chars().all(|c| c.is_ascii_digit()));
         let Some(version) = version else {
             return Err(CustodyError::Fatal(format!(
-                "it was encrypted under {}, and spec.keys.encryption.transit names {mount}/{name}; put \
-                 the right one back",
+                "it was encrypted with {}, but spec.keys.encryption.transit specifies {mount}/{name}; \
+                 restore the previous setting",
                 key.key_id
             )));
         };

@@ -47,7 +47,7 @@ fn the_envelope_of_another_cluster_or_attempt_is_refused() {
     let bytes = sealed(&FakeEncryption::default());
     assert!(matches!(opened(&bytes, "other", 2), Err(OpenError::OtherCluster { .. })));
     assert!(matches!(opened(&bytes, "vault", 3), Err(OpenError::OtherAttempt { .. })));
-    // Somebody who also changes the header gets no further.
+    // Changing the header to match does not help.
     let text = String::from_utf8(bytes).unwrap();
     let forged = text.replace("\"vault\"", "\"other\"");
     assert!(matches!(opened(forged.as_bytes(), "other", 2), Err(OpenError::Custody(_))));

@@ -1,4 +1,4 @@
-//! Which root tokens were made and are not known to be revoked. Accessors only, no token.
+//! The record of generated root tokens that are not known to be revoked. It stores accessors, never tokens.
 
 use std::io;
 use std::path::PathBuf;
@@ -9,29 +9,29 @@ use serde::{Deserialize, Serialize};
 use crate::record::{self, FORMAT};
 use vaultyard_durable::{self as durable, PRIVATE};
 
-/// A small file. Its writers hold the state's lock, or run in the process that holds it.
+/// The record file. Writers must hold the state lock, or run in the process that holds it.
 #[derive(Debug, Clone)]
 pub struct RootRecord {
     path: PathBuf,
 }
 
-/// What may live.
+/// The root tokens that may be valid.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct RootTokens {
-    /// Since when an attempt runs whose end is not known.
+    /// The start of the oldest attempt with an unknown outcome.
     pub begun: Option<Timestamp>,
-    /// Tokens that were made.
+    /// The generated tokens.
     pub made: Vec<MadeRoot>,
 }
 
-/// A root token that was made from the shares.
+/// A root token generated from the shares.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct MadeRoot {
     /// Its accessor.
     pub accessor: String,
-    /// When it was made.
+    /// When it was generated.
     pub at: Timestamp,
 }
 
@@ -41,15 +41,15 @@ struct Document {
     tokens: RootTokens,
 }
 
-/// An attempt that was noted as begun.
+/// An attempt whose start has been recorded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Begun {
-    /// Whether no earlier attempt was on record, whose end is not known.
+    /// Whether no earlier attempt with an unknown outcome was on record.
     alone: bool,
 }
 
 impl Begun {
-    /// Only what this attempt has noted ends with it.
+    /// Clears the start time, unless an earlier attempt recorded it.
     fn end(self, tokens: &mut RootTokens) {
         if self.alone {
             tokens.begun = None;
@@ -58,22 +58,22 @@ impl Begun {
 }
 
 impl RootTokens {
-    /// Whether there is nothing that may live.
+    /// Returns whether no token or attempt is on record.
     pub fn is_empty(&self) -> bool {
         *self == Self::default()
     }
 }
 
 impl RootRecord {
-    /// The file `path`; its folder must exist.
+    /// Uses the file at `path`, whose directory must exist.
     pub fn new(path: PathBuf) -> Self {
         Self { path }
     }
 
-    /// What may live.
+    /// Returns the root tokens that may be valid.
     ///
     /// # Errors
-    /// The file system's error; a file that is damaged is one too.
+    /// An I/O error, or `InvalidData` if the file is corrupt.
     pub fn tokens(&self) -> io::Result<RootTokens> {
         let Some(bytes) = durable::read_from_standing_folder(&self.path)? else {
             return Ok(RootTokens::default());
@@ -84,10 +84,10 @@ impl RootRecord {
         Ok(document?.tokens)
     }
 
-    /// An attempt begins.
+    /// Records the start of an attempt.
     ///
     /// # Errors
-    /// The file system's error.
+    /// An I/O error.
     pub fn begin(&self, now: Timestamp) -> io::Result<Begun> {
         let mut begun = Begun { alone: true };
         self.change(|tokens| {
@@ -97,18 +97,18 @@ impl RootRecord {
         Ok(begun)
     }
 
-    /// The attempt has ended without a token, which is known.
+    /// Records that the attempt certainly left no token.
     ///
     /// # Errors
-    /// The file system's error.
+    /// An I/O error.
     pub fn abandon(&self, begun: Begun) -> io::Result<()> {
         self.change(|tokens| begun.end(tokens))
     }
 
-    /// The attempt has ended with a token.
+    /// Records the token that the attempt generated.
     ///
     /// # Errors
-    /// The file system's error.
+    /// An I/O error.
     pub fn made(&self, begun: Begun, accessor: &str, now: Timestamp) -> io::Result<()> {
         self.change(|tokens| {
             begun.end(tokens);
@@ -116,19 +116,18 @@ impl RootRecord {
         })
     }
 
-    /// A token is revoked.
+    /// Records that a token was revoked.
     ///
     /// # Errors
-    /// The file system's error.
+    /// An I/O error.
     pub fn revoked(&self, accessor: &str) -> io::Result<()> {
         self.change(|tokens| tokens.made.retain(|made| made.accessor != accessor))
     }
 
-    /// Every accessor was looked up since the record said `known`, and none is of a root token.
-    /// What was noted meanwhile stays.
+    /// Clears the record after a sweep found no root token, unless it has changed since `known` was read.
     ///
     /// # Errors
-    /// The file system's error.
+    /// An I/O error.
     pub fn swept(&self, known: &RootTokens) -> io::Result<()> {
         if self.tokens()? == *known { durable::remove(&self.path) } else { Ok(()) }
     }

@@ -1,4 +1,4 @@
-//! Which servers have all that their leader has committed.
+//! Determines which servers have applied everything that the leader has committed.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,15 +9,15 @@ use vaultyard_model::ServerName;
 use vaultyard_model::observed::LeaderSeen;
 use vaultyard_model::port::server::Server;
 
-/// A follower hears of a commit with the next write, or after up to 100 ms (`CommitTimeout` of hashicorp/raft). So while clients
-/// write, it is behind the leader at nearly every moment.
+/// How long followers get to catch up. A follower learns of a commit with the next write, or after up to 100 ms
+/// (`CommitTimeout` of hashicorp/raft), so under write load it is nearly always behind the leader.
 const PATIENCE: Duration = Duration::from_millis(500);
 const PAUSE: Duration = Duration::from_millis(50);
 
 type Asked<'a> = (&'a ServerName, &'a Arc<dyn Server>);
 type Logs<'a> = Vec<(&'a ServerName, LeaderSeen)>;
 
-/// What those that answer say of raft.
+/// Returns the raft state of the servers that respond.
 pub(super) async fn logs_of<'a>(servers: &[Asked<'a>]) -> Logs<'a> {
     let log = |(name, server): &Asked<'a>| {
         let (name, server) = (*name, *server);
@@ -26,7 +26,7 @@ pub(super) async fn logs_of<'a>(servers: &[Asked<'a>]) -> Logs<'a> {
     join_all(servers.iter().map(log)).await.into_iter().flatten().collect()
 }
 
-/// Which of them soon apply what is committed now, while one of them leads.
+/// Returns the servers that soon apply the current commit index, or none if there is no leader among them.
 pub(super) async fn caught_up<'a, F: Future<Output = Logs<'a>>>(
     ask: impl Fn() -> F,
 ) -> Vec<&'a ServerName> {
@@ -41,7 +41,7 @@ pub(super) async fn caught_up<'a, F: Future<Output = Logs<'a>>>(
     logs.iter().filter(|(_, log)| is_led && log.applied >= goal).map(|(name, _)| *name).collect()
 }
 
-/// What the leader among them has committed.
+/// Returns the leader's commit index.
 fn committed(logs: &Logs<'_>) -> Option<u64> {
     logs.iter().find(|(_, log)| log.is_self).map(|(_, leader)| leader.committed)
 }

@@ -1,8 +1,7 @@
-//! What the unsealer of one server does next, and why. Pure: the same [`UnsealFacts`] always gives the
-//! same [`Decision`], and nothing is left to choose.
+//! Decides the unsealer's next step. Pure: the same [`UnsealFacts`] always give the same [`Decision`].
 //!
-//! A decision may ask to look at more first. So nothing is looked at that is not needed, and a
-//! server that only has to be unsealed again waits for no store and for no other server.
+//! A decision can request further observations, so only the necessary ones are made. A server that only needs to be
+//! unsealed again does not wait for the store or for other servers.
 
 mod answer;
 mod foreign;
@@ -16,20 +15,20 @@ use super::seen::{Own, PeerSeen, StoreSeen, Trouble, UnsealFacts, VolumeSeen};
 use super::step::Step;
 use crate::record::Generation;
 
-/// What comes next.
+/// The next action.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Decision {
-    /// Look at this and decide again.
+    /// Observe this and decide again.
     Look(Look),
-    /// Do this.
+    /// Execute this step.
     Do(Step),
-    /// Nothing can be done now.
+    /// The unsealer is blocked.
     Hold(Reason),
-    /// Nothing is to be done.
+    /// There is nothing to do.
     Rest,
 }
 
-/// Something that was not looked at yet.
+/// A fact that has not been observed yet.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Look {
     /// The records on the server's own volume.
@@ -38,11 +37,11 @@ pub enum Look {
     Store,
     /// The other servers.
     Peers,
-    /// Which of them leads.
+    /// The leader.
     Leader,
     /// The server's disk.
     Free,
-    /// What the rest of the cluster says of this server.
+    /// This server's raft membership.
     Membership,
 }
 
@@ -50,10 +49,10 @@ fn hold(reason: impl Into<Reason>) -> Decision {
     Decision::Hold(reason.into())
 }
 
-/// The next step for the server, or what it waits for.
+/// Returns the next step for the server, or the reason to wait.
 pub fn decide(seen: &UnsealFacts) -> Decision {
     let decided = match &seen.memory.answer {
-        // Nothing is more urgent than an answer that stands nowhere else.
+        // Saving an init response that exists only in memory takes priority.
         Some(held) => answer::decide(held),
         None if seen.server.initialises() => initialiser::decide(seen),
         None => follower(seen),
@@ -61,12 +60,11 @@ pub fn decide(seen: &UnsealFacts) -> Decision {
     decided.unwrap_or_else(|early| early)
 }
 
-/// A decision, or one that was reached before the end. Lets `?` leave as soon as something has
-/// to be looked at or waited for.
+/// A decision. `Err` holds an early one, so that `?` returns as soon as an observation or a wait is needed.
 type Decided = Result<Decision, Decision>;
 
-/// A server that never initialises. It needs keys only when it is sealed and knows of what;
-/// while it is unsealed they are fetched in advance, so that nothing is on the way later.
+/// Decides for a server that never initialises. It needs keys only when it is sealed and knows the threshold. While it
+/// is unsealed, they are prefetched so that a later unseal is not delayed.
 fn follower(seen: &UnsealFacts) -> Decided {
     if let Some(keys) = &seen.memory.keys {
         return unseal::decide(seen, keys);
@@ -84,7 +82,7 @@ fn follower(seen: &UnsealFacts) -> Decided {
         Own::Sealed { threshold: 0 } if seen.kind == KeyKind::Unseal => {
             Err(hold(Waiting::Challenge))
         }
-        // It was initialised with the first one, whose keys are on their way.
+        // It was initialised together with the first server, whose keys are about to be stored.
         Own::Sealed { .. } if seen.bucket.is_some() && store(seen)?.keys.is_none() => {
             Err(hold(Waiting::Keys))
         }
@@ -95,8 +93,8 @@ fn follower(seen: &UnsealFacts) -> Decided {
     }
 }
 
-/// A server with a seal of its own waits for the keys, unless they do not come: others have been
-/// initialised long ago.
+/// Decides for an auto-unseal server while the store has no keys: it waits, unless other servers were initialised long
+/// ago.
 fn without_keys(seen: &UnsealFacts) -> Decision {
     if !unseal::waits_too_long(seen) {
         return hold(Waiting::Keys);
@@ -110,7 +108,7 @@ fn without_keys(seen: &UnsealFacts) -> Decision {
     hold(Stuck::PeerInitialised(initialised))
 }
 
-/// The keys of the store; they must be there.
+/// Returns the generation of the stored keys, which must exist.
 fn stored_keys(seen: &UnsealFacts) -> Result<&Generation, Decision> {
     match &store(seen)?.keys {
         Some(Ok(keys)) => Ok(keys),

@@ -1,4 +1,4 @@
-//! Doing (I/O, no choices): each function does exactly the step it is named after.
+//! Executes the unsealer's steps. Makes no decisions.
 
 use jiff::Timestamp;
 use vaultyard_model::port::custody::{Create, ObjectName};
@@ -16,13 +16,13 @@ use crate::stored::KeyRing;
 
 type Done = Result<(), Trouble>;
 
-/// What a server does with the shares of some keys.
+/// The result of submitting one set of shares.
 enum Taken {
-    /// It has got as many as it takes.
+    /// The server received all the shares it needs.
     All,
-    /// Its data is under other keys; in its words.
+    /// The server's data is encrypted with other keys. Holds the server's error.
     Refused(String),
-    /// It takes so many, and there are fewer.
+    /// The server needs this many shares, and the set has fewer.
     TooFew(usize),
 }
 
@@ -74,19 +74,19 @@ impl Unsealer {
         let bytes = self.intent_bytes(&generation, now)?;
         let (store, name) = (&self.ports.store, ObjectName::Intent(attempt));
         if store.create(&name, &bytes).await? == Create::Exists {
-            return Err(passing(format!("{name} was created by somebody else in this moment")));
+            return Err(passing(format!("{name} was created concurrently by another process")));
         }
         match store.read(&name).await? {
             Some(object) if object.bytes == bytes => {}
             _ => {
-                return Err(lasting(format!("{} does not give {name} back", store.describe())));
+                return Err(lasting(format!("{} does not return {name} as it was written", store.describe())));
             }
         }
         self.memory.recorded = Some(generation);
         Ok(())
     }
 
-    /// The bytes are read from the store, so that both places hold the very same ones.
+    /// Copies the intent from the store to the volume, so that both hold identical bytes.
     async fn record_on_volume(&mut self, generation: &Generation) -> Done {
         let name = ObjectName::Intent(generation.attempt);
         let Some(object) = self.ports.store.read(&name).await? else {
@@ -101,7 +101,7 @@ impl Unsealer {
         Ok(())
     }
 
-    /// A store that does not keep what it has taken is probed anew before it takes the next intent.
+    /// Handles an intent that the store has lost. The store is probed again before the next intent is written.
     fn lost_by_store(&mut self, what: &str) -> Trouble {
         self.memory.recorded = None;
         self.memory.store_probed = false;
@@ -114,8 +114,8 @@ impl Unsealer {
         record::write(&intent).map_err(|error| lasting(error.to_string()))
     }
 
-    /// From the moment that it is sent nobody knows what becomes of it, unless it brings keys. What
-    /// did not reach the server may be sent again.
+    /// Sends `sys/init`. Unless it returns keys, its outcome is unknown, so it is retried only if it never reached the
+    /// server.
     async fn request(&mut self, generation: &Generation, now: Timestamp) -> Done {
         self.memory.may_request = None;
         let split = self.subject.split;
@@ -141,7 +141,7 @@ impl Unsealer {
     fn lost_answer(&mut self, error: &CallError, now: Timestamp) -> Trouble {
         let times = self.memory.lost.as_ref().map_or(0, |lost| lost.times).saturating_add(1);
         self.memory.lost = Some(LostAnswers { times, at: now, why: error.to_string() });
-        passing(format!("the server {error}; whether it was initialised is not known"))
+        passing(format!("the server {error}; it may or may not have been initialised"))
     }
 
     async fn keep_answer(&mut self) -> Done {
@@ -159,7 +159,7 @@ impl Unsealer {
             return Ok(());
         };
         let name = ObjectName::Keys(answer.generation.attempt);
-        // Keys that exist may be ours, of a process before; the proof compares them.
+        // An existing object may be from an earlier process of ours. Verification compares it.
         self.ports.store.create(&name, &envelope).await?;
         answer.stored = true;
         Ok(())
@@ -167,12 +167,12 @@ impl Unsealer {
 
     async fn answer_envelope(&mut self) -> Result<Vec<u8>, Trouble> {
         let held = self.secrets.answer.as_mut();
-        let HeldAnswer { keys, envelope } = held.ok_or_else(|| lasting("there is no answer"))?;
+        let HeldAnswer { keys, envelope } = held.ok_or_else(|| lasting("there is no init response"))?;
         if let Some(envelope) = envelope {
             return Ok(envelope.clone());
         }
         let sealed = seal(keys, &*self.ports.encryption, &*self.ports.random).await;
-        // Whatever the reason is, the keys are in memory and it is tried again.
+        // The keys are still in memory, so every failure is retried.
         let sealed = sealed.map_err(|error| passing(error.to_string()))?;
         Ok(envelope.insert(sealed).clone())
     }
@@ -193,7 +193,7 @@ impl Unsealer {
         };
         if !same {
             return Err(lasting(format!(
-                "{name} in {place} holds other keys than the server gave"
+                "{name} in {place} does not hold the keys that the server returned"
             )));
         }
         self.take(KeyRing::of(read));
@@ -213,7 +213,7 @@ impl Unsealer {
         let ring = self.secrets.keys.clone().ok_or_else(|| lasting("there are no keys"))?;
         let mut refused = None;
         let mut needed = 0;
-        // A server that was given the data of an old snapshot needs the keys of that time.
+        // A server restored from an old snapshot needs the keys of that time.
         for keys in after(ring.newest_first(), self.memory.tried) {
             self.memory.tried = Some(keys.header.rekey);
             match self.give(keys).await {
@@ -230,13 +230,13 @@ impl Unsealer {
         }
         let Header { generation, shares, .. } = &ring.current().header;
         Err(match (refused, ring.lacks()) {
-            // It may be of those that are not here.
+            // The right keys may be among those that could not be read.
             (Some(why), Some(lacks)) => lasting(format!(
-                "the server refuses the stored keys ({why}), and not all could be read: {lacks}"
+                "the server refuses the stored keys ({why}), and some keys could not be read: {lacks}"
             )),
             (Some(why), None) => self.refused(generation, why, now),
             (None, _) => {
-                lasting(format!("the server takes {needed} shares, and {shares} are kept"))
+                lasting(format!("the server needs {needed} shares, but only {shares} are stored"))
             }
         })
     }
@@ -278,18 +278,17 @@ impl Unsealer {
         let times = before.map_or(0, |refused| refused.times).saturating_add(1);
         self.memory.refused =
             Some(Refused { keys: keys.clone(), at: now, times, why: why.clone() });
-        // What follows from it is decided, not left to how this failure is told.
+        // Reported as transient, because `decide` chooses what to do about it.
         passing(format!("the server refuses the stored keys: {why}"))
     }
 
-    /// Notes that these keys have unsealed this server. That it cannot be written keeps no
-    /// server sealed.
+    /// Records that these keys unsealed this server. A failed write is only logged.
     pub(super) fn keep_in_log(&self, given: &Given, now: Timestamp) {
         let Some(log) = &self.ports.log else { return };
         let (generation, rekey) = (given.keys.clone(), given.rekey);
         let unsealing = Unsealing { generation, rekey, at: now };
         if let Err(error) = log.keep(unsealing, &self.subject.server) {
-            tracing::warn!(%error, "the last unsealing could not be kept");
+            tracing::warn!(%error, "cannot record the last unseal");
         }
     }
 
@@ -309,15 +308,15 @@ impl Unsealer {
     }
 }
 
-/// All of them, those first that come after the ones that were tried last.
+/// Iterates over all key sets, starting after the one that was tried last.
 fn after(all: &[Keys], tried: Option<Option<u32>>) -> impl Iterator<Item = &Keys> {
     let tried = all.iter().position(|keys| Some(keys.header.rekey) == tried);
     let (before, after) = all.split_at(tried.map_or(0, |tried| tried + 1));
     after.iter().chain(before)
 }
 
-/// Whether a server that was given all shares says that its data is under other keys. It answers
-/// 400 to much else, and what follows from this may be a wipe.
+/// Returns whether the errors mean that the server's data is encrypted with other keys. The status alone is not enough:
+/// the server returns 400 for many errors, and a match can lead to a wipe.
 pub(crate) fn of_other_keys(errors: &[String]) -> bool {
     let said = |text: &str| errors.iter().any(|error| error.contains(text));
     said("message authentication failed") || said("invalid key")

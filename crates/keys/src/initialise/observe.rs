@@ -1,5 +1,5 @@
-//! Looking (I/O): how the server is, what stands on its volume and in the store, how the others
-//! are. Keys that are found and opened stay in memory; nothing else changes.
+//! Observes the server, its volume, the store and the other servers. The only side effect is that decrypted keys are
+//! cached in memory.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -45,7 +45,7 @@ impl From<OpenError> for Trouble {
 }
 
 impl Unsealer {
-    /// How the server is. What was given to a process that is gone is forgotten.
+    /// Observes the server's state. Forgets shares that were submitted to a process that has exited.
     pub(super) async fn observe_own(&mut self, now: Timestamp) -> Own {
         let own = own(&*self.ports.own).await;
         let pid = self.pid();
@@ -58,7 +58,7 @@ impl Unsealer {
             .take_if(|given| given.process != pid || !matches!(own, Own::Sealed { .. }));
         match own {
             Own::Unsealed => {
-                // Shares that were given to this very process have unsealed it.
+                // The shares submitted to this process have unsealed it.
                 if let Some(given) = given.filter(|given| given.process == pid) {
                     self.keep_in_log(&given, now);
                 }
@@ -67,13 +67,13 @@ impl Unsealer {
                 self.memory.unanswered = 0;
                 self.memory.uninitialised_since = None;
                 self.memory.member_looked.get_or_insert(now);
-                // A server that was taken out of raft is unsealed too; see `note_membership`.
+                // A server that was removed from raft is unsealed too; see `note_membership`.
                 self.memory.restarted_for.take_if(|fault| *fault != Wipe::TakenOut);
             }
             Own::Uninitialised => {
                 self.memory.uninitialised_since.get_or_insert(now);
             }
-            // Keys that were refused are read anew each time: the store that fits may be back.
+            // Reload rejected keys each time, in case the right store has been restored.
             Own::Sealed { .. } if self.memory.refused.is_some() => self.forget_keys(),
             Own::Hangs(_) => {
                 self.memory.unanswered = self.memory.unanswered.saturating_add(1);
@@ -115,8 +115,8 @@ impl Unsealer {
         self.ports.host.process().pid()
     }
 
-    /// The records on the volume. An answer that opens is taken into memory; keys that are not those
-    /// of the records are forgotten.
+    /// Reads the records on the volume. Loads an init response that can be decrypted, and drops cached keys that do not
+    /// match the records.
     pub(super) async fn observe_volume(&mut self) -> Result<VolumeSeen, Trouble> {
         let intent = self.record::<Intent>(Record::Intent).await?.map(|intent| intent.generation);
         let released =
@@ -151,7 +151,7 @@ impl Unsealer {
         bytes: Vec<u8>,
     ) -> Result<Generation, Trouble> {
         let Some(intent) = intent else {
-            let text = "it stands without its intent".to_owned();
+            let text = "its intent record is missing".to_owned();
             return Err(Trouble { passes: false, text });
         };
         if self.memory.proven.as_ref() == Some(intent) {
@@ -167,7 +167,7 @@ impl Unsealer {
         Ok(generation)
     }
 
-    /// What the store holds. Keys that open are kept in memory.
+    /// Reads the store and caches the keys that can be decrypted.
     pub(super) async fn observe_store(&mut self) -> Result<StoreSeen, Trouble> {
         let stored = stored::look(&*self.ports.store).await?;
         let (cluster, place) = (&self.subject.cluster, self.ports.store.describe());
@@ -180,8 +180,8 @@ impl Unsealer {
         Ok(StoreSeen { attempts: stored.attempts, intents: stored.intents, keys })
     }
 
-    /// What the keys are good for. Servers that come to a seal of their own take the shares from before until they have it,
-    /// and afterwards too; those that give one up take the recovery keys.
+    /// Returns the key kind. Servers that migrate to auto-unseal accept their unseal shares during and after the
+    /// migration. Servers that migrate away from it accept the recovery keys.
     pub(super) fn kind(&self) -> KeyKind {
         let kept = self.secrets.keys.as_ref().map(|ring| ring.current().header.kind());
         match (self.subject.split.kind, kept) {
@@ -195,7 +195,7 @@ impl Unsealer {
         envelope::open(bytes, expected, &*self.ports.encryption).await
     }
 
-    /// Keeps keys of the store in memory, so that unsealing again waits for nothing.
+    /// Caches the stored keys, so that the next unseal does not wait for the store.
     pub(super) fn take(&mut self, ring: KeyRing) -> Generation {
         let generation = ring.current().header.generation.clone();
         self.memory.keys = Some(generation.clone());
@@ -222,7 +222,7 @@ impl Unsealer {
         join_all(asked).await.into_iter().collect()
     }
 
-    /// Where the API of the leader is, if another server says that it leads.
+    /// Returns the leader's API address, if another server reports that it is the leader.
     pub(super) async fn observe_leader(&self) -> Option<String> {
         let asked = self.ports.peers.values().map(|server| server.leader());
         let told = join_all(asked).await.into_iter().filter_map(Result::ok);
@@ -234,15 +234,14 @@ impl Unsealer {
         self.ports.host.free_bytes().map_err(|error| error.to_string())
     }
 
-    /// What the rest of the cluster says of this server: from the leader's raft configuration, and
-    /// from each voter's own log.
+    /// Determines this server's membership from the leader's raft configuration and each voter's log.
     pub(super) async fn observe_membership(&self) -> Result<Membership, String> {
-        let operator = self.ports.operator.as_ref().ok_or("there is no login to ask with")?;
+        let operator = self.ports.operator.as_ref().ok_or("no credentials to query the cluster")?;
         let unknown = |error: CallError| error.to_string();
         let members = operator.peers().await.map_err(unknown)?;
         let member = members.iter().any(|peer| peer.server == self.subject.server);
         if member && self.memory.member_looked.is_some() {
-            // Of one that is unsealed nothing else is of interest.
+            // For an unsealed member, nothing else matters.
             return Ok(Membership { quorum_without: false, keys_proven_elsewhere: false, member });
         }
         let voters = operator.voters().await.map_err(unknown)?;
@@ -254,7 +253,7 @@ impl Unsealer {
         let caught_up = caught_up(|| logs_of(&servers)).await;
         let keys_proven_elsewhere = match self.kind() {
             KeyKind::Unseal => {
-                // A store that was brought back from before a rekey has shares that once unsealed all.
+                // A store restored from before a rekey has outdated shares that once unsealed every server.
                 let marked = operator.read_own(REKEY_PATH).await.map_err(unknown)?;
                 let marked = marked.and_then(|fields| fields.get(REKEY_FIELD)?.parse().ok());
                 self.current_rekey() == Some(marked) && self.keys_have_unsealed_one_of(&caught_up)
@@ -275,7 +274,7 @@ impl Unsealer {
         })
     }
 
-    /// Since when the unsealed server is no member; what cannot be seen changes nothing.
+    /// Tracks since when the unsealed server has not been a member. A failed observation changes nothing.
     pub(super) fn note_membership(&mut self, seen: &Result<Membership, String>, now: Timestamp) {
         match seen {
             Ok(Membership { member: true, .. }) => {
@@ -288,12 +287,12 @@ impl Unsealer {
         }
     }
 
-    /// Which rekey made the keys in memory that count.
+    /// Returns the rekey that generated the current cached keys.
     fn current_rekey(&self) -> Option<Option<u32>> {
         self.secrets.keys.as_ref().map(|ring| ring.current().header.rekey)
     }
 
-    /// Whether the log says so of the keys in memory.
+    /// Returns whether the unseal log shows that the cached keys unsealed one of `servers`.
     fn keys_have_unsealed_one_of(&self, servers: &[&ServerName]) -> bool {
         self.ports.log.iter().flat_map(UnsealLog::unsealings).any(|(name, last)| {
             Some(&last.generation) == self.memory.keys.as_ref()

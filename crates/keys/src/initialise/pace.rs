@@ -1,4 +1,4 @@
-//! How soon the next round is due.
+//! The delay before the unsealer's next round.
 
 use std::time::Duration;
 
@@ -8,19 +8,19 @@ use vaultyard_model::observed::ProcessSeen;
 use super::Unsealer;
 use super::reason::{Reason, Waiting};
 
-/// All is well; a change of the process brings the next round forward.
+/// The idle interval. A change of the server's process triggers the next round early.
 pub(super) const REST: Duration = Duration::from_secs(1);
 /// A server that has just been started answers within a tenth of a second.
 const SOON: Duration = Duration::from_millis(10);
-/// Another server, or the join, has to come first.
+/// While waiting for another server or for the join.
 const OTHERS: Duration = Duration::from_millis(50);
-/// A server that has been silent for long.
+/// For a server that has not responded for a long time.
 const LATE: Duration = Duration::from_millis(250);
 const STUCK: Duration = Duration::from_secs(1);
 /// How long a process counts as just started.
 const YOUNG: SignedDuration = SignedDuration::from_secs(10);
 
-/// After the n-th failure in a row: 20 ms, 40 ms, ... up to 2 s; 5 s when it does not pass.
+/// Returns the delay after consecutive failures: 20 ms, 40 ms, ... up to 2 s, or 5 s for a permanent failure.
 pub(super) fn after_failures(times: u32, passes: bool) -> Duration {
     if !passes {
         return Duration::from_secs(5);

@@ -1,4 +1,4 @@
-//! Why nothing is done, or nothing more: what `why`, `status` and the log print.
+//! The reasons why an unsealer is blocked, as printed by `why`, `status` and the log.
 
 use jiff::Timestamp;
 use vaultyard_model::ServerName;
@@ -6,56 +6,54 @@ use vaultyard_model::ServerName;
 use super::seen::{Absence, Trouble};
 use crate::record::Generation;
 
-/// How it begins when a server refuses the keys of its cluster.
+/// The prefix of the message for a server that refuses its cluster's keys.
 pub const KEYS_REFUSED: &str = "the server refuses the stored keys";
-/// How [`Waiting::ToBeReplaced`] begins.
+/// The prefix of [`Waiting::ToBeReplaced`].
 pub const HANGS_JOINING: &str = "it is stuck while joining";
 
-/// Why the unsealer of a server does not go on.
+/// Why a server's unsealer is blocked.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Reason {
-    /// It goes on by itself when this has passed.
+    /// The unsealer resumes automatically when the condition clears.
     #[error("waiting: {0}")]
     Waiting(#[from] Waiting),
-    /// It needs somebody who does what the text says. It is looked at again and again all the
-    /// same, so that nothing else has to be told when that is done.
+    /// An operator must act. The unsealer keeps polling, so it resumes without being notified.
     #[error("stuck: {0}")]
     Stuck(#[from] Stuck),
 }
 
-/// What is waited for.
+/// A transient condition.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Waiting {
-    /// The server.
-    #[error("the server does not answer ({0})")]
+    /// The server does not respond.
+    #[error("the server does not respond ({0})")]
     Server(String),
-    /// The server, which says something that is no state.
+    /// The server's response is not a known state.
     #[error("the server is not ready ({0})")]
     Odd(String),
-    /// The other servers: before one is initialised or wiped, all of them must say that they are
-    /// not initialised.
-    #[error("every other server must answer first; silent: {}", list(.0))]
+    /// Before a server is initialised or wiped, all others must report that they are uninitialised.
+    #[error("every other server must respond first; no response from {}", list(.0))]
     Peers(Vec<ServerName>),
-    /// Room.
+    /// There is not enough disk space.
     #[error(
-        "{} MiB are free on the server's disk; at least {} are needed before it is initialised",
+        "the server's disk has {} MiB free; initialisation requires at least {} MiB",
         free >> 20, least >> 20
     )]
     Room {
-        /// What there is, in bytes.
+        /// The free space, in bytes.
         free: u64,
-        /// What is needed, in bytes.
+        /// The required space, in bytes.
         least: u64,
     },
-    /// The server could not be initialised, again and again.
+    /// Initialisation has failed repeatedly.
     #[error(
-        "initialising has failed {times} times, and the server was wiped each time; the last time \
-         it {why}. It is tried again at {again:.0}"
+        "initialisation has failed {times} times, and the server was wiped each time; the last time \
+         it {why}. Retrying at {again:.0}"
     )]
     LostAnswers {
-        /// How often, since this process began.
+        /// The number of failures since this process started.
         times: u32,
-        /// What became of the last request.
+        /// The error of the last request.
         why: String,
         /// When it is tried again.
         again: Timestamp,
@@ -65,51 +63,51 @@ pub enum Waiting {
     ToJoin,
     /// A server that joins hangs, and cannot be replaced yet.
     #[error(
-        "{hangs} ({0}); it is replaced as soon as a majority of the others is active",
+        "{hangs} ({0}); it is replaced as soon as the other servers have a quorum",
         hangs = HANGS_JOINING
     )]
     ToBeReplaced(String),
-    /// A server that was taken out of raft cannot be replaced yet.
+    /// A server that was removed from raft cannot be replaced yet.
     #[error(
-        "it was removed from raft and gets no writes any more; it starts again without its data as soon as a majority of the others is active"
+        "it was removed from raft and receives no more writes; it restarts without its data as soon as the other servers have a quorum"
     )]
     TakenOut,
-    /// A server that takes itself for removed cannot be replaced yet.
+    /// A server that reports itself as removed cannot be replaced yet.
     #[error(
-        "it considers itself removed from the cluster and accepts no shares; it starts again without its data after half a minute, as soon as a majority of the others is active"
+        "it considers itself removed from the cluster and accepts no shares; it restarts without its data after 30 seconds, as soon as the other servers have a quorum"
     )]
     Removed,
-    /// A server with a seal of its own does not join before the keys of the cluster are safe; nor is one unsealed that
-    /// was initialised with the first.
+    /// The keys are not stored yet. Until they are, an auto-unseal server does not join, and a server that was
+    /// initialised together with the first is not unsealed.
     #[error("it joins as soon as the keys of the cluster are in the store")]
     Keys,
-    /// A server with a seal of its own is sealed.
+    /// An auto-unseal server is sealed.
     #[error(
-        "auto-unseal unseals it as soon as the service in `spec.seal` answers; a server that was sealed by hand is unsealed when its process restarts"
+        "auto-unseal unseals it as soon as the service in `spec.seal` responds; a server that was sealed manually is unsealed when its process restarts"
     )]
     Seal,
     /// A server that joins has not heard from the cluster yet.
-    #[error("it joins, but has had no answer from an unsealed server yet")]
+    #[error("it is joining, but no unsealed server has responded yet")]
     Challenge,
-    /// The shares were given.
-    #[error("all shares were given; the server is unsealing")]
+    /// The shares were submitted.
+    #[error("all shares were submitted; the server is unsealing")]
     Unsealing,
-    /// Something that failed and may pass.
+    /// A transient failure.
     #[error("{0}")]
     Trouble(String),
 }
 
-/// What somebody must do.
+/// A condition that requires an operator.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Stuck {
-    /// Something that failed and does not pass by itself.
+    /// A permanent failure.
     #[error("{0}")]
     Trouble(String),
     /// The store has lost the keys of a cluster that is in use.
     #[error(
-        "the keys of {0} were in the store and are not there any more: the store was lost or rolled \
-         back, or another one is configured. Nothing is wiped. Bring the store back, from a backup \
-         or from older versions of its objects"
+        "the keys of {0} have disappeared from the store: the store was lost or rolled back, or \
+         another one is configured. Nothing is wiped. Restore the store from a backup or from older \
+         versions of its objects"
     )]
     StoreLost(Generation),
     /// The store has lost the intent of an initialisation.
@@ -119,51 +117,51 @@ pub enum Stuck {
          spec.keys.store"
     )]
     IntentLost(Generation),
-    /// The server wants keys that the store does not have.
+    /// The server needs keys that the store does not have.
     #[error(
         "the server is initialised, and the store holds no keys: the store was lost or rolled back, \
          or the server belongs to another cluster. Nothing is wiped. Restore the store, or correct \
          spec.keys.store"
     )]
     KeysMissing,
-    /// The keys in the store cannot be opened.
+    /// The keys in the store cannot be decrypted.
     #[error("the stored keys cannot be decrypted: {0}")]
     KeysUnreadable(String),
-    /// The answer on the volume cannot be opened, and nobody else has the keys.
+    /// The init response on the volume cannot be decrypted, and there is no other copy of the keys.
     #[error(
-        "the answer of the initialisation stands on the server's volume (answer.json) and cannot \
-         be opened, and the store does not have the keys yet: {0}"
+        "cannot decrypt the init response on the server's volume (answer.json), and the store does \
+         not have the keys yet: {0}"
     )]
     AnswerUnreadable(String),
-    /// The servers share a bucket, and were initialised; the answer never came.
+    /// The servers share a bucket and were initialised, but the response was lost.
     #[error(
-        "the servers were initialised in the bucket {0}, and the answer was lost: nobody has the keys, and \
-         there is nothing in it yet. Remove all objects of the bucket, then `vaultyard down` and `up`: servers \
-         remember that they were initialised"
+        "the servers were initialised in the bucket {0}, but the response with the keys was lost. The bucket \
+         holds no data yet. Delete all its objects, then run `vaultyard down` and `vaultyard up`, because \
+         running servers remember that they were initialised"
     )]
     AnswerLost(String),
-    /// The volume and the store tell of different initialisations.
+    /// The volume and the store record different initialisations.
     #[error(
-        "the server's volume tells of {volume}, the store of {store}: one of them belongs to another \
-         cluster or was rolled back. Bring back the one that fits"
+        "the server's volume records {volume}, but the store records {store}: one of them belongs to \
+         another cluster or was rolled back. Restore the matching one"
     )]
     OtherGeneration {
-        /// What stands on the volume.
+        /// The generation on the volume.
         volume: Generation,
-        /// Whose keys the store holds.
+        /// The generation of the stored keys.
         store: Generation,
     },
     /// Another server is initialised, and there are no keys.
     #[error(
-        "not initialised, because {} {} already and the store holds no keys. A second cluster is \
-         never made. Restore the store, or correct spec.keys.store",
+        "not initialised, because {} {} already initialised and the store holds no keys. Vaultyard \
+         never creates a second cluster. Restore the store, or correct spec.keys.store",
         list(.0), if .0.len() == 1 { "is" } else { "are" }
     )]
     PeerInitialised(Vec<ServerName>),
     /// The server was initialised, and not by us.
     #[error(
-        "the server is initialised, and nothing on its volume or in the store says by whom. Somebody \
-         has initialised it by hand, or both the volume and the store were lost. Nothing is wiped"
+        "the server is initialised, but neither its volume nor the store has a record of that. It was \
+         initialised manually, or both the volume and the store were lost. Nothing is wiped"
     )]
     NotOurs,
     /// The server was unsealed before its keys were safe, and not by us.
@@ -179,7 +177,7 @@ pub enum Stuck {
          one: set spec.keys.store to a location that no other cluster uses"
     )]
     DataLost(Generation),
-    /// The first server takes itself for removed; it is never wiped by itself.
+    /// The first server reports itself as removed. It is never wiped automatically.
     #[error(
         "{0} considers itself removed from the cluster and accepts no shares. It has to start again without \
          its data. On Kubernetes run `vaultyard replace {0}`, which first checks that the others have all data. \
@@ -188,13 +186,13 @@ pub enum Stuck {
     Removed(ServerName),
     /// The server refuses the keys.
     #[error(
-        "{} ({why}): its data belongs to another cluster or generation, as after a snapshot that was restored by force. \
-         It is replaced automatically once a quorum without it is active under these keys; otherwise bring back the store or \
-         the data that fits, as `vaultyard snapshot restore` does",
+        "{} ({why}): its data belongs to another cluster or generation, as after a forced snapshot restore. \
+         It is replaced automatically once the other servers have a quorum under these keys; otherwise restore the \
+         matching store, or the matching data with `vaultyard snapshot restore`",
         KEYS_REFUSED
     )]
     KeysRefused {
-        /// What it said.
+        /// The server's error.
         why: String,
     },
 }

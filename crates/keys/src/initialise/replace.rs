@@ -18,7 +18,7 @@ impl Unsealer {
 
     pub(super) async fn remove_peer(&mut self) -> Result<(), Trouble> {
         let Some(operator) = &self.ports.operator else {
-            return Err(lasting("there is no login to remove a peer with"));
+            return Err(lasting("no credentials to remove a raft peer"));
         };
         let why = "it is removed from the raft configuration before its data is removed";
         let killed = self.ports.host.restart(Signal::Kill, why).await;
@@ -42,7 +42,7 @@ impl Unsealer {
         Ok(())
     }
 
-    /// The new process has to show the fault again.
+    /// Clears the symptoms, so that the new process has to show the fault again.
     fn forget_symptoms(&mut self) {
         self.memory.refused = None;
         self.memory.given = None;
@@ -56,9 +56,9 @@ impl Unsealer {
 
 fn describe(fault: &Wipe) -> String {
     match fault {
-        Wipe::LostAnswer(intent) => format!("the answer of its initialisation, {intent}, is lost"),
+        Wipe::LostAnswer(intent) => format!("the response to its initialisation, {intent}, was lost"),
         Wipe::ForeignData => "its data belongs to other keys".to_owned(),
-        Wipe::TakenOut => "it was taken out of raft".to_owned(),
+        Wipe::TakenOut => "it was removed from raft".to_owned(),
         Wipe::HalfJoined => "it is stuck while joining or unsealing".to_owned(),
     }
 }

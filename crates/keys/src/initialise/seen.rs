@@ -1,4 +1,4 @@
-//! What the unsealer of one server has seen: plain values, without a secret.
+//! The observations of a server's unsealer: plain values that contain no secrets.
 
 use std::collections::BTreeMap;
 
@@ -9,48 +9,46 @@ use vaultyard_model::port::server::KeyKind;
 use super::step::Wipe;
 use crate::record::Generation;
 
-/// All that a decision is made from. What was not looked at is `None`.
+/// The inputs of a decision. Facts that have not been observed yet are `None`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct UnsealFacts {
     /// The server whose unsealer this is.
     pub server: ServerName,
     /// When the round began.
     pub now: Timestamp,
-    /// What the keys are good for: whether the server is unsealed with them, or opened by a seal of its
-    /// own.
+    /// Whether the keys unseal the server, or are the recovery keys of an auto-unseal server.
     pub kind: KeyKind,
-    /// The bucket that all servers keep their data in, when they do not agree by raft.
+    /// The storage bucket that all servers share, if they do not use raft.
     pub bucket: Option<String>,
-    /// How the server is.
+    /// The server's state.
     pub own: Own,
-    /// What this process knows from its own steps.
+    /// The state that this process has built up from its own steps.
     pub memory: Memory,
     /// The records on the server's own volume.
     pub volume: Option<Result<VolumeSeen, Trouble>>,
-    /// What the store holds.
+    /// The contents of the store.
     pub store: Option<Result<StoreSeen, Trouble>>,
-    /// How the other servers are.
+    /// The states of the other servers.
     pub peers: Option<BTreeMap<ServerName, PeerSeen>>,
-    /// Where the leader's API is, when another server leads.
+    /// The leader's API address, if another server is the leader.
     pub leader: Option<Option<String>>,
-    /// Room on the server's disk, in bytes.
+    /// The free space on the server's disk, in bytes.
     pub free: Option<Result<u64, String>>,
-    /// What the rest of the cluster says of this server.
+    /// This server's raft membership.
     pub membership: Option<Result<Membership, String>>,
 }
 
 impl UnsealFacts {
-    /// Whether `at` lies less than `span` back. A clock that was set back makes the past lie in
-    /// the future; that is not recent.
+    /// Returns whether `at` is less than `span` ago. A time in the future, as after a clock reset, is not recent.
     pub(super) fn is_recent(&self, at: Timestamp, span: SignedDuration) -> bool {
         (SignedDuration::ZERO..span).contains(&self.now.duration_since(at))
     }
 }
 
-/// How the server itself is.
+/// The state of the unsealer's own server.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Own {
-    /// Nothing is known of it.
+    /// The state is unknown.
     Absent(Absence),
     /// Not initialised.
     Uninitialised,
@@ -59,177 +57,175 @@ pub enum Own {
         /// How many shares it needs; 0 while it has not heard from the cluster that it joins.
         threshold: u8,
     },
-    /// It says that it is sealed, and hangs when it is asked about its seal; with the reason.
+    /// It reports being sealed, but the seal status request hangs. Holds the error.
     Hangs(String),
     /// Unsealed.
     Unsealed,
-    /// It takes itself for removed from the cluster, and takes no shares.
+    /// It reports itself as removed from the cluster and accepts no shares.
     Removed,
 }
 
-/// Why nothing is known of a server.
+/// Why a server's state is unknown.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Absence {
-    /// It gave no answer, and why.
+    /// It did not respond. Holds the error.
     Silent(String),
-    /// It answered with something that is no state; it is starting, or in the middle of something.
+    /// Its response is not a known state, as during startup or a transition.
     Odd(String),
 }
 
-/// How another server is.
+/// The state of another server.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum PeerSeen {
-    /// It gave no answer that tells.
+    /// It gave no usable response.
     Silent,
     /// Not initialised.
     Uninitialised,
-    /// Initialised, whatever else.
+    /// Initialised, in any state.
     Initialised,
 }
 
-/// Something that could not be looked at, or a step that failed.
+/// A failed observation or step.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Trouble {
-    /// Whether it may pass by itself.
+    /// Whether the failure may be transient.
     pub passes: bool,
-    /// What, and what to do.
+    /// The message, including any remedy.
     pub text: String,
 }
 
 /// The records on a server's own volume.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct VolumeSeen {
-    /// Whose intent stands there.
+    /// The generation of the intent.
     pub intent: Option<Generation>,
-    /// Whose answer stands there; or that one does and cannot be opened.
+    /// The generation of the init response, or the error from decrypting it.
     pub answer: Option<Result<Generation, Trouble>>,
-    /// Whose keys were proven to be in the store.
+    /// The generation whose keys were verified to be in the store.
     pub released: Option<Generation>,
 }
 
 impl VolumeSeen {
-    /// Whose keys this server needs, as far as its volume tells.
+    /// Returns the generation of the keys that this server needs, according to its volume.
     pub(super) fn generation(&self) -> Option<&Generation> {
         self.released.as_ref().or(self.intent.as_ref())
     }
 }
 
-/// What a store holds.
+/// The contents of a store.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct StoreSeen {
     /// The highest number of an attempt; 0 when there was none.
     pub attempts: u32,
-    /// The attempts whose intent stands there and can be read.
+    /// The attempts that have a readable intent.
     pub intents: Vec<Generation>,
-    /// The keys; or that there are some and they cannot be opened.
+    /// The generation of the keys, or the error from decrypting them.
     pub keys: Option<Result<Generation, Trouble>>,
 }
 
-/// What the rest of the cluster says of a server whose data it does not share.
+/// The cluster's view of a server that may need to be replaced.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Membership {
-    /// Whether enough voters without this server are unsealed and caught up, and one leads.
+    /// Whether a quorum of other voters is unsealed and caught up, and has a leader.
     pub quorum_without: bool,
-    /// Whether the stored keys have unsealed one of these voters; or, where keys unseal nothing, whether
-    /// the cluster itself says that the way back in was proven with them.
+    /// Whether the stored keys have unsealed one of these voters. For recovery keys, whether the cluster's marker shows
+    /// that they generated a root token.
     pub keys_proven_elsewhere: bool,
     /// Whether this server is in the raft configuration.
     pub member: bool,
 }
 
-/// What this process has done and knows. Everything here is lost when it dies, and every decision
-/// is right without it; it only saves work and tells apart what was asked and what was not.
+/// The in-memory state of this process. Every decision is still correct if it is lost. It only saves work and tracks
+/// which requests were sent.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Memory {
     /// A random key was encrypted and decrypted.
     pub encryption_probed: bool,
-    /// The store has taken, given back and refused to replace a random object.
+    /// The store has accepted, returned and refused to overwrite a random object.
     pub store_probed: bool,
     /// The intent that this process has created in the store.
     pub recorded: Option<Generation>,
-    /// The intent that stands in both places and for which the server was not asked yet, or not
-    /// reached.
+    /// The intent that is in both the store and the volume, and whose request has not reached the server yet.
     pub may_request: Option<Generation>,
-    /// The answers that were lost since this process began.
+    /// The init responses lost since this process started.
     pub lost: Option<LostAnswers>,
-    /// The intent for whose lost answer the server was wiped.
+    /// The intent whose lost response caused the server to be wiped.
     pub wiped: Option<Generation>,
-    /// The answer of the server, in memory.
+    /// The init response in memory.
     pub answer: Option<InitAnswer>,
     /// The keys from the store, decrypted and in memory.
     pub keys: Option<Generation>,
-    /// Whose keys in the store are known to be the answer, or have unsealed this server.
+    /// The generation whose stored keys match the init response or have unsealed this server.
     pub proven: Option<Generation>,
-    /// All shares were given to this process of the server.
+    /// The shares submitted to the server's current process.
     pub given: Option<Given>,
-    /// Which rekey made the shares that were given last and have not unsealed the server yet. A server that
-    /// joins does not say that they are others; it does not answer, or stays sealed.
+    /// The rekey of the last submitted shares, until the server unseals. A joining server does not report wrong shares;
+    /// it hangs or stays sealed.
     pub tried: Option<Option<u32>>,
     /// The server has refused the stored keys.
     pub refused: Option<Refused>,
-    /// Since when the server says that it is not initialised.
+    /// Since when the server has reported being uninitialised.
     pub uninitialised_since: Option<Timestamp>,
     /// Since when this process knows the keys.
     pub keys_since: Option<Timestamp>,
-    /// When the server was told to join.
+    /// When the server was last asked to join.
     pub told_to_join: Option<Timestamp>,
-    /// How often in a row it has not answered when it was given shares.
+    /// The number of consecutive unanswered unseal requests.
     pub unanswered: u32,
     /// Since when the server that does not answer has made no progress.
     pub idle_since: Option<Timestamp>,
     /// The fault for which the server was restarted, until it has recovered from it.
     pub restarted_for: Option<Wipe>,
-    /// When it was last seen whether the unsealed server is a member, or when it was first seen unsealed.
+    /// When the unsealed server's membership was last checked, or when it was first seen unsealed.
     pub member_looked: Option<Timestamp>,
-    /// Since when the leader, or the server itself, says that it is none.
+    /// Since when the leader or the server itself has reported that it is not a member.
     pub outside_since: Option<Timestamp>,
 }
 
-/// Requests to initialise whose answer was lost.
+/// Init requests whose response was lost.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LostAnswers {
     /// How many.
     pub times: u32,
     /// When the last of them was sent.
     pub at: Timestamp,
-    /// What became of it, in the server's words where it said something.
+    /// The last error, including the server's message if there was one.
     pub why: String,
 }
 
-/// The answer of `sys/init` in memory.
+/// The `sys/init` response in memory.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct InitAnswer {
-    /// Whose.
+    /// Its generation.
     pub generation: Generation,
-    /// Whether it was tried to keep it on the volume: with success, or not (the store then still
-    /// may take it).
+    /// Whether the write to the volume succeeded, or `None` before it is tried. The store is written either way.
     pub kept: Option<bool>,
-    /// Whether the store has it, as far as the store says.
+    /// Whether the store has acknowledged it.
     pub stored: bool,
 }
 
-/// Shares that were given and whose effect is awaited.
+/// Shares that were submitted and have not unsealed the server yet.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Given {
-    /// Of which keys.
+    /// Their generation.
     pub keys: Generation,
-    /// Of which rekey of them.
+    /// Their rekey.
     pub rekey: Option<u32>,
-    /// When.
+    /// When they were submitted.
     pub at: Timestamp,
-    /// To which process; a new one has forgotten them.
+    /// The ID of the process that received them. A new process needs them again.
     pub process: Option<u32>,
 }
 
-/// The server has refused the keys.
+/// A rejection of the keys by the server.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Refused {
-    /// Whose keys.
+    /// The generation of the keys.
     pub keys: Generation,
-    /// When last.
+    /// When they were last rejected.
     pub at: Timestamp,
-    /// How often in a row.
+    /// The number of consecutive rejections.
     pub times: u32,
-    /// What it said.
+    /// The server's error.
     pub why: String,
 }

@@ -1,10 +1,10 @@
-//! The steps. Each has a name, which is also its fault point.
+//! The unsealer's steps. Each step's name is also its fault point.
 
 use vaultyard_model::ServerName;
 
 use crate::record::Generation;
 
-/// One thing to do. It can be repeated, and the process may die before and after it.
+/// A repeatable step. The process may die before or after it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Step {
     /// Encrypt and decrypt a random key.
@@ -20,7 +20,7 @@ pub enum Step {
     RecordIntentOnVolume(Generation),
     /// Ask the server to initialise itself.
     Request(Generation),
-    /// Write the answer, encrypted, on the server's own volume.
+    /// Write the encrypted init response to the server's own volume.
     KeepAnswerOnVolume,
     /// Create the keys in the store.
     StoreKeys,
@@ -28,9 +28,9 @@ pub enum Step {
     ProveKeys(Generation),
     /// Write the record after which the server may hold data and is never wiped.
     Release(Generation),
-    /// Give the shares.
+    /// Submit the shares.
     Unseal,
-    /// Remove the answer from the volume; the store is proven to have it.
+    /// Remove the init response from the volume, once the stored copy is verified.
     ForgetAnswer,
     /// Restart the server, which may fix the fault for which its data would be removed.
     Restart(Wipe),
@@ -38,31 +38,30 @@ pub enum Step {
     Wipe(Wipe),
     /// Remove the intent from the volume of a wiped server.
     DiscardIntent(Generation),
-    /// Kill the process of this server and take it out of the raft configuration of the others. One
-    /// that hangs in the middle of joining would go on adding itself.
+    /// Kill this server's process and remove it from the raft configuration. A process that hangs while joining would
+    /// otherwise keep adding itself.
     RemovePeer(ServerName),
-    /// Have this server ask the leader with this URL to take it in.
+    /// Ask this server to join the leader.
     Join {
         /// The URL of the leader's API.
         leader: String,
     },
 }
 
-/// Why a wipe is allowed (invariant 1). Except for a lost answer, a restart must have failed to help.
+/// Why a wipe is allowed (invariant 1). Except for a lost init response, a restart must have failed to help.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Wipe {
-    /// The initialising server: its answer is lost, its volume has the intent and no release, the
-    /// store holds the very same intent, and no other server is initialised. There is nothing in
-    /// it.
+    /// The initialising server lost its init response, so it holds no data. Its volume has the intent and no release,
+    /// the store holds the same intent, and no other server is initialised.
     LostAnswer(Generation),
-    /// Another server: its data is under other keys, a quorum of caught-up voters is active without
-    /// it, the stored keys have unsealed one of these, and it is not a member.
+    /// A follower's data is encrypted with other keys. A quorum of caught-up voters is active without it, the stored
+    /// keys have unsealed one of them, and it is not a member.
     ForeignData,
-    /// Another server: it was ended in the middle of joining, and can neither join nor be unsealed
-    /// any more. The same holds of the others.
+    /// A follower was killed while joining and can neither join nor unseal. The cluster must meet the conditions of
+    /// `ForeignData`.
     HalfJoined,
-    /// Another server: it is unsealed, and the leader says for long that it is no member. The same holds of
-    /// the others.
+    /// A follower is unsealed, but the leader has reported for some time that it is not a member. The cluster must meet
+    /// the conditions of `ForeignData`.
     TakenOut,
 }
 
@@ -87,7 +86,7 @@ impl Step {
         "restart",
     ];
 
-    /// Its name.
+    /// Returns the step's name.
     pub fn name(&self) -> &'static str {
         match self {
             Self::ProbeEncryption => "probe-encryption",

@@ -1,4 +1,4 @@
-//! A key store that is a folder.
+//! A key store in a directory.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -9,23 +9,23 @@ use vaultyard_model::port::custody::{Create, CustodyError, KeyStore, Object, Obj
 
 use vaultyard_durable as durable;
 
-/// A folder, one file an object. Files are created by a link, which never replaces one.
+/// A directory with one file per object. Files are created with a hard link, which never overwrites.
 #[derive(Debug, Clone)]
 pub struct DirectoryStore {
     folder: PathBuf,
 }
 
 impl DirectoryStore {
-    /// Opens the folder; makes it (0700) when it is not there.
+    /// Opens the directory, creating it with mode 0700 if necessary.
     ///
     /// # Errors
-    /// The file system's error.
+    /// An I/O error.
     pub fn open(folder: PathBuf) -> io::Result<Self> {
         durable::make_private_folder(&folder)?;
         Ok(Self { folder })
     }
 
-    /// The store in a folder that was made before; one that is gone is an error of every call.
+    /// Uses an existing directory. If it is missing, every call fails.
     pub fn existing(folder: PathBuf) -> Self {
         Self { folder }
     }
@@ -41,7 +41,7 @@ impl DirectoryStore {
     }
 }
 
-/// What a file system refuses it mostly refuses until somebody changes something; room comes back.
+/// Classifies an I/O error. Most are permanent; a few, such as a full disk, are retryable.
 pub(crate) fn failed(path: &Path, error: &io::Error) -> CustodyError {
     let text = format!("{}: {error}", path.display());
     match error.kind() {
@@ -57,7 +57,7 @@ pub(crate) fn failed(path: &Path, error: &io::Error) -> CustodyError {
 #[async_trait]
 impl KeyStore for DirectoryStore {
     fn describe(&self) -> String {
-        format!("folder {}", self.folder.display())
+        format!("directory {}", self.folder.display())
     }
 
     async fn create(&self, name: &ObjectName, bytes: &[u8]) -> Result<Create, CustodyError> {

@@ -20,7 +20,7 @@ struct KeyStoreFixture {
 }
 
 impl KeyStoreFixture {
-    /// With the keys of a first attempt.
+    /// Creates a store with the keys of a first attempt.
     async fn initialised() -> Self {
         let place = Self {
             cluster: ClusterName::new("vault").unwrap(),
@@ -45,7 +45,7 @@ impl KeyStoreFixture {
         self.store.create(object, &bytes).await.unwrap();
     }
 
-    /// Keeps the shares that count once more, by what encrypts from now on.
+    /// Stores a copy of the current shares, encrypted with a new backend.
     async fn keep_anew(&mut self, number: u32) {
         let ring = self.ring().await;
         let Keys { header, shares, root_token } = ring.into_current();
@@ -161,7 +161,7 @@ async fn shares_that_are_kept_once_more_leave_nothing_open() {
     let ring = load_all(&place.cluster, &place.store, &both).await.ok().unwrap();
     assert_eq!((ring.current().header.rekey, ring.is_unsettled()), (Some(1), false));
     assert_eq!(rekeys(&ring), [Some(2), Some(1), None]);
-    // Without what encrypted before, they count as those did.
+    // Without the former backend, the copy takes the place of the original.
     let ring = place.ring().await;
     assert_eq!((rekeys(&ring), ring.is_unsettled()), (vec![Some(2)], false));
     let lacks = ring.lacks().unwrap();
@@ -177,7 +177,7 @@ async fn a_look_again_sees_a_rekey() {
     let known = place.ring().await.current().header.clone();
     let again = || load_again(&place.cluster, &known, &place.store, &place.encryption);
     assert_eq!(again().await.ok().unwrap().header, known);
-    // One that came to nothing, and the next.
+    // An abandoned rekey, then a completed one.
     place.rekey(1).await;
     place.rekey(2).await;
     place.prove(2).await;

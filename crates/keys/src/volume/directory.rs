@@ -1,4 +1,4 @@
-//! The records of one server in a folder beside its data.
+//! Stores a server's records in a directory next to its data.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -11,17 +11,17 @@ use vaultyard_model::port::volume::{Record, Volume};
 use crate::store::directory::failed;
 use vaultyard_durable::{self as durable, PRIVATE};
 
-/// A folder, one file a record. It lies on the server's volume, outside of the server's data.
+/// A directory with one file per record. It is on the server's volume, outside the data directory.
 #[derive(Debug, Clone)]
 pub struct DirectoryVolume {
     folder: PathBuf,
 }
 
 impl DirectoryVolume {
-    /// Opens the folder; makes it (0700) when it is not there.
+    /// Opens the directory, creating it with mode 0700 if necessary.
     ///
     /// # Errors
-    /// The file system's error.
+    /// An I/O error.
     pub fn open(folder: PathBuf) -> io::Result<Self> {
         durable::make_private_folder(&folder)?;
         Ok(Self { folder })

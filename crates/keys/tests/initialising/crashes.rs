@@ -1,4 +1,4 @@
-//! Every step: the process dies before and after it, the servers with it or not.
+//! Crashes the process before and after every step, with and without the servers.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -51,7 +51,7 @@ async fn walk(
     assert_eq!(world.cluster.unsealed_ever().iter().collect::<BTreeSet<_>>().len(), 1, "{told}");
     assert!(world.volumes[0].has(Record::Released), "{told}");
     world.check();
-    // What is left behind serves the next start as well.
+    // The remaining state must also work for the next start.
     world.restart_all();
     assert_eq!(world.up().await.0, End::Works, "{told}");
     assert!(!world.volumes[0].has(Record::Answer), "{told}");

@@ -1,5 +1,5 @@
-//! Random histories: whatever happens in whatever order, no key is lost, nothing is wiped that
-//! must not be, and once the faults are over it works or says why not.
+//! Random histories. In any order of events, no key is lost and no server is wrongly wiped. Once the faults stop, the
+//! cluster works or reports why not.
 
 use std::sync::Arc;
 
@@ -15,7 +15,7 @@ use crate::world::{Deaths, End, SERVERS, World};
 
 #[derive(Debug, Clone)]
 enum Event {
-    /// The process runs this many rounds, and dies at this point if it comes there.
+    /// The process runs this many rounds, and dies at this point if it reaches it.
     Run {
         rounds: usize,
         death: Option<String>,
@@ -34,7 +34,7 @@ enum Event {
     StoreVanishes,
     RememberStore,
     StoreGoesBack,
-    /// Another cluster's store is there in place of this one's, up to this fault point.
+    /// The store is replaced with that of another cluster, which ran up to this fault point.
     StoreOfAnother(&'static str),
     DeleteData(u8),
 }
@@ -71,7 +71,7 @@ fn event() -> impl Strategy<Value = Event> {
     ]
 }
 
-/// Whether what happened is more than a process, a server or a connection that fails.
+/// Returns whether the event is worse than the failure of a process, a server or a connection.
 fn is_disaster(event: &Event) -> bool {
     matches!(
         event,
@@ -83,7 +83,7 @@ fn is_disaster(event: &Event) -> bool {
     )
 }
 
-/// What another cluster's store holds when its process comes to this point.
+/// Returns another cluster's store at the time its process reaches this point.
 pub(crate) async fn store_of_another(point: &str) -> Contents {
     let mut other = World::another();
     let mut process = other.process(Deaths::at(point));

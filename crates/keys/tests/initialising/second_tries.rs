@@ -1,4 +1,4 @@
-//! What failed, was lost or was replaced, and is tried again or brought back.
+//! Retries and recovery after failures, losses and replacements.
 
 use std::sync::Arc;
 
@@ -61,7 +61,7 @@ async fn an_intent_that_vanishes_on_its_way_to_the_volume_is_recorded_anew() {
         world.store.roll_back(other);
         assert_eq!(world.settle(&mut process).await, Some(End::Works));
         let probes = process.did.iter().filter(|step| **step == Step::ProbeStore).count();
-        assert_eq!(probes, 2, "a store that loses an object is probed anew");
+        assert_eq!(probes, 2, "a store that loses an object is probed again");
     }
 }
 

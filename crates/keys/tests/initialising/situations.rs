@@ -30,7 +30,7 @@ pub(crate) async fn stuck_after(world: &mut World) -> Stuck {
     }
 }
 
-/// Ends a process at `point` in a new world.
+/// Kills a process at `point` in a new world.
 pub(crate) async fn died_at(point: &str, how: Initialising) -> World {
     let mut world = World::new();
     world.cluster.next_initialisation(how);

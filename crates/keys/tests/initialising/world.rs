@@ -1,4 +1,4 @@
-//! A cluster of fakes, and a process of Vaultyard that can die in it.
+//! A fake cluster, and a simulated Vaultyard process that can crash.
 
 use std::any::Any;
 use std::collections::{BTreeMap, BTreeSet};
@@ -30,14 +30,14 @@ use vaultyard_testkit::fixed::SeededRandom;
 
 pub(crate) const SERVERS: u8 = 3;
 
-/// What outlives a process.
+/// The state that outlives a process.
 pub(crate) struct World {
     pub(crate) name: ClusterName,
     pub(crate) cluster: FakeCluster,
     pub(crate) store: Arc<FakeStore>,
     pub(crate) volumes: Vec<Arc<FakeVolume>>,
     pub(crate) encryption: Arc<FakeEncryption>,
-    /// How many members of the raft configuration vote and have no name here.
+    /// The number of raft voters that are not servers of this world.
     pub(crate) strangers: usize,
     kind: KeyKind,
     random: Arc<SeededRandom>,
@@ -52,18 +52,18 @@ pub(crate) struct Process {
     pub(crate) held: BTreeMap<u8, Reason>,
 }
 
-/// How it ended.
+/// The outcome of a run.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum End {
     /// Every server is unsealed under the same keys.
     Works,
-    /// At least one needs a person; what the first of them says.
+    /// At least one server needs an operator. Holds the first reason.
     Stuck(Stuck),
-    /// Neither, for longer than anything takes.
+    /// Neither outcome was reached in time.
     Hangs(BTreeMap<u8, Reason>),
 }
 
-/// The raft configuration, in which servers of no name here vote too.
+/// The raft configuration, including voters that are not servers of this world.
 struct Raft {
     seen_by: FakeServer,
     strangers: usize,
@@ -96,7 +96,7 @@ impl Operator for Raft {
     }
 }
 
-/// Dies at one point, once; keeps the names of all that are reached.
+/// Crashes once at one point, and records every point reached.
 #[derive(Default)]
 pub(crate) struct Deaths {
     at: Mutex<Option<String>>,
@@ -118,7 +118,7 @@ impl FaultHook for Deaths {
         self.reached.lock().unwrap().insert(point.to_owned());
         let dies = self.at.lock().unwrap().take_if(|at| at == point).is_some();
         if dies {
-            // Unwinds without a message: it is no failure of the test.
+            // Unwinds without a message, because this is not a test failure.
             resume_unwind(Box::new(Died));
         }
     }
@@ -129,14 +129,14 @@ impl World {
         Self::seeded(7)
     }
 
-    /// Servers with a seal of their own.
+    /// Creates a world with auto-unseal servers.
     pub(crate) fn with_seal() -> Self {
         let world = Self::new();
         let cluster = FakeCluster::with_seal(&world.name, SERVERS);
         Self { cluster, kind: KeyKind::Recovery, ..world }
     }
 
-    /// One or the other.
+    /// Creates a world with the given kind of keys.
     pub(crate) fn of(kind: KeyKind) -> Self {
         match kind {
             KeyKind::Unseal => Self::new(),
@@ -161,7 +161,7 @@ impl World {
         }
     }
 
-    /// The same, with the log of unsealings in a folder of its own.
+    /// Creates a world with an unseal log in a temporary directory.
     pub(crate) fn with_log() -> Self {
         let folder = tempfile::tempdir().unwrap();
         let log = UnsealLog::new(folder.path().join("last-unsealed.json"));
@@ -178,7 +178,7 @@ impl World {
         world
     }
 
-    /// Lets the log of unsealings name only this server.
+    /// Leaves only this server in the unseal log.
     pub(crate) fn log_only(&self, server: u8) {
         let (folder, log) = self.log.as_ref().unwrap();
         let last = log.unsealings().into_values().next().unwrap();
@@ -238,7 +238,7 @@ impl World {
         true
     }
 
-    /// Rounds until all is well, or somebody is needed, or too long. `None` when the process died.
+    /// Runs rounds until the cluster works, is stuck or times out. Returns `None` if the process died.
     pub(crate) async fn settle(&mut self, process: &mut Process) -> Option<End> {
         const LONG: usize = 120;
         const STUCK_FOR: usize = 40;
@@ -286,7 +286,7 @@ impl World {
         }
     }
 
-    /// A server was just wiped for a lost answer: its volume and the store hold the very same intent.
+    /// Checks that the volume and the store hold the same intent after a wipe for a lost init response.
     async fn check_lost_answer(&self, intent: &Generation) {
         let on_volume = self.volumes[0].read(Record::Intent).await.unwrap().unwrap();
         let in_store = self.store.read(&ObjectName::Intent(intent.attempt)).await.unwrap().unwrap();
@@ -294,7 +294,7 @@ impl World {
         assert!(!self.volumes[0].has(Record::Released));
     }
 
-    /// What must hold at every moment of every history.
+    /// Checks the invariants that hold throughout every history.
     pub(crate) fn check(&self) {
         let clusters: BTreeSet<_> = self.cluster.unsealed_ever().into_iter().collect();
         assert!(clusters.len() <= 1, "two clusters were in use: {clusters:?}");

@@ -26,7 +26,7 @@ use vaultyard_testkit::openbao::program;
 use crate::servers::{LONG, Servers};
 use crate::unsealing::{but_joining, until_all_unsealed};
 
-/// One initialised, unsealed server, and what speaks to it.
+/// One initialised, unsealed server and its clients.
 pub(crate) struct Cluster {
     pub(crate) servers: Servers,
     pub(crate) keys: Arc<vaultyard_keys::envelope::Keys>,
@@ -77,7 +77,7 @@ impl Cluster {
         Access::new(settings, self.keys.clone(), self.record.clone(), faults)
     }
 
-    /// Rounds until access is established.
+    /// Runs rounds until access is established.
     pub(crate) async fn establish(&self, access: &mut Access) -> Vec<&'static str> {
         let begun = Instant::now();
         let mut did = Vec::new();
@@ -103,7 +103,7 @@ impl Cluster {
         generate_root(ways, &self.keys, &self.record, Timestamp::now()).await.unwrap()
     }
 
-    /// Has the server's own program do something with the first root token.
+    /// Runs the server's CLI with the initial root token.
     pub(crate) fn operate(&self, arguments: &[&str]) {
         let socket = self.servers.hosts[0].home.join("admin.sock");
         let done = Command::new(program())
@@ -116,7 +116,7 @@ impl Cluster {
         assert!(done.status.success(), "{done:?}");
     }
 
-    /// How many tokens have the policy `root`, while nobody logs in.
+    /// Counts the root tokens. No client may log in meanwhile.
     pub(crate) async fn roots(&self) -> usize {
         let login =
             self.administrator.log_in(Identity::Administrator.as_str(), LONG).await.unwrap();
@@ -125,7 +125,7 @@ impl Cluster {
     }
 }
 
-/// Those that a cluster of OpenBao comes to, whose audit file is declared.
+/// Returns the steps that apply to a new OpenBao cluster, whose configuration declares the audit device.
 fn steps() -> impl Iterator<Item = Step> {
     Step::ALL.into_iter().filter(|step| ![Step::EnableAudit, Step::RenewRoles].contains(step))
 }
@@ -202,7 +202,7 @@ async fn access_is_established_once_and_root_is_gone_and_can_be_made_again() {
     assert_eq!(peers.len(), 1);
     assert!(peers[0].leader && peers[0].voter);
 
-    // The way back in, with an attempt that somebody has abandoned.
+    // Root token generation works despite an abandoned attempt.
     cluster.socket.begin_root().await.unwrap();
     let made = cluster.generate_root().await;
     assert_eq!(cluster.roots().await, 1);
@@ -227,8 +227,8 @@ async fn access_is_established_once_and_root_is_gone_and_can_be_made_again() {
     assert_eq!(verified.last_unsealed.unwrap().0, "vault-0");
 }
 
-/// A server ends a token that is looked up before its lease is stored (`lookupInternal` in
-/// OpenBao's `token_store.go`), so a look at all tokens must leave alone those that are being made.
+/// A server revokes a token that is looked up before its lease is stored (`lookupInternal` in OpenBao's
+/// `token_store.go`), so a scan of all tokens must skip those that are being created.
 #[tokio::test]
 async fn a_look_for_root_tokens_ends_no_login_that_is_under_way() {
     let cluster = Cluster::start(1).await;
@@ -252,7 +252,7 @@ async fn a_look_for_root_tokens_ends_no_login_that_is_under_way() {
     tokio::select! { () = log_in => (), _ = look => () }
 }
 
-/// Clients of a unix socket have no address, by which such a quota counts.
+/// A rate limit quota counts by client address, which Unix socket clients lack.
 #[tokio::test]
 async fn a_quota_for_all_requests_is_in_nobodys_way_and_a_server_without_tls_makes_no_root_token() {
     let cluster = Cluster::start(1).await;
@@ -290,7 +290,7 @@ async fn a_cluster_that_was_set_up_before_gets_its_service_accounts_and_nothing_
     let later = ["renew-roles", "allow-service-accounts", "mark"];
     assert_eq!(cluster.establish(&mut cluster.access(faults())).await, later);
     assert!(cluster.establish(&mut cluster.access(faults())).await.is_empty());
-    // What is set up differs: it is made up for, from whatever step the last process died in.
+    // A changed setup is applied, regardless of the step at which the last process died.
     let changed = || Some(ServiceAccounts { audience: "other".to_owned(), ..service_accounts() });
     for point in points("access", later[1]) {
         let mut access =
@@ -307,7 +307,7 @@ async fn a_token_that_nobody_vouches_for_is_no_login() {
     let cluster = Cluster::start(1).await;
     cluster.establish(&mut cluster.access(Arc::new(NoFaults))).await;
     let mount = SERVICE_ACCOUNT_MOUNT;
-    // A token as Kubernetes makes them, for the right account and audience, signed by nobody.
+    // A Kubernetes-style token for the right account and audience, without a valid signature.
     let claims = serde_json::json!({
         "aud": ["https://vault.vault.svc"], "exp": Timestamp::now().as_second() + 600,
         "kubernetes.io": {"namespace": "vault-operations",

@@ -1,4 +1,4 @@
-//! Servers with a seal of their own: the transit engine of another cluster, whose token is a file.
+//! Tests auto-unseal with another cluster's transit engine and a token file.
 
 use std::collections::BTreeSet;
 use std::panic::AssertUnwindSafe;
@@ -21,7 +21,7 @@ use crate::servers::{LONG, Servers};
 use crate::transit::Other;
 use crate::unsealing::until_all_unsealed;
 
-/// Servers that the other cluster opens, by a token that may do nothing else.
+/// Starts servers that the other cluster unseals, using a token with no other permissions.
 fn servers(other: &Other, count: u8) -> Servers {
     let may = r#"path "transit/+/unseal" { capabilities = ["update"] }"#;
     let policy = other.write("seal.hcl", may);
@@ -56,7 +56,7 @@ async fn three_servers_that_open_themselves_become_one_cluster_whose_recovery_ke
         assert!(is_open(&servers, ordinal).await);
     }
 
-    // Nobody has to do anything for one that is started again.
+    // A restarted server unseals automatically.
     servers.hosts[2].kill();
     servers.hosts[2].start();
     let begun = Instant::now();

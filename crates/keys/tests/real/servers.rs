@@ -75,7 +75,7 @@ impl Authority {
     }
 }
 
-/// The servers of one cluster. They end when this is dropped.
+/// The servers of one cluster. They are killed on drop.
 pub(crate) struct Servers {
     pub(crate) name: ClusterName,
     pub(crate) folder: TempDir,
@@ -90,12 +90,12 @@ pub(crate) struct Servers {
 }
 
 impl Servers {
-    /// Starts `count` servers that nobody has initialised.
+    /// Starts `count` uninitialised servers.
     pub(crate) fn start(count: u8) -> Self {
         Self::start_with(count, None)
     }
 
-    /// The same with this seal, if any.
+    /// Starts uninitialised servers with this seal, if any.
     pub(crate) fn start_with(count: u8, seal: Option<serde_json::Value>) -> Self {
         let kind = if seal.is_some() { KeyKind::Recovery } else { KeyKind::Unseal };
         let name = ClusterName::new("vault").unwrap();
@@ -143,7 +143,7 @@ impl Servers {
         }
     }
 
-    /// A client of one server that shows the certificate of `identity`.
+    /// Returns a client of one server that presents the certificate of `identity`.
     pub(crate) fn client(&self, ordinal: u8, identity: Identity) -> Arc<Client> {
         let address = self.addresses[usize::from(ordinal)];
         Arc::new(Client::new(Endpoint {
@@ -185,7 +185,7 @@ impl Servers {
         Arc::new(LocalEncryption::open_or_create(path, &*self.store, random).await.unwrap())
     }
 
-    /// A new unsealer for each server, as a process that has just begun has them.
+    /// Returns a new unsealer for each server, as after a process start.
     pub(crate) async fn unsealers(&self, faults: Arc<dyn FaultHook>) -> Vec<Unsealer> {
         let clients = self.clients(Identity::Vaultyard);
         let operator: Arc<dyn Operator> =
@@ -294,7 +294,7 @@ impl RealHost {
         *self.running.lock().unwrap() = Some((child, Timestamp::now()));
     }
 
-    /// Lets the server, which must not run, be initialised alone, under keys that nobody keeps.
+    /// Initialises the stopped server as a separate cluster and discards its keys.
     pub(crate) async fn plant_foreign_data(&self, client: &Client) {
         fs::remove_dir_all(self.home.join("data")).unwrap();
         fs::create_dir(self.home.join("data")).unwrap();

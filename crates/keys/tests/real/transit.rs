@@ -25,7 +25,7 @@ use crate::servers::LONG;
 
 const ROOT: &str = "root-of-the-test";
 
-/// The other cluster. It ends when this is dropped.
+/// The other cluster. It is killed on drop.
 pub(crate) struct Other {
     folder: TempDir,
     pub(crate) address: String,
@@ -160,7 +160,7 @@ async fn what_passes_at_the_other_cluster_is_retryable_and_what_lasts_is_fatal()
     assert!(transit.wrap_key(&data_key(), b"c").await.unwrap_err().is_retryable());
 }
 
-/// A token as Kubernetes signs them for service accounts, and what verifies it.
+/// Returns a Kubernetes-style service account token and the key that verifies it.
 fn service_account() -> (String, String) {
     let key = KeyPair::generate().unwrap();
     let part = |value: serde_json::Value| URL_SAFE_NO_PAD.encode(value.to_string());
@@ -220,6 +220,6 @@ fn an_authority_that_is_none_is_said() {
         login: TransitLogin::TokenFile("/nowhere".into()),
     };
     let said = |address| TransitEncryption::new(transit(address)).err().unwrap().to_string();
-    assert!(said("https://127.0.0.1:1").contains("holds no certificate"));
-    assert!(said("http://127.0.0.1:1").contains("write https"));
+    assert!(said("https://127.0.0.1:1").contains("contains no PEM certificate"));
+    assert!(said("http://127.0.0.1:1").contains("use https"));
 }

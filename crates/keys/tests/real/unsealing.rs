@@ -29,13 +29,13 @@ pub(crate) async fn until_unsealed(unsealer: &mut Unsealer) -> Vec<&'static str>
     }
 }
 
-/// All unsealers at the same time, as one process has them.
+/// Runs all unsealers concurrently, as one process does.
 pub(crate) async fn until_all_unsealed(unsealers: &mut [Unsealer]) -> Vec<Vec<&'static str>> {
     let all = join_all(unsealers.iter_mut().map(until_unsealed));
     timeout(LONG, all).await.expect("the servers must be unsealed in time")
 }
 
-/// The steps without the one that a server does not need when it has found the leader by itself.
+/// Returns the steps except the join, which a server skips if it finds the leader itself.
 pub(crate) fn but_joining(did: &[&'static str]) -> Vec<&'static str> {
     did.iter().filter(|step| **step != "join").copied().collect()
 }

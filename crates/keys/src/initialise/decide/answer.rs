@@ -1,12 +1,11 @@
-//! An answer of `sys/init` is in memory: bring it to safety.
+//! Decides how to persist a `sys/init` response that is in memory.
 
 use super::{Decided, Decision};
 use crate::initialise::seen::InitAnswer;
 use crate::initialise::step::Step;
 
-/// First the server's own volume, which is near; then the store; then the proof, after which it is
-/// not an answer any more but the cluster's keys. A volume that takes nothing does not keep the
-/// answer from the store.
+/// Saves the response on the local volume, then in the store, then verifies the stored copy, which becomes the
+/// cluster's keys. A failed write to the volume does not block the write to the store.
 pub(super) fn decide(held: &InitAnswer) -> Decided {
     Ok(Decision::Do(match held {
         InitAnswer { kept: None, .. } => Step::KeepAnswerOnVolume,

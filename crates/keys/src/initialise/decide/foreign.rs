@@ -1,5 +1,5 @@
-//! A server that will never be a member with what it holds: its data is of another cluster or
-//! generation, it was ended in the middle of joining, or somebody has taken it out of raft.
+//! Decides for a server that cannot be a member with its current data: the data belongs to another cluster or
+//! generation, the server was killed while joining, or it was removed from raft.
 
 use super::{Decided, Decision, Look, hold};
 use crate::initialise::reason::{Reason, Stuck, Waiting};
@@ -7,19 +7,19 @@ use crate::initialise::seen::{Membership, Refused, UnsealFacts};
 use crate::initialise::step::{Step, Wipe};
 use crate::initialise::{MEMBER_LOOK, OUTSIDE_LASTS, REMOVED_LASTS};
 
-/// The server refuses the stored keys.
+/// Decides for a server that refuses the stored keys.
 pub(super) fn refuses(seen: &UnsealFacts, refused: &Refused) -> Decided {
     let why = refused.why.clone();
     replace(seen, Wipe::ForeignData, Stuck::KeysRefused { why }.into())
 }
 
-/// The server neither joins nor is unsealed, long after it should have been.
+/// Decides for a server that has neither joined nor unsealed in time.
 pub(super) fn half_joined(seen: &UnsealFacts, otherwise: Waiting) -> Decided {
     replace(seen, Wipe::HalfJoined, otherwise.into())
 }
 
-/// The server is unsealed. One that was taken out of raft stays so, answers as if all were well, and never hears
-/// of another write; only without its data it is taken in again.
+/// Checks that an unsealed server is still a raft member. A removed server stays unsealed and looks healthy, but
+/// receives no more writes. It can rejoin only without its data.
 pub(super) fn taken_out(seen: &UnsealFacts) -> Decided {
     let looked = seen.memory.member_looked;
     if seen.bucket.is_some() || looked.is_none_or(|at| seen.is_recent(at, MEMBER_LOOK)) {
@@ -38,8 +38,8 @@ pub(super) fn taken_out(seen: &UnsealFacts) -> Decided {
     }
 }
 
-/// The server takes itself for removed from the cluster, and takes no shares any more, whatever the leader says of it. Since it may
-/// come to that again while it catches up, it is not replaced without a pause.
+/// Decides for a server that reports itself as removed and accepts no shares, regardless of the leader's view. This can
+/// recur while it catches up, so it is replaced only after a delay.
 pub(super) fn removed(seen: &UnsealFacts) -> Decided {
     let outside = seen.memory.outside_since;
     if outside.is_none_or(|since| seen.is_recent(since, REMOVED_LASTS)) {

@@ -1,5 +1,5 @@
-//! The one server that may initialise the cluster: its volume, the store and the others are
-//! compared, and each combination has one way on.
+//! Decides for the one server that may initialise the cluster. Each combination of volume, store and peer state has
+//! exactly one next step.
 
 use jiff::SignedDuration;
 use vaultyard_model::port::server::KeyKind;
@@ -11,8 +11,8 @@ use crate::initialise::seen::{LostAnswers, Own, PeerSeen, Trouble, UnsealFacts, 
 use crate::initialise::step::{Step, Wipe};
 use crate::record::Generation;
 
-/// After so many lost answers in one process the next attempt waits. One or two are lost in a
-/// crash; what fails more often fails for a reason that lasts.
+/// The number of lost responses in one process after which attempts back off. A crash loses one or two; more indicate a
+/// persistent cause.
 const LOST_BEFORE_WAITING: u32 = 4;
 const FIRST_WAIT: SignedDuration = SignedDuration::from_secs(1);
 const LONGEST_WAIT: SignedDuration = SignedDuration::from_mins(5);
@@ -34,7 +34,7 @@ pub(super) fn decide(seen: &UnsealFacts) -> Decided {
         }
         (Some(released), _, Keys::Missing) => Err(hold(Stuck::StoreLost(released.clone()))),
 
-        // The keys arrived, and the process died before it could say so.
+        // The keys were stored, but the process died before it wrote the release.
         (None, Some(intent), Keys::Known(keys)) => {
             same(intent, keys)?;
             let proven = seen.memory.proven.as_ref() == Some(keys);
@@ -45,13 +45,12 @@ pub(super) fn decide(seen: &UnsealFacts) -> Decided {
             None => without_answer(seen, intent),
             Some(Err(trouble)) if trouble.passes => Err(hold(trouble)),
             Some(Err(trouble)) => Err(hold(Stuck::AnswerUnreadable(trouble.text.clone()))),
-            // It was taken into memory when it was seen, and left it only by a proof.
+            // The response was loaded into memory when it was observed, and only verification clears it.
             Some(Ok(answer)) => Ok(Decision::Do(Step::ProveKeys(answer.clone()))),
         },
 
-        // The volume was lost; the keys are there. Without an intent the server is never wiped, so
-        // the release can wait until they have unsealed it: written before, it would bind the
-        // server to whatever store is configured.
+        // The volume was lost, but the keys exist. A server without an intent is never wiped, so the release can wait
+        // until the keys have unsealed it. Writing it earlier would bind the server to whichever store is configured.
         (None, None, Keys::Known(keys)) => {
             if seen.own == Own::Unsealed && seen.memory.proven.as_ref() == Some(keys) {
                 return Ok(Decision::Do(Step::Release(keys.clone())));
@@ -85,7 +84,7 @@ fn same(volume: &Generation, store: &Generation) -> Result<(), Decision> {
     Err(hold(Stuck::OtherGeneration { volume, store }))
 }
 
-/// Nothing is known of any initialisation: begin one.
+/// Starts an initialisation when there is no record of one.
 fn fresh(seen: &UnsealFacts) -> Decided {
     may_initialise(seen)?;
     let memory = &seen.memory;
@@ -100,7 +99,7 @@ fn fresh(seen: &UnsealFacts) -> Decided {
     }))
 }
 
-/// An initialisation that has failed often in this process is not tried again at once.
+/// Backs off after repeated initialisation failures in this process.
 fn waited_long_enough(seen: &UnsealFacts) -> Result<(), Decision> {
     let Some(LostAnswers { times, at, why }) = &seen.memory.lost else {
         return Ok(());
@@ -120,8 +119,8 @@ fn wait_after(times: u32) -> SignedDuration {
     FIRST_WAIT.saturating_mul(1 << doublings.min(16)).min(LONGEST_WAIT)
 }
 
-/// The intent stands on the volume and nobody has keys. Unless it is known that the server was
-/// not asked, its answer is lost; then there is nothing in it, and it is wiped.
+/// Decides when the volume has an intent but there are no keys. Unless the request is known not to have been sent, its
+/// response is lost. The server then holds no data and is wiped.
 fn without_answer(seen: &UnsealFacts, intent: &Generation) -> Decided {
     let memory = &seen.memory;
     if memory.may_request.as_ref() == Some(intent) {
@@ -134,12 +133,12 @@ fn without_answer(seen: &UnsealFacts, intent: &Generation) -> Decided {
     if memory.wiped.as_ref() == Some(intent) {
         return Ok(Decision::Do(Step::DiscardIntent(intent.clone())));
     }
-    // One with a seal of its own has opened itself; its only token was in the answer.
+    // An auto-unseal server unseals itself, and its only token was in the response.
     if seen.own == Own::Unsealed && seen.kind == KeyKind::Unseal {
         return Err(hold(Stuck::UnsealedByOther));
     }
-    // The intent went into the store before it came here. A store that does not hold this very one
-    // has lost something, perhaps the keys too, or is another one.
+    // The intent is written to the store first. A store without it is a different store, or has lost objects, possibly
+    // including the keys.
     if !store(seen)?.intents.contains(intent) {
         return Err(hold(Stuck::IntentLost(intent.clone())));
     }
@@ -147,8 +146,8 @@ fn without_answer(seen: &UnsealFacts, intent: &Generation) -> Decided {
     Ok(Decision::Do(Step::Wipe(Wipe::LostAnswer(intent.clone()))))
 }
 
-/// A wipe ends the process that the request went to, and removes nothing from a bucket. If that has done it all the same,
-/// only somebody who empties the bucket can help.
+/// Checks that the bucket is uninitialised. A wipe kills the process that received the request but deletes nothing from
+/// a bucket, so if the request succeeded, an operator must empty the bucket.
 fn nothing_lies_in(bucket: &str, seen: &UnsealFacts) -> Result<(), Decision> {
     match &seen.own {
         Own::Uninitialised => Ok(()),
@@ -179,7 +178,7 @@ fn may_initialise(seen: &UnsealFacts) -> Result<(), Decision> {
     }
 }
 
-/// Every other server has said that it is not initialised. One that is silent may be anything.
+/// Checks that every other server reports being uninitialised. A server that does not respond could be in any state.
 fn nobody_else_is_initialised(seen: &UnsealFacts) -> Result<(), Decision> {
     let peers = seen.peers.as_ref().ok_or(Decision::Look(Look::Peers))?;
     let those = |state: &PeerSeen| {

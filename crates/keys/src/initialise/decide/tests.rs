@@ -1,5 +1,4 @@
-//! The rules that hold for every decision, whatever was seen. Whole histories are played in
-//! `tests/initialising`.
+//! Invariants that hold for every decision on any input. `tests/initialising` tests whole histories.
 
 use std::collections::BTreeMap;
 
@@ -91,7 +90,7 @@ prop_compose! {
             may_request,
             wiped,
             keys,
-            // An answer is forgotten when it is proven.
+            // An init response is dropped once it is verified.
             proven: proven.filter(|_| answer.is_none()),
             answer: answer.map(|(generation, kept, stored)| InitAnswer { generation, kept, stored }),
             given: given.map(|(keys, at)| Given { keys, rekey: None, at, process: Some(1) }),
@@ -174,11 +173,11 @@ fn known(seen: &UnsealFacts) -> Option<Generation> {
     seen.memory.keys.clone().or_else(in_store)
 }
 
-/// Whether what was seen allows the step, by the invariants alone.
+/// Checks that the invariants allow the step for these facts.
 fn check(seen: &UnsealFacts, step: &Step) -> Result<(), TestCaseError> {
     let volume = || seen.volume.clone().unwrap().unwrap();
     if seen.bucket.is_some() {
-        // Nobody joins there, and what is wiped or forgotten was never initialised.
+        // With a bucket, no server joins, and only uninitialised servers are wiped or lose their intent.
         let joins = matches!(step, Step::Join { .. } | Step::RemovePeer(_));
         prop_assert!(!joins);
         let begins_anew = matches!(step, Step::Wipe(_) | Step::DiscardIntent(_));
@@ -201,7 +200,7 @@ fn check(seen: &UnsealFacts, step: &Step) -> Result<(), TestCaseError> {
             prop_assert!(seen.store.clone().unwrap().unwrap().intents.contains(intent));
             prop_assert_ne!(seen.memory.may_request.as_ref(), Some(intent));
             prop_assert!(nobody_else(seen));
-            // One with a seal of its own is open without anybody's doing.
+            // An auto-unseal server unseals itself.
             prop_assert!(seen.own != Own::Unsealed || seen.kind == KeyKind::Recovery);
             prop_assert_eq!(&seen.memory.answer, &None);
             prop_assert_eq!(&seen.memory.keys, &None);
@@ -220,7 +219,7 @@ fn check(seen: &UnsealFacts, step: &Step) -> Result<(), TestCaseError> {
         }
         Step::Wipe(Wipe::ForeignData | Wipe::HalfJoined) | Step::RemovePeer(_) => {
             prop_assert!(!seen.server.initialises());
-            // One with a seal of its own is replaced only when it cannot be opened with anything.
+            // An auto-unseal server is replaced only when it is uninitialised or removed.
             prop_assert!(
                 seen.kind == KeyKind::Unseal
                     || matches!(seen.own, Own::Uninitialised | Own::Removed)
@@ -275,8 +274,7 @@ fn check(seen: &UnsealFacts, step: &Step) -> Result<(), TestCaseError> {
         Step::Join { leader } => {
             prop_assert_eq!(&seen.own, &Own::Uninitialised);
             prop_assert_eq!(&seen.leader, &Some(Some(leader.clone())));
-            // The one that initialises, and any with a seal of its own, joins only where there are
-            // keys already.
+            // The initialising server and auto-unseal servers join only once keys exist.
             let first = seen.server.initialises() || seen.kind == KeyKind::Recovery;
             prop_assert!(!first || known(seen).is_some());
             let told = seen.memory.told_to_join;
@@ -334,7 +332,7 @@ proptest! {
     }
 }
 
-/// A follower that should have joined long ago and was restarted in vain, with everything else as it should be.
+/// Returns an otherwise healthy follower that has failed to join, even after a restart.
 fn half_joined(own: Own, unanswered: u32, seconds: i64) -> UnsealFacts {
     let server = ClusterName::new("vault").unwrap().server(1);
     let keys = Generation { attempt: 1, intent: IntentId::random(&SeededRandom::new(7)).unwrap() };
@@ -535,7 +533,7 @@ fn a_server_without_data_is_told_to_join_whoever_leads_and_not_again_at_once() {
     }
 }
 
-/// The initialising server, fresh, whose initialisation has failed so often so long ago.
+/// Returns a fresh initialising server that has failed `times` times, last `seconds_ago`.
 fn failed(times: u32, seconds_ago: i64) -> UnsealFacts {
     let cluster = ClusterName::new("vault").unwrap();
     let at = now() - SignedDuration::from_secs(seconds_ago);
@@ -576,7 +574,7 @@ fn an_initialisation_that_has_failed_often_waits_twice_as_long_each_time_up_to_f
     let Decision::Hold(reason) = decide(&failed(5, 0)) else { panic!("it waits") };
     assert_eq!(
         reason.to_string(),
-        "waiting: initialising has failed 5 times, and the server was wiped each time; the last \
-         time it answered 400: no. It is tried again at 2026-09-21T14:13:22Z"
+        "waiting: initialisation has failed 5 times, and the server was wiped each time; the last \
+         time it answered 400: no. Retrying at 2026-09-21T14:13:22Z"
     );
 }

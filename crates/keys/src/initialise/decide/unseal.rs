@@ -1,4 +1,4 @@
-//! A server whose keys are known.
+//! Decides for a server whose keys are known.
 
 use jiff::SignedDuration;
 use vaultyard_model::port::server::KeyKind;
@@ -10,12 +10,12 @@ use crate::initialise::step::{Step, Wipe};
 use crate::initialise::{GIVEN_LASTS, JOIN_AGAIN, JOIN_LASTS, REFUSED_RETRY};
 use crate::record::Generation;
 
-/// A server that was killed while it took the shares answers the next time. One that hangs twice
-/// will hang again.
+/// The number of unanswered requests that indicates a hang. A server that was killed during unseal responds the next
+/// time; one that hangs twice will hang again.
 const UNANSWERED: u32 = 2;
 /// How long a server that is being unsealed may show no progress.
 const HANG_LASTS: SignedDuration = SignedDuration::from_secs(10);
-/// The same after a restart has not helped.
+/// The same limit after a restart has not helped.
 const RESTART_AGAIN: SignedDuration = SignedDuration::from_secs(60);
 
 pub(super) fn decide(seen: &UnsealFacts, keys: &Generation) -> Decided {
@@ -25,14 +25,14 @@ pub(super) fn decide(seen: &UnsealFacts, keys: &Generation) -> Decided {
         Own::Hangs(why) => hangs(seen, why),
         Own::Removed => foreign::removed(seen),
         Own::Uninitialised => joins(seen, keys),
-        // Recovery keys are never given to a server: it would not be unsealed, and might take them.
+        // Never submit recovery keys: they do not unseal the server, and it might accept them.
         Own::Sealed { .. } if seen.kind == KeyKind::Recovery => Err(hold(Waiting::Seal)),
         Own::Sealed { threshold: 0 } => Err(hold(Waiting::Challenge)),
         Own::Sealed { .. } => sealed(seen, keys),
     }
 }
 
-/// Only the initialising server ever had an answer, and its volume was looked at.
+/// Decides for an unsealed server. Only the initialising server can have an init response on its volume.
 fn unsealed(seen: &UnsealFacts, keys: &Generation) -> Decided {
     if !seen.server.initialises() {
         return foreign::taken_out(seen);
@@ -44,7 +44,7 @@ fn unsealed(seen: &UnsealFacts, keys: &Generation) -> Decided {
     Ok(Decision::Rest)
 }
 
-/// A server without data joins, unless there is no data anywhere.
+/// Joins a server without data to the cluster, unless no server has data.
 fn joins(seen: &UnsealFacts, keys: &Generation) -> Decided {
     let peers = seen.peers.as_ref().ok_or(Decision::Look(Look::Peers))?;
     let is = |state: PeerSeen| peers.values().any(|seen| *seen == state);
@@ -57,7 +57,7 @@ fn joins(seen: &UnsealFacts, keys: &Generation) -> Decided {
     join(seen)
 }
 
-/// A server without data is told whom to join, and is unsealed within a second then.
+/// Asks a server without data to join the leader. It is then unsealed within a second.
 pub(super) fn join(seen: &UnsealFacts) -> Decided {
     if seen.bucket.is_some() {
         return Err(hold(Waiting::Keys));
@@ -72,13 +72,13 @@ pub(super) fn join(seen: &UnsealFacts) -> Decided {
     }
 }
 
-/// One with a seal of its own is not told to join before the keys are known.
+/// Returns whether the server has had time to join. An auto-unseal server cannot join before the keys are known.
 fn may_have_joined_long_ago(seen: &UnsealFacts) -> bool {
     let long = |since| seen.now.duration_since(since) >= JOIN_LASTS;
     seen.kind == KeyKind::Unseal || seen.memory.keys_since.is_some_and(long)
 }
 
-/// Whether the server should have joined long ago.
+/// Returns whether the server should have joined long ago.
 pub(super) fn waits_too_long(seen: &UnsealFacts) -> bool {
     let since = seen.memory.uninitialised_since;
     since.is_some_and(|since| seen.now.duration_since(since) >= JOIN_LASTS)
