@@ -1,5 +1,6 @@
-//! What clients have read, by a server's audit log (OpenBao, `audit/format.go`; Vault writes the same fields). All values are hashed
-//! there, so only reads and lists can be made again.
+//! Extracts clients' reads from a server's audit log (OpenBao, `audit/format.go`; Vault writes the same fields).
+//!
+//! The log hashes all values, so only reads and lists can be replayed.
 
 use std::collections::HashMap;
 use std::io::{self, BufRead, Read as _};
@@ -7,31 +8,31 @@ use std::io::{self, BufRead, Read as _};
 use serde::{Deserialize, Serialize};
 use vaultyard_model::access::OWN_MOUNT;
 
-/// So many different reads are kept.
+/// The maximum number of distinct reads to return.
 const MOST: usize = 1000;
-/// Longer lines and paths are passed over, in bytes.
+/// Lines and paths longer than these limits, in bytes, are skipped.
 const LONGEST_LINE: u64 = 1 << 20;
 const LONGEST_PATH: usize = 1024;
-/// Where a read changes nothing, and does not depend on the very token that made it.
+/// The engines whose reads have no side effects and do not depend on the specific token.
 const ENGINES: [&str; 6] = ["kv", "generic", "transit", "pki", "ssh", "totp"];
 
-/// A read or a list that has succeeded.
+/// A successful read or list request.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Read {
-    /// With its namespace.
+    /// The path, including its namespace.
     pub path: String,
     /// Whether it is a list.
     pub list: bool,
-    /// What its token had.
+    /// The policies of the request's token.
     pub rights: Rights,
 }
 
 /// The policies of a token, and of its entity.
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Rights {
-    /// Where they are, with a final slash; empty for the first namespace.
+    /// The namespace of the policies, with a trailing slash. Empty for the root namespace.
     pub namespace: String,
-    /// None where it was asked without a token.
+    /// Empty for an unauthenticated request.
     pub policies: Vec<String>,
 }
 
@@ -77,7 +78,7 @@ struct Namespace {
     path: String,
 }
 
-/// The last reads in a log, each once, the oldest first. Lines that are no entries are passed over: the last may be half written.
+/// Returns the most recent distinct reads, oldest first. Skips malformed lines, as the last one may be incomplete.
 ///
 /// # Errors
 /// The log cannot be read.
@@ -112,7 +113,7 @@ fn read(line: &[u8]) -> Option<Read> {
         && ENGINES.contains(&&*request.mount_type)
         && path.len() <= LONGEST_PATH
         && path.split('/').next() != Some(OWN_MOUNT);
-    // The log does not say of which namespace a token is, but of which its policies are.
+    // The log records the namespace of a token's policies, but not that of the token.
     let mut granting = auth.policy_results.granting_policies.into_iter();
     let namespace = granting.find_map(|it| it.namespace_path).unwrap_or_default();
     counts.then_some(Read { path, list, rights: Rights { namespace, policies: auth.policies } })

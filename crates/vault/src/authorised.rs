@@ -1,4 +1,4 @@
-//! The calls that need a token, one file a subject.
+//! Authenticated API calls, with one module per topic.
 
 mod audit;
 pub(crate) mod certificate_role;

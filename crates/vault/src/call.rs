@@ -1,4 +1,4 @@
-//! One request and its answer.
+//! API requests and responses.
 
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ use zeroize::Zeroizing;
 
 use crate::json;
 
-/// Long enough for a server that is busy, short enough to notice one that hangs.
+/// The default timeout: long enough for a busy server, short enough to detect a hung one.
 pub(crate) const DEADLINE: Duration = Duration::from_secs(10);
 
 /// A request to one server.
@@ -20,14 +20,14 @@ pub(crate) struct Call<'a> {
     /// Without the leading `/v1/`.
     pub(crate) path: String,
     pub(crate) token: Option<&'a Secret>,
-    /// JSON, wiped when the request is gone.
+    /// The JSON body, zeroised on drop.
     pub(crate) body: Option<Zeroizing<Vec<u8>>>,
-    /// For connecting, sending and the whole answer together.
+    /// The total time for connecting, sending and reading the response.
     pub(crate) deadline: Duration,
-    /// Whether only the server itself may answer. A standby otherwise forwards to the leader,
-    /// which is wrong wherever it matters which server is meant (a step-down, for example).
+    /// Whether to disable request forwarding. By default a standby forwards to the leader, which is wrong for requests
+    /// that target one server, such as a step-down.
     pub(crate) only_here: bool,
-    /// Whether it needs a connection of its own: one that shows the present certificate.
+    /// Whether to open a new connection, so that the current client certificate is presented.
     pub(crate) anew: bool,
 }
 
@@ -72,13 +72,13 @@ impl<'a> Call<'a> {
         Ok(self)
     }
 
-    /// Whether asking twice is the same as asking once.
+    /// Returns whether the request is safe to repeat.
     pub(crate) fn only_reads(&self) -> bool {
         self.method == Method::GET
     }
 }
 
-/// A whole answer.
+/// A complete response.
 pub(crate) struct VaultResponse {
     pub(crate) status: u16,
     pub(crate) body: Zeroizing<Vec<u8>>,
@@ -91,7 +91,7 @@ struct Errors {
 }
 
 impl VaultResponse {
-    /// The answer, when it is a 2xx.
+    /// Returns the response if its status is 2xx, and an error otherwise.
     pub(crate) fn success(self) -> Result<Self, CallError> {
         if (200..300).contains(&self.status) {
             return Ok(self);
@@ -99,7 +99,7 @@ impl VaultResponse {
         Err(self.refused())
     }
 
-    /// The answer as an error, whatever its status.
+    /// Converts the response into an error, regardless of its status.
     pub(crate) fn refused(&self) -> CallError {
         let errors = match serde_json::from_slice::<Errors>(&self.body) {
             Ok(body) => body.errors,
@@ -109,14 +109,13 @@ impl VaultResponse {
     }
 
     pub(crate) fn json<T: DeserializeOwned>(&self) -> Result<T, CallError> {
-        // The text of a parser's error can quote the input, which may be a secret: only the
-        // place is told.
+        // A parse error can quote the input, which may be a secret, so report only the position.
         serde_json::from_slice(&self.body).map_err(|wrong| {
             CallError::Malformed(format!("JSON at line {} column {}", wrong.line(), wrong.column()))
         })
     }
 
-    /// The `data` of the answer.
+    /// Parses the response's `data` field.
     pub(crate) fn data<T: DeserializeOwned>(&self) -> Result<T, CallError> {
         #[derive(serde::Deserialize)]
         struct Wrapped<T> {

@@ -26,18 +26,18 @@ use crate::Authorised;
 use crate::call::{Call, DEADLINE, VaultResponse};
 use crate::connection::{Carried, Connection, SendError, Way};
 
-/// The largest answer that is read, in bytes. The longest we ask for is a list of accessors.
+/// The maximum response size, in bytes. The largest expected response is a list of accessors.
 const LARGEST_ANSWER: usize = 16 * 1024 * 1024;
-/// How many bytes of an answer get room at once.
+/// The initial capacity of the response buffer, in bytes.
 const FIRST_ROOM: usize = 8 * 1024;
 
-/// Where a server's TLS listener is and how it is recognised.
+/// The address and TLS settings of a server's listener.
 pub struct Endpoint {
     /// Its API address.
     pub address: Address,
     /// The name that its certificate must have.
     pub tls_name: TlsName<'static>,
-    /// Which authorities are trusted, and which certificate is shown when a server asks for one.
+    /// The trusted CAs, and the client certificate to present if the server requests one.
     pub tls: Arc<ClientConfig>,
 }
 
@@ -47,33 +47,33 @@ pub struct Client {
     software: Software,
     host: HeaderValue,
     idle: Mutex<Option<Connection>>,
-    /// What it last said of its health.
+    /// The last health that the server reported.
     said: std::sync::Mutex<Option<Health>>,
 }
 
 impl Client {
-    /// A client over TLS.
+    /// Creates a client that connects over TLS.
     pub fn new(endpoint: Endpoint) -> Self {
         let Endpoint { address, tls_name, tls } = endpoint;
         let mut config = ClientConfig::clone(&tls);
-        // A resumed session shows the certificate of the first one, which may have ended since.
+        // A resumed session reuses the first session's client certificate, which may have expired.
         config.resumption = Resumption::disabled();
         Self::over(Way::Tls { address, name: tls_name, config: Arc::new(config) })
     }
 
-    /// The same for a server of this software; else it is OpenBao.
+    /// Sets the server software. The default is OpenBao.
     #[must_use]
     pub fn of(self, software: Software) -> Self {
         Self { software, ..self }
     }
 
-    /// What the server is.
+    /// Returns the server software.
     pub fn software(&self) -> Software {
         self.software
     }
 
-    /// A client over the server's own unix socket, without TLS: the socket lies in a folder that
-    /// only the server's user can enter.
+    /// Creates a client for the server's Unix socket. It uses no TLS, because only the server's user can enter the
+    /// socket's directory.
     pub fn unix(socket: PathBuf) -> Self {
         Self::over(Way::Unix { socket })
     }
@@ -85,17 +85,17 @@ impl Client {
         Self { way, software: Software::OpenBao, host, idle, said }
     }
 
-    /// What the server last said of its health.
+    /// Returns the last health that the server reported.
     pub(crate) fn said(&self) -> std::sync::MutexGuard<'_, Option<Health>> {
         self.said.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
     }
 
-    /// The calls that need a token.
+    /// Returns a client for calls authenticated with `token`.
     pub fn with_token<'a>(&'a self, token: &'a Secret) -> Authorised<'a> {
         Authorised::new(self, token)
     }
 
-    /// Sends a call and reads the whole answer, whatever its status.
+    /// Sends a call and reads the whole response, regardless of its status.
     pub(crate) async fn send(&self, call: Call<'_>) -> Result<VaultResponse, CallError> {
         let sent = AtomicBool::new(false);
         match timeout(call.deadline, self.exchange(&call, &sent)).await {
@@ -109,9 +109,8 @@ impl Client {
         self.send(call).await?.success()
     }
 
-    /// Sends a call on a connection of its own and hands on the body of a 2xx, piece by piece as it
-    /// arrives. The call's deadline is that of each step, not of all together. Whoever takes the pieces
-    /// may go at any time, which ends it without an error.
+    /// Sends a call on a new connection and streams the body of a 2xx response to `to`. The deadline applies to each
+    /// step, not to the total. Dropping the receiver stops the download without an error.
     pub(crate) async fn download(
         &self,
         call: Call<'_>,
@@ -139,9 +138,8 @@ impl Client {
         }
     }
 
-    /// Sends a call whose body is what arrives in `pieces`, on a connection of its own, and expects a
-    /// 2xx. An error among the pieces breaks the connection off: the server never takes a part for the
-    /// whole. The call's deadline is for all of it together.
+    /// Sends a call on a new connection, streaming `pieces` as the body, and expects a 2xx. An error in `pieces` aborts
+    /// the connection, so the server never accepts a truncated body. The deadline applies to the total.
     pub(crate) async fn upload(
         &self,
         call: Call<'_>,
@@ -161,7 +159,7 @@ impl Client {
         connected.map_err(|wrong| CallError::Unreachable(wrong.to_string()))
     }
 
-    /// Gives the kept connection up.
+    /// Closes the idle connection.
     pub(crate) async fn hang_up(&self) {
         *self.idle.lock().await = None;
     }
@@ -175,8 +173,7 @@ impl Client {
             sent.store(true, Ordering::Relaxed);
             match self.on(&mut connection, call).await {
                 Ok(answer) => return Ok(self.keep(connection, answer).await),
-                // A kept connection may have died unseen. What was not sent, or only reads, is
-                // asked again on a new one.
+                // An idle connection may have died unnoticed. Retry unsent requests and reads on a new one.
                 Err(Failed::NotSent(_)) => {}
                 Err(Failed::Sent(_)) if call.only_reads() => {}
                 Err(failed) => return Err(failed.into()),
@@ -226,7 +223,7 @@ impl Client {
             .header("X-Vault-Request", "true");
         if let Some(token) = call.token {
             let mut value = HeaderValue::from_bytes(token.expose())
-                .map_err(|_| Failed::NotSent("the token is not a header value".to_owned()))?;
+                .map_err(|_| Failed::NotSent("the token is not a valid header value".to_owned()))?;
             value.set_sensitive(true);
             request = request.header("X-Vault-Token", value);
         }
@@ -237,7 +234,7 @@ impl Client {
     }
 }
 
-/// Reads an answer to its end.
+/// Reads a whole response.
 async fn whole(response: Response<Incoming>) -> Result<VaultResponse, Failed> {
     let status = response.status().as_u16();
     let mut body = Limited::new(response.into_body(), LARGEST_ANSWER);
@@ -253,13 +250,13 @@ async fn whole(response: Response<Incoming>) -> Result<VaultResponse, Failed> {
 
 fn late(deadline: Duration, sent: bool) -> CallError {
     if sent {
-        CallError::NoAnswer(format!("nothing within {} ms", deadline.as_millis()))
+        CallError::NoAnswer(format!("timed out after {} ms", deadline.as_millis()))
     } else {
         CallError::Unreachable(format!("no connection within {} ms", deadline.as_millis()))
     }
 }
 
-/// Why one try on one connection brought no answer.
+/// Why one attempt on one connection got no response.
 enum Failed {
     NotSent(String),
     Sent(String),

@@ -18,17 +18,17 @@ use tokio::task::JoinHandle;
 use tokio_rustls::TlsConnector;
 use vaultyard_model::Address;
 
-/// What a request carries: JSON as a whole, or a file piece by piece.
+/// A request body: buffered JSON or a streamed file.
 pub(crate) type Carried = UnsyncBoxBody<Bytes, io::Error>;
 
-/// Where a server is, and how it is spoken to.
+/// The transport to a server.
 pub(crate) enum Way {
     Tls { address: Address, name: TlsName<'static>, config: Arc<ClientConfig> },
     Unix { socket: PathBuf },
 }
 
 impl Way {
-    /// The value of the `Host` header.
+    /// Returns the value of the `Host` header.
     pub(crate) fn host(&self) -> String {
         match self {
             Self::Tls { address, .. } => address.to_string(),
@@ -55,7 +55,7 @@ impl Way {
     }
 }
 
-/// Why there is no connection. Nothing was sent.
+/// Why connecting failed. Nothing was sent.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum ConnectError {
     #[error("{0}")]
@@ -66,7 +66,7 @@ pub(crate) enum ConnectError {
     Http(hyper::Error),
 }
 
-/// An open connection. The task that drives it ends with it.
+/// An open connection. Dropping it aborts the task that drives it.
 pub(crate) struct Connection {
     sender: SendRequest<Carried>,
     driver: JoinHandle<()>,
@@ -78,12 +78,12 @@ impl Connection {
     ) -> Result<Self, ConnectError> {
         let (sender, connection) =
             http1::handshake(TokioIo::new(stream)).await.map_err(ConnectError::Http)?;
-        // What ends a connection is seen by the request on it.
+        // Connection errors surface in the request.
         let driver = tokio::spawn(async move { drop(connection.await) });
         Ok(Self { sender, driver })
     }
 
-    /// Whether the server has not closed it, as far as is known here.
+    /// Returns whether the connection is still open, as far as the client knows.
     pub(crate) async fn is_usable(&mut self) -> bool {
         self.sender.ready().await.is_ok()
     }
@@ -107,9 +107,9 @@ impl Drop for Connection {
     }
 }
 
-/// Why a request has no answer.
+/// Why a request got no response.
 pub(crate) enum SendError {
-    /// Not a byte of it was written.
+    /// No part of the request was written.
     NotSent(hyper::Error),
     /// It may have arrived.
     Sent(hyper::Error),

@@ -1,5 +1,4 @@
-//! The way back in: a root token made from the unseal shares. Works only where the listener
-//! allows it, which is the server's own unix socket.
+//! Root token generation from the unseal shares. Only the server's Unix socket listener allows it.
 
 use http::Method;
 use serde::{Deserialize, Serialize};
@@ -13,17 +12,17 @@ use crate::json::{Exposed, Hidden};
 const ATTEMPT: &str = "sys/generate-root/attempt";
 const UPDATE: &str = "sys/generate-root/update";
 
-/// A begun attempt.
+/// A root token generation in progress.
 pub struct RootAttempt {
-    /// Names the attempt.
+    /// Identifies the attempt.
     pub nonce: String,
-    /// What the finished token is XORed with; shown only here.
+    /// The one-time pad that the token is XORed with. The server returns it only once.
     pub otp: Secret,
     /// How many shares are needed.
     pub required: u8,
 }
 
-/// What one share brought.
+/// The result of submitting a share.
 pub enum RootProgress {
     /// More are needed.
     Waiting,
@@ -52,7 +51,7 @@ struct ProgressBody {
 }
 
 impl Client {
-    /// Begins an attempt.
+    /// Starts an attempt.
     ///
     /// # Errors
     /// [`CallError`]; 400 while another attempt runs, 503 while the server is sealed.
@@ -62,7 +61,7 @@ impl Client {
         Ok(RootAttempt { nonce: body.nonce, otp: body.otp.0, required: body.required })
     }
 
-    /// Gives one share to an attempt.
+    /// Submits one share to an attempt.
     ///
     /// # Errors
     /// [`CallError`]; 400 at the last share when one of them was wrong.
@@ -76,11 +75,11 @@ impl Client {
         match (body.complete, body.encoded_token) {
             (false, _) => Ok(RootProgress::Waiting),
             (true, Some(token)) => Ok(RootProgress::Complete(token.0)),
-            (true, None) => Err(CallError::Malformed("a finished attempt without token".into())),
+            (true, None) => Err(CallError::Malformed("the finished attempt has no token".into())),
         }
     }
 
-    /// Forgets the attempt that runs, when one does.
+    /// Cancels the attempt in progress, if any.
     ///
     /// # Errors
     /// [`CallError`].

@@ -5,18 +5,17 @@ use vaultyard_model::Secret;
 use vaultyard_model::port::server::CallError;
 use zeroize::Zeroizing;
 
-/// Bodies that hold secrets are smaller than this, so that the buffer is never moved and no copy
-/// stays behind in memory.
+/// Room for any body that holds secrets, so that the buffer is never reallocated and leaves no copy in memory.
 const ROOM: usize = 8 * 1024;
 
 pub(crate) fn write(value: &impl Serialize) -> Result<Zeroizing<Vec<u8>>, CallError> {
     let mut body = Zeroizing::new(Vec::with_capacity(ROOM));
     serde_json::to_writer(&mut *body, value)
-        .map_err(|wrong| CallError::Malformed(format!("the request as JSON: {wrong}")))?;
+        .map_err(|wrong| CallError::Malformed(format!("cannot serialise the request: {wrong}")))?;
     Ok(body)
 }
 
-/// A secret that is written as the text it is.
+/// A secret that serialises as plain text.
 pub struct Exposed<'a>(pub &'a Secret);
 
 impl Serialize for Exposed<'_> {
@@ -26,7 +25,7 @@ impl Serialize for Exposed<'_> {
     }
 }
 
-/// A secret that is read from text.
+/// A secret that deserialises from a string.
 pub struct Hidden(pub Secret);
 
 impl<'de> Deserialize<'de> for Hidden {

@@ -1,11 +1,11 @@
 //! A typed client of the HTTP API that OpenBao and HashiCorp Vault share.
 //!
-//! [`Client`] speaks to one server, over TLS or over the server's own unix socket. Calls without a
-//! token are the port [`Server`](vaultyard_model::port::server::Server); calls with one are
-//! methods of [`Authorised`]. [`Session`] logs in with a client certificate and keeps the token.
-//! [`verification`] tries a cluster out as any client would.
+//! [`Client`] connects to one server, over TLS or its Unix socket. It implements the port
+//! [`Server`](vaultyard_model::port::server::Server) for unauthenticated calls, and [`Authorised`] provides the
+//! authenticated ones. [`Session`] logs in with a client certificate and caches the token. [`verification`] tests a
+//! cluster as a client would.
 //!
-//! Every error says what is known of the call's effect: see
+//! Every error states whether the call may have taken effect: see
 //! [`CallError`](vaultyard_model::port::server::CallError).
 
 pub mod audit_log;

@@ -1,5 +1,4 @@
-//! Logging in: with the client certificate that the connection shows, or with the token of a service
-//! account.
+//! Logs in with a client certificate or a service account token.
 
 use std::time::Duration;
 
@@ -11,11 +10,11 @@ use crate::Client;
 use crate::call::Call;
 use crate::json::{Exposed, Hidden};
 
-/// A token, fresh from a login.
+/// The result of a login.
 pub struct Login {
     /// The token.
     pub token: Secret,
-    /// How long the token lives from now on.
+    /// The token's TTL.
     pub lease: Duration,
 }
 
@@ -42,9 +41,8 @@ struct Auth {
 }
 
 impl Client {
-    /// `PUT auth/cert/login` for the role `role`. A standby passes it on to the leader. The server
-    /// sees the certificate of the connection's handshake, so a login begins with a new connection
-    /// and shows the one that is valid now.
+    /// Calls `PUT auth/cert/login` for `role`. A standby forwards it to the leader. The server uses the certificate
+    /// from the TLS handshake, so each login opens a new connection to present the current one.
     ///
     /// # Errors
     /// [`CallError`]; 400 when the certificate is not one that the role accepts.
@@ -56,8 +54,7 @@ impl Client {
         Ok(Login { token: auth.client_token.0, lease: Duration::from_secs(auth.lease_duration) })
     }
 
-    /// `PUT auth/MOUNT/login` for the role `role`, with a token that Kubernetes signed for a service
-    /// account.
+    /// Calls `PUT auth/MOUNT/login` for `role` with a Kubernetes service account token.
     ///
     /// # Errors
     /// [`CallError`]; 400 or 403 when the token is not one that the role accepts.

@@ -1,4 +1,4 @@
-//! Servers for tests, that answer as they are told.
+//! Scripted servers for tests.
 
 use tempfile::TempDir;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -7,7 +7,7 @@ use tokio::task::JoinHandle;
 
 use crate::Client;
 
-/// What a scripted server does with one request.
+/// A scripted server's reaction to one request.
 #[derive(Clone, Copy)]
 pub(crate) enum Act {
     /// Answers, and keeps the connection.
@@ -20,7 +20,7 @@ pub(crate) enum Act {
     Hang,
 }
 
-/// A server on a unix socket that follows a script, and tells what it was asked.
+/// Starts a server on a Unix socket that follows a script. Its task returns the requests it received.
 pub(crate) async fn server(script: Vec<Act>) -> (TempDir, Client, JoinHandle<Vec<String>>) {
     let folder = tempfile::tempdir().unwrap();
     let socket = folder.path().join("socket");
@@ -53,7 +53,7 @@ pub(crate) async fn server(script: Vec<Act>) -> (TempDir, Client, JoinHandle<Vec
     (folder, client, serving)
 }
 
-/// The first line of the next request; reads its headers, and a body of one segment.
+/// Returns the first line of the next request. Consumes its headers and a body that fits in one segment.
 pub(crate) async fn read_request(stream: &mut UnixStream) -> Option<String> {
     let mut bytes = vec![0; 4096];
     let mut length = 0;

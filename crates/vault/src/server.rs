@@ -1,4 +1,4 @@
-//! The calls that need no token.
+//! Unauthenticated API calls.
 
 use std::time::Duration;
 
@@ -13,13 +13,13 @@ use crate::Client;
 use crate::call::Call;
 use crate::json::{Exposed, Hidden};
 
-/// For questions that a living server answers from memory.
+/// The timeout for requests that a healthy server answers from memory.
 const QUICK: Duration = Duration::from_secs(2);
-/// Initialising holds an election of one; up to 9 s were measured with slow raft timing.
+/// Initialisation includes a single-node election, which took up to 9 s with slow raft timing.
 const INITIALISE: Duration = Duration::from_secs(60);
-/// A server that joins asks the leader once.
+/// A joining server contacts the leader once.
 const JOIN: Duration = Duration::from_secs(10);
-/// The last share of a server that joins waits for the join; 2 s were measured.
+/// On a joining server, the last unseal request waits for the join, which took 2 s in measurements.
 const UNSEAL: Duration = Duration::from_secs(30);
 
 #[derive(Deserialize)]
@@ -56,7 +56,7 @@ impl From<SealBody> for SealStatus {
 
 #[derive(Deserialize)]
 struct LeaderBody {
-    /// OpenBao 2.6 leaves it out where it does not hold.
+    /// OpenBao 2.6 omits it when it is false.
     #[serde(default)]
     is_self: bool,
     #[serde(default)]
@@ -85,7 +85,7 @@ impl InitialiseBody {
     }
 }
 
-/// A server with a seal of its own answers with an empty list of the one, and with the other.
+/// The `sys/init` response. An auto-unseal server returns recovery keys and an empty `keys_base64`.
 #[derive(Deserialize)]
 struct InitialisedBody {
     keys_base64: Vec<Hidden>,
@@ -116,8 +116,8 @@ struct ResetBody {
     reset: bool,
 }
 
-/// The state that a status of `sys/health` stands for. 473 and 474 are Vault's standbys that
-/// answer reads, and that cannot reach their leader.
+/// Maps a `sys/health` status to a state. Vault returns 473 for a performance standby, and 474 for a standby that
+/// cannot reach its leader.
 fn state(status: u16) -> Option<State> {
     match status {
         200 => Some(State::Active),
@@ -136,7 +136,7 @@ impl Server for Client {
         let state = state(answer.status).ok_or_else(|| answer.refused())?;
         let body: HealthBody = answer.json()?;
         if answer.status == 429 && !body.standby {
-            // A quota that does not exempt this path: what the server said last still stands.
+            // This 429 is from a rate limit quota that does not exempt this path. Report the last known health.
             return self.said().clone().ok_or_else(|| answer.refused());
         }
         let health = Health { state, version: Version::new(&body.version).ok() };
@@ -177,9 +177,9 @@ impl Server for Client {
             KeyKind::Unseal => keys.keys_base64,
             KeyKind::Recovery => keys.recovery_keys_base64,
         };
-        // Keys of the other kind would be kept as what they are not.
+        // Keys of the other kind would be stored with the wrong type.
         if given.is_empty() {
-            return Err(CallError::Malformed("it holds no shares of the kind".to_owned()));
+            return Err(CallError::Malformed("it contains no shares of the requested kind".to_owned()));
         }
         Ok(InitialKeys {
             shares: given.into_iter().map(|share| share.0).collect(),

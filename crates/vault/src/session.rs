@@ -1,4 +1,4 @@
-//! Vaultyard's own login: short-lived tokens, made when they are needed.
+//! Vaultyard's own session, which obtains short-lived tokens on demand.
 
 use std::collections::BTreeMap;
 use std::future::Future;
@@ -18,18 +18,18 @@ use crate::authorised::node::Node;
 use crate::authorised::raft::MemberSeen;
 use crate::{Client, Login};
 
-/// A leader that has not answered a read by then hangs; reads take milliseconds.
+/// The time after which a leader counts as hung. Reads take milliseconds.
 const PROBE: Duration = Duration::from_millis(1_500);
 /// A login writes a token, so it may have to wait for the disk.
 const LOGIN: Duration = Duration::from_secs(5);
 
-/// How old a token must be before a 403 is taken for its end. A younger one is refused for want of
-/// rights, and the next would be too: every login writes a token into the server.
+/// The minimum token age at which a 403 is treated as expiry. For a younger token it means missing permissions, and
+/// logging in again would only write another token to the server.
 const YOUNG: Duration = Duration::from_secs(10);
-/// How long the leader of the last time is asked alone. One that lives answers within milliseconds.
+/// How long to wait for the last known leader before asking all servers. A healthy one responds in milliseconds.
 const ALONE: Duration = Duration::from_millis(250);
 
-/// A login that is renewed by logging in again, at whichever server can.
+/// A session that renews its token by logging in again at any available server.
 pub struct Session {
     servers: RwLock<Arc<Servers>>,
     identity: Identity,
@@ -37,10 +37,10 @@ pub struct Session {
     led_last: std::sync::Mutex<Option<ServerName>>,
 }
 
-/// The servers that are asked.
+/// The servers of a session.
 struct Servers {
     clients: BTreeMap<ServerName, Arc<Client>>,
-    /// Where servers that share their storage have their APIs; `None` where they agree by raft.
+    /// The API URLs of servers with shared storage. `None` with raft.
     sharing: Option<BTreeMap<String, ServerName>>,
 }
 
@@ -51,15 +51,15 @@ struct CurrentLogin {
 }
 
 impl Session {
-    /// A session for `identity`, whose certificate the clients show.
+    /// Creates a session for `identity`, whose certificate the clients present.
     pub fn new(clients: BTreeMap<ServerName, Arc<Client>>, identity: Identity) -> Self {
         let (held, led_last) = Default::default();
         let servers = RwLock::new(Arc::new(Servers { clients, sharing: None }));
         Self { servers, identity, held, led_last }
     }
 
-    /// The same for servers that share their storage, by the URLs of their APIs. There is no raft configuration then:
-    /// whom the leader hears of may take its place, and is a peer.
+    /// Configures the session for servers with shared storage, identified by their API URLs. There is no raft
+    /// configuration then, so every server known to the leader can succeed it and counts as a peer.
     #[must_use]
     pub fn sharing_storage(self, urls: BTreeMap<String, ServerName>) -> Self {
         let clients = self.servers().clients.clone();
@@ -67,7 +67,7 @@ impl Session {
         Self { servers, ..self }
     }
 
-    /// From now on asks the servers that `other` does: the cluster has another number of them.
+    /// Switches to the servers of `other`, after the cluster was scaled.
     pub fn ask_servers_of(&self, other: &Self) {
         *self.servers.write().unwrap_or_else(PoisonError::into_inner) = other.servers();
     }
@@ -76,12 +76,11 @@ impl Session {
         self.servers.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// The client of the server that leads: the one whose health says so. The one that led the last
-    /// time is asked first; when it does not lead any more, or is silent, all are asked at the same
-    /// time, so that one that hangs keeps nobody waiting.
+    /// Returns the client of the server that reports being active. Tries the last known leader first, then all servers
+    /// concurrently, so that a hung server causes no delay.
     ///
     /// # Errors
-    /// [`CallError::Unreachable`] while no server says that it is active.
+    /// [`CallError::Unreachable`] if no server is active.
     pub async fn leader(&self) -> Result<Arc<Client>, CallError> {
         let servers = self.servers();
         let last = self.led_last.lock().unwrap_or_else(PoisonError::into_inner).clone();
@@ -96,11 +95,11 @@ impl Session {
         Ok(client.clone())
     }
 
-    /// Runs a call with the session's token at `client`; logs in first when there is none, and
-    /// once more when the token is not accepted any more.
+    /// Runs a call on `client` with the session's token. Logs in first if there is no token, and again if the token has
+    /// become invalid.
     ///
     /// # Errors
-    /// [`CallError`] of the login or of the call; a 403 of a token that is fresh from its login.
+    /// [`CallError`] of the login or the call, including a 403 for a fresh token.
     pub async fn run<T, F>(
         &self,
         client: &Client,
@@ -128,25 +127,25 @@ impl Session {
         }
         let Login { token, lease, .. } = client.log_in(self.identity.as_str(), deadline).await?;
         let (token, since) = (Arc::new(token), Instant::now());
-        // Half of its life: enough of the rest for every call that has begun.
+        // Cache for half the TTL, which leaves enough time for calls in progress.
         *held = Some(CurrentLogin { token: Arc::clone(&token), since, until: since + lease / 2 });
         Ok(token)
     }
 
-    /// Gives up a token that a server has refused; whether another one may be accepted.
+    /// Discards a rejected token unless it is fresh. Returns whether a new token might be accepted.
     async fn give_up(&self, refused: &Arc<Secret>) -> bool {
         let mut held = self.held.lock().await;
         match held.as_ref().filter(|held| Arc::ptr_eq(&held.token, refused)) {
             Some(held) if held.since.elapsed() < YOUNG => return false,
             Some(_) => *held = None,
-            // Somebody else has given it up.
+            // Another task has already discarded it.
             None => {}
         }
         true
     }
 
     fn client(&self, server: &ServerName) -> Result<Arc<Client>, CallError> {
-        let unknown = || CallError::Unreachable(format!("{server} is not of this cluster"));
+        let unknown = || CallError::Unreachable(format!("{server} is not a server of this cluster"));
         self.servers().clients.get(server).cloned().ok_or_else(unknown)
     }
 
@@ -195,7 +194,7 @@ impl Operator for Session {
             return self.heard(urls).await;
         }
         let name = |id: &str| servers.clients.keys().find(|name| name.as_str() == id).cloned();
-        // A member that is not of this cluster has no name here; it is nobody's peer.
+        // Skip members that are not servers of this cluster.
         let peer = |server, voter, leader| Peer { server, voter, leader };
         let members = self.members().await?.into_iter();
         Ok(members
@@ -216,13 +215,13 @@ impl Operator for Session {
             let token = self.token(client, PROBE).await?;
             let read = client.with_token(&token).probe_kv(OWN_MOUNT, PROBE_PATH, PROBE).await;
             if let Err(CallError::Refused { status: 403, .. }) = &read {
-                // The next probe logs in again, when that may help.
+                // The next probe logs in again, if that may help.
                 self.give_up(&token).await;
             }
             read
         };
-        // The login counts too: a leader that cannot give a token within this time hangs.
-        let late = || CallError::NoAnswer(format!("nothing within {} ms", PROBE.as_millis()));
+        // The timeout includes the login: a leader that cannot issue a token in time is hung.
+        let late = || CallError::NoAnswer(format!("timed out after {} ms", PROBE.as_millis()));
         timeout(PROBE, read).await.unwrap_or_else(|_| Err(late()))
     }
 
@@ -247,7 +246,7 @@ impl Operator for Session {
 
     async fn remove_peer(&self, server: &ServerName) -> Result<(), CallError> {
         if self.servers().sharing.is_some() {
-            // It is one for as long as the leader hears of it.
+            // With shared storage, a server stops being a peer when the leader loses contact with it.
             return Ok(());
         }
         let client = &self.leader().await?;

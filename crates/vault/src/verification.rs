@@ -1,17 +1,17 @@
-//! Runs the checks of a [`Verification`] against a cluster, as a client of it: through the address, the name and the
-//! authorities that clients have, and with logins of their own.
+//! Runs the checks of a [`Verification`] against a cluster as a client would: with the clients' address, host name and
+//! CAs, and with each check's own credentials.
 //!
-//! | module | what it does |
+//! | module | purpose |
 //! |---|---|
-//! | `target` | where clients come, and whom they believe there |
-//! | `compared` | what was asked, expected and answered |
+//! | `target` | the cluster's address and trusted CAs |
+//! | `compared` | the request, and the expected and actual responses |
 //! | `reason` | why a check failed |
-//! | `limit` | how long it may take |
-//! | `requests` | requests of one check, tried again while the leader changes |
-//! | `credentials` | what a login sends, out of its files |
+//! | `limit` | the time limit of a check |
+//! | `requests` | sends a check's requests, retrying during a leader change |
+//! | `credentials` | reads login credentials from files |
 //! | `login` | logs in, and revokes the token at the end |
-//! | `key_value`, `transit`, `answer`, `certificate`, `name`, `metric` | what is tried |
-//! | `replay` | reads of another cluster's clients |
+//! | `key_value`, `transit`, `answer`, `certificate`, `name`, `metric` | the kinds of check |
+//! | `replay` | replays the reads of another cluster's clients |
 
 mod answer;
 mod certificate;
@@ -43,34 +43,34 @@ pub use target::{Target, TargetError};
 use limit::Limit;
 use login::LoggedIn;
 
-/// What a check takes from the machine that it runs on.
+/// The dependencies of a check on the local machine.
 #[derive(Clone, Copy)]
 pub struct Means<'a> {
-    /// Reads a file with a secret. It refuses one that others can read, and its error names the file.
+    /// Reads a secret file. It must reject a file that others can read, and name the file in its error.
     pub read_secret: &'a (dyn Fn(&Path) -> Result<Secret, String> + Send + Sync),
-    /// By which certificates are judged.
+    /// The clock for validating certificates.
     pub clock: &'a dyn Clock,
-    /// Makes the values that are written and encrypted.
+    /// Generates the values that are written and encrypted.
     pub random: &'a dyn Random,
-    /// Finds the addresses of names.
+    /// Resolves host names.
     pub resolver: &'a dyn Resolver,
 }
 
-/// How a check ended.
+/// The result of a check.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Outcome {
     /// Its name.
     pub name: String,
-    /// How long it took, without the end of its login.
+    /// How long it took, excluding revocation of its token.
     pub took: Duration,
     /// Why it failed; `None` when it passed.
     pub failed: Option<Reason>,
 }
 
-/// Runs the checks in their order, one after the other, and all of them, whichever fail.
+/// Runs all checks in order, even if some fail.
 ///
-/// A request that meets a change of leader is sent again, as long as the check may take: so one that changes something
-/// may do so twice. The token of a login is revoked at the end, one from a file never.
+/// A request that hits a leader change is retried within the check's time limit, so a write may be applied twice.
+/// Tokens from a login are revoked at the end. Tokens from a file are never revoked.
 pub async fn run(checks: &Verification, of: &Target, with: Means<'_>) -> Vec<Outcome> {
     let mut outcomes = Vec::with_capacity(checks.checks.len());
     for check in &checks.checks {

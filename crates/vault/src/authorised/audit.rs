@@ -1,4 +1,4 @@
-//! Audit devices, where they are made by the API.
+//! Audit devices that are managed through the API.
 
 use std::collections::BTreeSet;
 
@@ -22,7 +22,7 @@ struct Options<'a> {
 }
 
 impl Authorised<'_> {
-    /// The paths of all audit devices, without the final slash.
+    /// Returns the paths of all audit devices, without the trailing slash.
     ///
     /// # Errors
     /// [`CallError`].
@@ -30,8 +30,7 @@ impl Authorised<'_> {
         self.paths("sys/audit").await
     }
 
-    /// Has every server write its requests into this file, relative to its working directory, for its own
-    /// user alone.
+    /// Enables a file audit device with mode 0600. `file` is relative to each server's working directory.
     ///
     /// # Errors
     /// [`CallError`]; 400 when the path is in use, or the file cannot be written.

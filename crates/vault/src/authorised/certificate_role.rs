@@ -1,4 +1,4 @@
-//! Roles of the login by client certificate.
+//! Roles of the `cert` auth method.
 
 use serde::Serialize;
 use vaultyard_model::port::server::CallError;
@@ -6,26 +6,26 @@ use vaultyard_model::port::server::CallError;
 use super::Authorised;
 use crate::call::Call;
 
-/// Who may log in by certificate, and what the token may do.
+/// A role of the `cert` auth method.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CertificateRole {
     /// The role's name.
     pub name: String,
-    /// The authorities that its certificates come from, PEM; several let all of them in.
+    /// The trusted CAs, as PEM. A certificate from any of them is accepted.
     pub authorities: String,
     /// The common name that the certificate must have.
     pub common_name: String,
     /// The token's policies.
     pub policies: Vec<String>,
-    /// How long a token lives, in seconds.
+    /// The token's TTL, in seconds.
     pub ttl: u64,
-    /// How long a token can be renewed, in seconds.
+    /// The token's maximum TTL, in seconds.
     pub max_ttl: u64,
     /// Whether the token has the `default` policy too.
     pub default_policy: bool,
 }
 
-/// Every field of a role: the server merges, so a field that is left out keeps an old value.
+/// Sets every field of a role, because the server keeps the old value of an omitted field.
 #[derive(Serialize)]
 struct RoleBody<'a> {
     certificate: &'a str,
@@ -51,10 +51,10 @@ struct RoleBody<'a> {
 }
 
 impl Authorised<'_> {
-    /// Writes a role as a whole.
+    /// Creates or replaces a role.
     ///
     /// # Errors
-    /// [`CallError`]; 400 when the authorities are not PEM.
+    /// [`CallError`]; 400 when the CAs are not PEM.
     pub async fn write_certificate_role(&self, role: &CertificateRole) -> Result<(), CallError> {
         let body = RoleBody {
             certificate: &role.authorities,

@@ -20,7 +20,7 @@ struct ReadBody {
 }
 
 impl Authorised<'_> {
-    /// Writes a new version of a secret of plain texts.
+    /// Writes a new version of a secret with string values.
     ///
     /// # Errors
     /// [`CallError`].
@@ -34,7 +34,7 @@ impl Authorised<'_> {
         self.ask(call).await.map(drop)
     }
 
-    /// Reads the newest version of a secret of plain texts; `None` when there is none.
+    /// Reads the latest version of a secret with string values. Returns `None` if it does not exist.
     ///
     /// # Errors
     /// [`CallError`].
@@ -51,11 +51,11 @@ impl Authorised<'_> {
         }
     }
 
-    /// Reads a secret at this very server, within `deadline`: shows that its store works, not
-    /// only its health.
+    /// Reads a secret within `deadline`, without request forwarding. Unlike a health check, this tests the server's
+    /// storage.
     ///
     /// # Errors
-    /// [`CallError`]; `NoAnswer` is what a server gives that hangs.
+    /// [`CallError`]; `NoAnswer` if the server hangs.
     pub async fn probe_kv(
         &self,
         mount: &str,

@@ -1,4 +1,4 @@
-//! Secret engines and login methods that are mounted.
+//! Mounts of secrets engines and auth methods.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,11 +22,11 @@ struct Options<'a> {
     version: &'a str,
 }
 
-/// Why it is not known what is mounted.
+/// The mounts of a namespace cannot be listed.
 #[derive(Debug, thiserror::Error)]
-#[error("what is mounted in {}: the server {error}", namespace_said(namespace))]
+#[error("cannot list the mounts in {}: the server {error}", namespace_said(namespace))]
 pub struct Unseen {
-    /// Where, with a slash at the end; nothing for the first namespace.
+    /// The namespace, with a trailing slash. Empty for the root namespace.
     namespace: String,
     error: CallError,
 }
@@ -43,11 +43,11 @@ struct Namespaces {
     keys: Vec<String>,
 }
 
-/// As servers tell of a mount.
+/// A mount as the API reports it.
 #[derive(Deserialize)]
 struct MountInfo {
     r#type: String,
-    /// Only a program of its own has one.
+    /// Set only for external plugins.
     #[serde(default)]
     running_sha256: String,
     #[serde(default)]
@@ -58,7 +58,7 @@ struct MountInfo {
 }
 
 impl Authorised<'_> {
-    /// Every login method and secret engine, in all namespaces. One that is sealed or locked does not tell.
+    /// Returns every auth method and secrets engine in all namespaces. Fails if a namespace is sealed or locked.
     ///
     /// # Errors
     /// [`Unseen`].
@@ -91,21 +91,21 @@ impl Authorised<'_> {
         Ok(all)
     }
 
-    /// The namespaces right within this one, each with its whole path (OpenBao's "/sys/namespaces"). To have all of them at
-    /// once takes a right of its own, `scan`, which the administrator's policy does not give.
+    /// Returns the full paths of the direct child namespaces (OpenBao's "/sys/namespaces"). A recursive list requires
+    /// the `scan` capability, which the administrator's policy lacks.
     async fn namespaces(&self, within: &str) -> Result<Vec<String>, CallError> {
         match self.ask(Call::get(format!("{within}sys/namespaces?list=true"))).await {
             Ok(answer) => {
                 let names = answer.data::<Namespaces>()?.keys;
                 Ok(names.into_iter().map(|name| format!("{within}{name}")).collect())
             }
-            // As every empty list, and where there are no namespaces at all.
+            // The server returns 404 for an empty list, and if it does not support namespaces.
             Err(CallError::Refused { status: 404, .. }) => Ok(Vec::new()),
             Err(error) => Err(error),
         }
     }
 
-    /// The paths of all secret engines, without the final slash.
+    /// Returns the paths of all secrets engines, without the trailing slash.
     ///
     /// # Errors
     /// [`CallError`].
@@ -113,7 +113,7 @@ impl Authorised<'_> {
         self.paths("sys/mounts").await
     }
 
-    /// The kinds of all secret engines: `kv`, `database` and so on.
+    /// Returns the types of all secrets engines: `kv`, `database` and so on.
     ///
     /// # Errors
     /// [`CallError`].
@@ -123,7 +123,7 @@ impl Authorised<'_> {
         Ok(data.values().filter_map(|mount| mount["type"].as_str().map(str::to_owned)).collect())
     }
 
-    /// The paths of all login methods, without the final slash.
+    /// Returns the paths of all auth methods, without the trailing slash.
     ///
     /// # Errors
     /// [`CallError`].
@@ -136,7 +136,7 @@ impl Authorised<'_> {
         Ok(data.keys().map(|path| path.trim_end_matches('/').to_owned()).collect())
     }
 
-    /// Mounts a KV version 2 secret engine.
+    /// Mounts a KV version 2 secrets engine.
     ///
     /// # Errors
     /// [`CallError`]; 400 when the path is in use.
@@ -145,7 +145,7 @@ impl Authorised<'_> {
         self.ask(Call::put(format!("sys/mounts/{path}")).json(&body)?).await.map(drop)
     }
 
-    /// Mounts a login method of this kind at a path.
+    /// Enables an auth method of this type at `path`.
     ///
     /// # Errors
     /// [`CallError`]; 400 when the path is in use.

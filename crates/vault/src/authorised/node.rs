@@ -1,4 +1,4 @@
-//! The servers that the leader hears of, whether they agree by raft or share their storage.
+//! The servers known to the leader (`sys/ha-status`), with raft or with shared storage.
 
 use serde::Deserialize;
 use vaultyard_model::port::server::CallError;
@@ -6,10 +6,10 @@ use vaultyard_model::port::server::CallError;
 use super::Authorised;
 use crate::call::Call;
 
-/// An unsealed server. One that has ended is told of for fifteen seconds more.
+/// An unsealed server. It stays listed for 15 seconds after it stops.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub(crate) struct Node {
-    /// The URL of its API, as its configuration says it.
+    /// Its configured API URL.
     pub(crate) api_address: String,
     #[serde(rename = "active_node")]
     pub(crate) leader: bool,
@@ -26,7 +26,7 @@ impl Authorised<'_> {
         answer.data::<NodesBody>().map(|body| body.nodes)
     }
 
-    /// Whether they can be read with this token.
+    /// Checks that this token can list the servers.
     ///
     /// # Errors
     /// [`CallError`].

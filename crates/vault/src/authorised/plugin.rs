@@ -1,4 +1,4 @@
-//! The catalog of plugins, and which of them a mount has (OpenBao's "/sys/plugins/catalog" and "Upgrading plugins").
+//! The plugin catalog and the plugin versions of mounts (OpenBao's "/sys/plugins/catalog" and "Upgrading plugins").
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ use vaultyard_model::port::server::CallError;
 use super::Authorised;
 use crate::call::Call;
 
-/// A server waits a minute for a program to answer, and tries two protocols.
+/// The timeout for calls that start a plugin. The server waits a minute for each of two protocols.
 const STARTS: Duration = Duration::from_secs(150);
 const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'/').remove(b'-').remove(b'_').remove(b'.');
 
@@ -38,7 +38,7 @@ struct Entry {
 }
 
 impl Authorised<'_> {
-    /// All plugins that are not built in.
+    /// Returns all external plugins.
     ///
     /// # Errors
     /// [`CallError`].
@@ -50,7 +50,7 @@ impl Authorised<'_> {
             let Some(kind) = kind.filter(|_| !builtin) else { continue };
             let Entry { command, sha256 } =
                 match self.ask(Call::get(entry(kind, &name, &version))).await {
-                    // A server without a folder of plugins lists them, and knows none.
+                    // A server without a plugin directory lists plugins but cannot read their entries.
                     Err(CallError::Refused { status: 404, .. }) => continue,
                     answer => answer?.data()?,
                 };
@@ -59,10 +59,10 @@ impl Authorised<'_> {
         Ok(all)
     }
 
-    /// Writes a plugin into the catalog under this name.
+    /// Registers a plugin in the catalog under this name.
     ///
     /// # Errors
-    /// [`CallError`]; 400 when the program says that it is of another version.
+    /// [`CallError`]; 400 when the binary reports a different version.
     pub async fn register(&self, name: &str, plugin: &Plugin) -> Result<(), CallError> {
         let body = json!({
             "command": plugin.file(),
@@ -75,7 +75,7 @@ impl Authorised<'_> {
         self.ask(call.within(STARTS).json(&body)?).await.map(drop)
     }
 
-    /// Takes it out of the catalog, whoever uses it.
+    /// Removes a plugin from the catalog, even if it is in use.
     ///
     /// # Errors
     /// [`CallError`].
@@ -84,16 +84,16 @@ impl Authorised<'_> {
         self.ask(Call::new(Method::DELETE, path)).await.map(drop)
     }
 
-    /// Mounts a login method or secret engine at a path of its own name.
+    /// Mounts an auth method or secrets engine at a path equal to its name.
     ///
     /// # Errors
-    /// [`CallError`], also when its program does not start.
+    /// [`CallError`], including when the plugin fails to start.
     pub async fn mount_plugin(&self, plugin: &Registered) -> Result<(), CallError> {
         let body = json!({"type": plugin.name, "config": {"plugin_version": plugin.version}});
         self.ask(Call::put(own_mount(plugin)).within(STARTS).json(&body)?).await.map(drop)
     }
 
-    /// Removes that mount with its data, if it is there.
+    /// Removes the mount created by `mount_plugin` and its data, if it exists.
     ///
     /// # Errors
     /// [`CallError`].
@@ -101,7 +101,7 @@ impl Authorised<'_> {
         self.ask(Call::new(Method::DELETE, own_mount(plugin)).within(STARTS)).await.map(drop)
     }
 
-    /// Tunes a mount to a version, which it runs from its next start on.
+    /// Sets the plugin version of a mount. It takes effect at the next reload.
     ///
     /// # Errors
     /// [`CallError`].
@@ -111,15 +111,15 @@ impl Authorised<'_> {
         self.ask(tune.json(&json!({"plugin_version": version}))?).await.map(drop)
     }
 
-    /// Starts a mount anew, and has it answer. Its requests wait meanwhile.
+    /// Reloads a mount's plugin and checks that it responds. Requests to the mount block meanwhile.
     ///
     /// # Errors
-    /// [`CallError`]; the mount may not work then.
+    /// [`CallError`]. The mount may be broken afterwards.
     pub async fn reload(&self, mount: &Mount) -> Result<(), CallError> {
         let (namespace, route) = (escaped(&mount.namespace), escaped(&mount.route()));
         let reload = Call::put(format!("{namespace}sys/plugins/reload/backend")).within(STARTS);
         self.ask(reload.json(&json!({"mounts": [mount.route()]}))?).await?;
-        // The one request that every plugin answers, and that changes nothing.
+        // The only request that every plugin supports and that has no side effects.
         self.ask(Call::get(format!("{namespace}{route}/?help=1"))).await.map(drop)
     }
 }

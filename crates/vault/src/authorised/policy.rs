@@ -12,7 +12,7 @@ struct PolicyBody<'a> {
 }
 
 impl Authorised<'_> {
-    /// Writes a policy, in the server's own language.
+    /// Writes an ACL policy, given as HCL.
     ///
     /// # Errors
     /// [`CallError`]; 400 when the text is not a policy.

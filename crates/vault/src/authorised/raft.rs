@@ -1,4 +1,4 @@
-//! Raft: who is a member, and how autopilot treats members.
+//! Raft membership and autopilot settings.
 
 use serde::{Deserialize, Serialize};
 use vaultyard_model::port::server::CallError;
@@ -40,7 +40,7 @@ impl Authorised<'_> {
         answer.data::<ConfigurationBody>().map(|body| body.config.servers)
     }
 
-    /// Whether the raft configuration can be read with this token.
+    /// Checks that this token can read the raft configuration.
     ///
     /// # Errors
     /// [`CallError`].
@@ -48,7 +48,7 @@ impl Authorised<'_> {
         self.raft_members().await.map(drop)
     }
 
-    /// Takes a server out of the raft configuration; nothing happens when it is not in it.
+    /// Removes a server from the raft configuration. Does nothing if it is not a member.
     ///
     /// # Errors
     /// [`CallError`].
@@ -57,8 +57,8 @@ impl Authorised<'_> {
         self.ask(call).await.map(drop)
     }
 
-    /// How long a joined server must be healthy before it becomes a voter, as in `1s`. The other
-    /// settings of autopilot keep their values.
+    /// Sets how long a new server must be healthy before it becomes a voter, such as `1s`. Other autopilot settings
+    /// are unchanged.
     ///
     /// # Errors
     /// [`CallError`].

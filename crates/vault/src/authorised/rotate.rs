@@ -1,6 +1,6 @@
-//! New shares for old ones: `sys/rotate/root`, or `sys/rotate/recovery` where servers have a seal of
-//! their own. OpenBao has both since 2.4 (its API documentation, "/sys/rotate"). Vault has `sys/rekey` and
-//! `sys/rekey-recovery-key`, which say the same without `data` around it.
+//! Rekeying: `sys/rotate/root`, or `sys/rotate/recovery` with auto-unseal. OpenBao has both since 2.4 (its API
+//! documentation, "/sys/rotate"). Vault uses `sys/rekey` and `sys/rekey-recovery-key`, whose responses are the same
+//! without the `data` wrapper.
 
 use http::Method;
 use serde::de::DeserializeOwned;
@@ -12,28 +12,28 @@ use super::Authorised;
 use crate::call::Call;
 use crate::json::{Exposed, Hidden};
 
-/// A rotation that was begun.
+/// A rotation in progress.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub struct Rotation {
-    /// Names it.
+    /// Identifies the rotation.
     pub nonce: String,
-    /// How many of the old shares it takes.
+    /// How many old shares are required.
     pub required: u8,
 }
 
-/// What one of the old shares brought.
+/// The result of submitting an old share.
 pub enum RotationProgress {
     /// More are needed.
     Waiting,
-    /// The new shares. They count once they have been given back.
+    /// The new shares. They become valid after verification.
     Complete(NewShares),
 }
 
-/// Shares that count only once the server has got enough of them back.
+/// New shares that become valid once enough of them are submitted for verification.
 pub struct NewShares {
-    /// All of them, base64.
+    /// All shares, in base64.
     pub shares: Vec<Secret>,
-    /// Names the way back.
+    /// The verification nonce.
     pub verification: String,
 }
 
@@ -88,10 +88,10 @@ impl Authorised<'_> {
         if self.client.software().rotates_shares() { answer.data() } else { answer.json() }
     }
 
-    /// Begins one whose new shares are to be given back before they count.
+    /// Starts a rotation that requires verification of the new shares.
     ///
     /// # Errors
-    /// [`CallError`]; 400 while another one runs.
+    /// [`CallError`]; 400 while another rotation is in progress.
     pub async fn begin_rotation(
         &self,
         kind: KeyKind,
@@ -106,7 +106,7 @@ impl Authorised<'_> {
         self.rotate(Call::put(self.rotation(kind, "init")).json(&body)?).await
     }
 
-    /// Gives one of the old shares.
+    /// Submits an old share.
     ///
     /// # Errors
     /// [`CallError`]; 400 at the last share when one of them was wrong.
@@ -123,7 +123,7 @@ impl Authorised<'_> {
             return Ok(RotationProgress::Waiting);
         }
         if data.keys_base64.is_empty() || data.verification_nonce.is_empty() {
-            let what = "a finished rotation without shares that are to be given back";
+            let what = "the finished rotation has no shares or no verification nonce";
             return Err(CallError::Malformed(what.into()));
         }
         Ok(RotationProgress::Complete(NewShares {
@@ -132,7 +132,7 @@ impl Authorised<'_> {
         }))
     }
 
-    /// Gives one of the new shares back; whether these count from now on, and the old ones no more.
+    /// Submits a new share for verification. Returns whether the new shares have replaced the old ones.
     ///
     /// # Errors
     /// [`CallError`]; 400 at the last share when one of them was wrong.
@@ -148,14 +148,14 @@ impl Authorised<'_> {
         Ok(data.complete)
     }
 
-    /// Forgets the rotation that runs, when one does; new shares that were not given back never count.
+    /// Cancels the rotation in progress, if any. Unverified new shares never become valid.
     ///
     /// # Errors
     /// [`CallError`].
     pub async fn cancel_rotation(&self, kind: KeyKind) -> Result<(), CallError> {
         let mut call = Call::new(Method::DELETE, self.rotation(kind, "init"));
         if !self.client.software().rotates_shares() {
-            // Vault 1.21 wants to hear which one, and tells everybody.
+            // Vault 1.21 requires the nonce, which any client can read.
             let running: Running = self.rotate(Call::get(self.rotation(kind, "init"))).await?;
             call = call.json(&running)?;
         }

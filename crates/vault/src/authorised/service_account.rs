@@ -1,5 +1,4 @@
-//! The login with the tokens of service accounts of Kubernetes: its roles, and how the server asks
-//! Kubernetes whose a token is.
+//! The Kubernetes auth method: its roles and its `TokenReview` configuration.
 
 use serde::Serialize;
 use vaultyard_model::Secret;
@@ -9,7 +8,7 @@ use super::Authorised;
 use crate::call::Call;
 use crate::json::Exposed;
 
-/// Which service account may log in, and what its token may do.
+/// A role of the Kubernetes auth method.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ServiceAccountRole {
     /// The role's name.
@@ -18,29 +17,29 @@ pub struct ServiceAccountRole {
     pub account: String,
     /// Its namespace.
     pub namespace: String,
-    /// Whom the account's token must be meant for.
+    /// The audience that the service account token must have.
     pub audience: String,
     /// The token's policies.
     pub policies: Vec<String>,
-    /// How long a token lives, in seconds.
+    /// The token's TTL, in seconds.
     pub ttl: u64,
-    /// How long a token can be renewed, in seconds.
+    /// The token's maximum TTL, in seconds.
     pub max_ttl: u64,
     /// Whether the token has the `default` policy too.
     pub default_policy: bool,
 }
 
-/// How the server asks Kubernetes whose a token is (`TokenReview`).
+/// How the server validates service account tokens with Kubernetes (`TokenReview`).
 pub struct TokenReview<'a> {
     /// The URL of the API server.
     pub host: &'a str,
-    /// The authorities that its certificate comes from, PEM.
+    /// The CAs of the API server's certificate, as PEM.
     pub authorities: &'a str,
-    /// The token of the account that asks.
+    /// The token of the reviewer's service account.
     pub reviewer: &'a Secret,
 }
 
-/// Every field of a role: the server merges, so a field that is left out keeps an old value.
+/// Sets every field of a role, because the server keeps the old value of an omitted field.
 #[derive(Serialize)]
 struct RoleBody<'a> {
     bound_service_account_names: [&'a str; 1],
@@ -64,13 +63,12 @@ struct ConfigurationBody<'a> {
     kubernetes_host: &'a str,
     kubernetes_ca_cert: &'a str,
     token_reviewer_jwt: Exposed<'a>,
-    /// What lies in the server's pod is never taken: it has no token, and must not ask with the one
-    /// that somebody logs in with.
+    /// Never use credentials from the server's pod: it has no token, and must not run the review with a client's token.
     disable_local_ca_jwt: bool,
 }
 
 impl Authorised<'_> {
-    /// Writes a role of the login at `mount` as a whole.
+    /// Creates or replaces a role of the auth method at `mount`.
     ///
     /// # Errors
     /// [`CallError`].
@@ -84,7 +82,7 @@ impl Authorised<'_> {
             bound_service_account_namespaces: [&role.namespace],
             bound_service_account_namespace_selector: "",
             audience: &role.audience,
-            // An account that is made anew under the old name is somebody else.
+            // A service account that is recreated with the same name is a different identity.
             alias_name_source: "serviceaccount_uid",
             token_policies: &role.policies,
             token_ttl: role.ttl,
@@ -100,10 +98,10 @@ impl Authorised<'_> {
         self.ask(Call::put(path).json(&body)?).await.map(drop)
     }
 
-    /// Writes the configuration of the login at `mount` as a whole. The server does not try it.
+    /// Replaces the configuration of the auth method at `mount`. The server does not test it.
     ///
     /// # Errors
-    /// [`CallError`]; 400 when the authorities are not PEM.
+    /// [`CallError`]; 400 when the CAs are not PEM.
     pub async fn configure_token_review(
         &self,
         mount: &str,

@@ -1,4 +1,4 @@
-//! A snapshot of all data.
+//! Saves and restores raft snapshots.
 
 use std::io;
 use std::time::Duration;
@@ -11,26 +11,24 @@ use vaultyard_model::port::server::CallError;
 use super::Authorised;
 use crate::call::Call;
 
-/// The longest time between two pieces: a server writes all of it to its disk before the first.
+/// The timeout for each chunk. The server writes the whole snapshot to disk before it sends the first one.
 const PIECE: Duration = Duration::from_secs(120);
 
-/// The longest time that a server may take for all of one that it is given.
+/// The timeout for uploading a whole snapshot.
 const RESTORED: Duration = Duration::from_secs(3600);
 
 impl Authorised<'_> {
-    /// `GET sys/storage/raft/snapshot`: the archive, piece by piece as it arrives. It is whole only when
-    /// its own checksums say so.
+    /// Streams the archive from `GET sys/storage/raft/snapshot`. Only its checksums show whether it is complete.
     ///
     /// # Errors
-    /// [`CallError`]; 307 when the server does not lead.
+    /// [`CallError`]; 307 when the server is not the leader.
     pub async fn snapshot(&self, to: mpsc::Sender<Bytes>) -> Result<(), CallError> {
         let call = Call::get("sys/storage/raft/snapshot").only_here().within(PIECE);
         self.client.download(Call { token: Some(self.token), ..call }, to).await
     }
 
-    /// `POST sys/storage/raft/snapshot`: puts the archive whose pieces arrive in place of all data. It
-    /// must have been taken under the keys that the cluster has now. The server begins when it has
-    /// answered, and answers nothing else for some seconds then.
+    /// Replaces all data with the streamed archive (`POST sys/storage/raft/snapshot`), which must have been taken under
+    /// the cluster's current keys. The server restores it after responding, and is unresponsive for a few seconds.
     ///
     /// # Errors
     /// [`CallError`]; 400 for an archive under other keys.
@@ -41,8 +39,8 @@ impl Authorised<'_> {
         self.put_in_place("sys/storage/raft/snapshot", pieces).await
     }
 
-    /// `POST sys/storage/raft/snapshot-force`: the same with an archive under other keys. The server is sealed
-    /// then, and those open it.
+    /// Restores an archive taken under other keys (`POST sys/storage/raft/snapshot-force`). The server then seals
+    /// itself and needs those keys to unseal.
     ///
     /// # Errors
     /// [`CallError`].

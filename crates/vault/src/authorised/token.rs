@@ -9,17 +9,17 @@ use super::Authorised;
 use crate::Hidden;
 use crate::call::Call;
 
-/// What a lookup tells of a token.
+/// The result of a token lookup.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub struct TokenSeen {
-    /// Finds the token without being it.
+    /// The token's accessor.
     pub accessor: String,
     /// Its policies.
     pub policies: Vec<String>,
 }
 
 impl TokenSeen {
-    /// Whether the token may do everything.
+    /// Returns whether the token has the `root` policy.
     pub fn is_root(&self) -> bool {
         self.policies.iter().any(|policy| policy == "root")
     }
@@ -35,7 +35,7 @@ struct Keys {
     keys: Vec<String>,
 }
 
-/// The answer with a new token.
+/// A response that contains a new token.
 #[derive(Deserialize)]
 pub(crate) struct Issued {
     auth: Auth,
@@ -53,7 +53,7 @@ impl Issued {
 }
 
 impl Authorised<'_> {
-    /// A token for a day with exactly these policies, which outlives the one that makes it.
+    /// Creates an orphan token with exactly these policies and a TTL of one day.
     pub(crate) async fn create_token(
         &self,
         namespace: &str,
@@ -65,7 +65,7 @@ impl Authorised<'_> {
         self.ask(call).await?.json().map(Issued::token)
     }
 
-    /// Revokes the token once the work is done, whatever came of it. A token that cannot be revoked ends with its lease.
+    /// Runs `work`, then revokes the token regardless of the outcome. If revocation fails, the token expires later.
     pub async fn revoke_after<T>(self, work: impl Future<Output = T>) -> T {
         let done = work.await;
         self.revoke_self().await.ok();
@@ -75,7 +75,7 @@ impl Authorised<'_> {
     /// `auth/token/lookup-self`.
     ///
     /// # Errors
-    /// [`CallError`]; 403 when the token is not one, or not any more.
+    /// [`CallError`]; 403 when the token is invalid, expired or revoked.
     pub async fn look_up_self(&self) -> Result<TokenSeen, CallError> {
         self.ask(Call::get("auth/token/lookup-self")).await?.data()
     }
@@ -88,7 +88,7 @@ impl Authorised<'_> {
         self.ask(Call::put("auth/token/revoke-self")).await.map(drop)
     }
 
-    /// `auth/token/lookup-accessor`; `None` when no token has this accessor (any more).
+    /// Calls `auth/token/lookup-accessor`. Returns `None` if no token has this accessor.
     ///
     /// # Errors
     /// [`CallError`].
@@ -113,7 +113,7 @@ impl Authorised<'_> {
         }
     }
 
-    /// All accessors.
+    /// Lists all token accessors.
     ///
     /// # Errors
     /// [`CallError`].
@@ -123,7 +123,7 @@ impl Authorised<'_> {
     }
 }
 
-/// OpenBao and Vault say 400 or 403 `invalid accessor` for an accessor that has no token.
+/// Returns whether the error means that the accessor has no token: 400 or 403 with `invalid accessor`.
 fn names_no_token(error: &CallError) -> bool {
     match error {
         CallError::Refused { errors, .. } => errors.iter().any(|e| e.contains("invalid accessor")),

@@ -1,4 +1,4 @@
-//! Keys of a transit engine, which encrypt for others and never leave the server.
+//! Encryption with the transit secrets engine, whose keys never leave the server.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -34,8 +34,7 @@ struct Decrypted {
 }
 
 impl Authorised<'_> {
-    /// Encrypts with the newest version of a key: `vault:v1:...`. What is associated is
-    /// authenticated, and must be given again to decrypt.
+    /// Encrypts with the latest key version and returns `vault:v1:...`. Decryption requires the same associated data.
     ///
     /// # Errors
     /// [`CallError`].
@@ -52,10 +51,10 @@ impl Authorised<'_> {
         self.ask(call).await?.data::<Encrypted>().map(|encrypted| encrypted.ciphertext)
     }
 
-    /// Decrypts what any version of the key encrypted that the server still keeps.
+    /// Decrypts a ciphertext from any key version that the server still has.
     ///
     /// # Errors
-    /// [`CallError`]; 400 when a byte or what is associated was changed.
+    /// [`CallError`]; 400 when the ciphertext or the associated data was changed.
     pub async fn transit_decrypt(
         &self,
         mount: &str,
@@ -69,6 +68,6 @@ impl Authorised<'_> {
         let plain = STANDARD.decode(plain.expose());
         plain
             .map(Secret::new)
-            .map_err(|_| CallError::Malformed("the plain text is not base64".to_owned()))
+            .map_err(|_| CallError::Malformed("the plaintext is not base64".to_owned()))
     }
 }

@@ -102,7 +102,7 @@ async fn what_may_change_something_is_never_asked_twice() {
     assert_eq!(asked.iter().filter(|line| line.starts_with("PUT")).count(), 1);
 }
 
-/// What arrives of a snapshot that this server gives, and how that ends.
+/// Downloads a snapshot from a scripted server, and returns the received bytes and the result.
 async fn snapshot(act: Act) -> (Vec<u8>, Result<(), CallError>) {
     let (_folder, client, _serving) = server(vec![act]).await;
     let token = Secret::from("s.token".to_owned());

@@ -26,7 +26,7 @@ fn forbidden() -> Act {
     says(403, r#"{"errors":["permission denied"]}"#)
 }
 
-/// A voter of this cluster, one that is none of its servers, and one that does not vote.
+/// Returns a raft configuration with a voter of this cluster, a foreign voter and a non-voter.
 fn members() -> Act {
     let member = |id, voter| format!(r#"{{"node_id":"{id}","voter":{voter},"leader":false}}"#);
     let all = [member("vault-0", true), member("stranger", true), member("another", false)];
@@ -87,14 +87,14 @@ async fn of_servers_that_share_their_storage_those_are_peers_whom_the_leader_hea
     let session = session([client]).sharing_storage(urls);
     let only = Peer { server: name.clone(), voter: true, leader: true };
     assert_eq!(session.peers().await, Ok(vec![only]));
-    assert_eq!(session.remove_peer(&name).await, Ok(()), "nobody is asked");
+    assert_eq!(session.remove_peer(&name).await, Ok(()), "no request is sent");
     assert_eq!(serving.await.unwrap().len(), 3);
 }
 
-/// A server that says always the same, and how often it was asked.
-/// What the answer to a question after health has in it; only a standby's status asks for it.
+/// The body of a health response. Only the standby status depends on it.
 const HEALTH: &str = r#"{"standby":true}"#;
 
+/// A server that returns a fixed response and counts requests.
 struct Steady {
     says: Arc<std::sync::Mutex<&'static str>>,
     asked: Arc<AtomicUsize>,

@@ -1,4 +1,4 @@
-//! One request, and the answer that is expected.
+//! Checks that a request gets the expected response.
 
 use http::Method;
 use http::uri::PathAndQuery;
@@ -9,7 +9,7 @@ use super::compared::{Expected, Requested};
 use super::reason::Reason;
 use super::requests::{Ask, Requests};
 
-/// Sends it and compares the answer.
+/// Sends the request and compares the response.
 pub(super) async fn compare(
     requests: &Requests<'_>,
     expected: &ExpectedAnswer,
@@ -19,12 +19,12 @@ pub(super) async fn compare(
     requests.send(&ask, &Expected::Answer { status, error }).await.map(drop)
 }
 
-/// The request as it is written. A path must be what HTTP allows, since it may have a query.
+/// Builds the request. The path may include a query, so it is not encoded and must already be valid.
 fn ask(expected: &ExpectedAnswer) -> Result<Ask, Reason> {
     let ExpectedAnswer { method, path, body, .. } = expected;
     let wrong = || Reason::NoRequest(Requested { method: method.clone(), path: path.clone() });
     let method = Method::from_bytes(method.as_bytes()).map_err(|_| wrong())?;
-    // All after a # would be left out without a word.
+    // Anything after a # would be dropped silently.
     if path.contains('#') || format!("/v1/{path}").parse::<PathAndQuery>().is_err() {
         return Err(wrong());
     }

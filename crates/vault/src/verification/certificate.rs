@@ -1,4 +1,4 @@
-//! The certificate that clients are shown.
+//! Checks the certificate that the cluster presents to clients.
 
 use std::io;
 use std::time::Duration;
@@ -19,15 +19,15 @@ use super::target::{Target, unix};
 
 /// Why there is no TLS connection.
 enum NoHandshake {
-    /// Clients do not believe the certificate, or TLS cannot be set up: it would be the same the next time.
+    /// The certificate is not trusted, or TLS cannot be set up. A retry would not help.
     For(Reason),
-    /// The connection did not come about, or broke.
+    /// The connection failed or was interrupted.
     Broken(Came),
 }
 
-/// Whether the certificate is valid for the cluster's name, now and for this long.
+/// Checks that the certificate is valid for the cluster's name, now and for `valid_for`.
 ///
-/// The whole chain is judged at the later time too: a leaf is worth nothing without those above it.
+/// The whole chain is validated at the later time too, because the leaf depends on its issuers.
 pub(super) async fn holds(
     of: &Target,
     now: Timestamp,
@@ -39,7 +39,7 @@ pub(super) async fn holds(
             Ok(Ok(chain)) => break chain,
             Ok(Err(NoHandshake::For(reason))) => return Err(reason),
             Ok(Err(NoHandshake::Broken(came))) => came,
-            Err(_) => Came::NoAnswer("the handshake did not end".to_owned()),
+            Err(_) => Came::NoAnswer("the handshake timed out".to_owned()),
         };
         if !limit.allows_another_try().await {
             let (address, within) = (of.address.clone(), limit.within);
@@ -63,7 +63,7 @@ pub(super) async fn holds(
     }
 }
 
-/// An error when a handshake shows a certificate that clients do not believe. All else is no question of this one.
+/// Fails if a handshake presents an untrusted certificate. Ignores connection errors.
 pub(super) async fn is_believed(of: &Target, now: Timestamp, limit: Limit) -> Result<(), Reason> {
     match timeout(limit.left(), shake_hands(of, now)).await {
         Ok(Err(NoHandshake::For(reason))) => Err(reason),
@@ -87,12 +87,12 @@ async fn shake_hands(
     })?;
     let chain = stream.get_ref().1.peer_certificates().unwrap_or_default();
     let chain = chain.iter().map(|certificate| certificate.clone().into_owned()).collect();
-    // A polite end, so that the server does not log a broken connection. What was asked is known.
+    // Close cleanly so that the server does not log a broken connection. The result does not matter.
     let _ = stream.shutdown().await;
     Ok(chain)
 }
 
-/// What rustls says of the server's certificate, if that is why the handshake failed.
+/// Returns the rustls error if the handshake failed because of the server's certificate.
 fn certificate_error(error: &io::Error) -> Option<&rustls::Error> {
     let error = error.get_ref()?.downcast_ref::<rustls::Error>()?;
     matches!(error, rustls::Error::InvalidCertificate(_)).then_some(error)
@@ -120,7 +120,7 @@ fn distrust(of: &Target, error: &rustls::Error) -> Distrust {
     }
 }
 
-/// `DnsName("vault.example")`, as rustls writes a name, without its kind.
+/// Extracts the name from rustls's notation, such as `DnsName("vault.example")`.
 fn bare(name: &str) -> String {
     let name = name.split_once('(').map_or(name, |(_, name)| name.trim_end_matches(')'));
     name.trim_matches('"').to_owned()

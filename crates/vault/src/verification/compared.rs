@@ -1,4 +1,4 @@
-//! What was asked, which answer was expected, and what came.
+//! Describes a request with its expected and actual responses.
 
 use std::fmt;
 
@@ -6,10 +6,10 @@ use vaultyard_model::port::server::CallError;
 
 use crate::call::VaultResponse;
 
-/// Longer errors of a server are cut, in characters.
+/// The length, in characters, at which server errors are truncated.
 const LONGEST: usize = 300;
 
-/// What was asked of the cluster: `GET /v1/sys/health`.
+/// A request to the cluster, displayed like `GET /v1/sys/health`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Requested {
     /// The method.
@@ -18,45 +18,45 @@ pub struct Requested {
     pub path: String,
 }
 
-/// The answer that a check needs.
+/// The response that a check expects.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Expected {
     /// Any status from 200 to 299.
     Success,
-    /// This one.
+    /// A specific response.
     Answer {
         /// The status.
         status: u16,
-        /// What one of its errors must hold.
+        /// Text that one of its errors must contain.
         error: Option<String>,
     },
 }
 
-/// What came instead.
+/// The actual outcome of a request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Came {
-    /// An answer.
+    /// A response.
     Answer {
         /// The status.
         status: u16,
         /// Its errors, each in one line.
         errors: Vec<String>,
     },
-    /// Nothing took the connection.
+    /// The connection could not be established.
     NoConnection(String),
-    /// The connection broke, or nothing came on it.
+    /// The connection broke or timed out.
     NoAnswer(String),
 }
 
-/// An answer that is not the expected one.
+/// A mismatch between the expected and the actual response.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{request}: expected {expected}, got {came}")]
 pub struct Difference {
-    /// What was asked.
+    /// The request.
     pub request: Requested,
-    /// What should have come.
+    /// The expected response.
     pub expected: Expected,
-    /// What came.
+    /// The actual outcome.
     pub came: Came,
 }
 
@@ -81,12 +81,12 @@ impl Came {
         Self::Answer { status: answer.status, errors }
     }
 
-    /// Whether it is an answer with this status.
+    /// Returns whether this is a response with this status.
     pub(super) fn has_status(&self, expected: u16) -> bool {
         matches!(self, Self::Answer { status, .. } if *status == expected)
     }
 
-    /// Whether it is an answer with an error that holds this text.
+    /// Returns whether this is a response with an error that contains `text`.
     pub(super) fn says(&self, text: &str) -> bool {
         matches!(self, Self::Answer { errors, .. } if errors.iter().any(|it| it.contains(text)))
     }
@@ -102,7 +102,7 @@ impl From<CallError> for Came {
     }
 }
 
-/// The errors that an answer names, whatever its status.
+/// Returns the errors in a response, regardless of its status.
 fn errors(answer: &VaultResponse) -> Vec<String> {
     match answer.refused() {
         CallError::Refused { errors, .. } => errors,
@@ -110,7 +110,7 @@ fn errors(answer: &VaultResponse) -> Vec<String> {
     }
 }
 
-/// Servers write lists of errors over several lines.
+/// Collapses whitespace, because servers spread lists of errors over several lines.
 fn in_one_line(text: &str) -> String {
     text.split_whitespace().collect::<Vec<_>>().join(" ")
 }
@@ -144,7 +144,7 @@ impl fmt::Display for Came {
             Self::Answer { status, errors } if errors.is_empty() => status.fmt(f),
             Self::Answer { status, errors } => write!(f, "{status} ({})", errors.join("; ")),
             Self::NoConnection(why) => write!(f, "no connection ({why})"),
-            Self::NoAnswer(why) => write!(f, "no answer ({why})"),
+            Self::NoAnswer(why) => write!(f, "no response ({why})"),
         }
     }
 }

@@ -1,4 +1,4 @@
-//! What a login sends, out of its files.
+//! Reads a check's login credentials from files.
 
 use std::path::Path;
 
@@ -15,13 +15,13 @@ use super::reason::Reason;
 use super::requests::{Ask, encoded};
 use crate::Exposed;
 
-/// How a check comes to its token.
+/// How a check obtains its token.
 pub(super) enum Credentials {
-    /// It has one already.
+    /// The token is given.
     Token(Secret),
-    /// This request brings one.
+    /// This request returns a token.
     Login(Ask),
-    /// The same on connections that show this certificate.
+    /// This request returns a token when sent with this client certificate.
     Certificate(Ask, CertifiedKey),
 }
 
@@ -57,7 +57,7 @@ impl Credentials {
             CheckLogin::Token { file } => {
                 let token = text(file, read)?;
                 if !token.expose().iter().all(u8::is_ascii_graphic) {
-                    return Err(wrong(file, "holds no token"));
+                    return Err(wrong(file, "does not contain a valid token"));
                 }
                 Ok(Self::Token(token))
             }
@@ -89,10 +89,10 @@ fn put(path: String) -> Ask {
     Ask::new(Method::PUT, path)
 }
 
-/// The text in a file, without the end of its last line, which editors write.
+/// Reads the text of a file, without the trailing newline that editors add.
 fn text(file: &Path, read: Read<'_>) -> Result<Secret, Reason> {
     let secret = read(file).map_err(Reason::Credentials)?;
-    let text = secret.expose_text().ok_or_else(|| wrong(file, "holds no text"))?;
+    let text = secret.expose_text().ok_or_else(|| wrong(file, "is not valid UTF-8"))?;
     let line = text.strip_suffix('\n').map(|line| line.strip_suffix('\r').unwrap_or(line));
     match line.unwrap_or(text) {
         "" => Err(wrong(file, "is empty")),
@@ -100,17 +100,17 @@ fn text(file: &Path, read: Read<'_>) -> Result<Secret, Reason> {
     }
 }
 
-/// A certificate is no secret: others may read its file. Its key is one.
+/// Loads a client certificate and its key. Only the key file must be private.
 fn identity(certificate: &Path, key: &Path, read: Read<'_>) -> Result<CertifiedKey, Reason> {
     let pem = std::fs::read(certificate).map_err(|error| wrong(certificate, &error.to_string()))?;
     let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&pem).collect();
     let chain = chain.ok().filter(|chain| !chain.is_empty());
-    let chain = chain.ok_or_else(|| wrong(certificate, "holds no certificate in PEM"))?;
+    let chain = chain.ok_or_else(|| wrong(certificate, "contains no PEM certificate"))?;
     let secret = read(key).map_err(Reason::Credentials)?;
     let der = PrivateKeyDer::from_pem_slice(secret.expose())
-        .map_err(|_| wrong(key, "holds no private key in PEM"))?;
+        .map_err(|_| wrong(key, "contains no PEM private key"))?;
     CertifiedKey::from_der(chain, der, &default_provider())
-        .map_err(|_| wrong(certificate, &format!("does not go with the key in {}", key.display())))
+        .map_err(|_| wrong(certificate, &format!("does not match the key in {}", key.display())))
 }
 
 fn wrong(file: &Path, what: &str) -> Reason {
@@ -137,7 +137,7 @@ mod tests {
         check(b"word\r\n", Ok("word"));
         check(b" two \n\n", Ok(" two \n"));
         check(b"\n", Err("/f: is empty"));
-        check(&[0xff], Err("/f: holds no text"));
+        check(&[0xff], Err("/f: is not valid UTF-8"));
     }
 
     #[test]
@@ -145,6 +145,6 @@ mod tests {
         let read = |_: &Path| Ok(Secret::from("two words".to_owned()));
         let login = CheckLogin::Token { file: "/f".into() };
         let refused = Credentials::of(&login, &read).err();
-        assert_eq!(refused, Some(Reason::Credentials("/f: holds no token".to_owned())));
+        assert_eq!(refused, Some(Reason::Credentials("/f: does not contain a valid token".to_owned())));
     }
 }

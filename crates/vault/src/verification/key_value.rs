@@ -1,4 +1,4 @@
-//! A secret is written, read back and deleted, in an engine `kv` of version 2.
+//! Checks that a secret can be written, read back and deleted in a KV version 2 engine.
 
 use http::Method;
 use serde::{Deserialize, Serialize};
@@ -7,7 +7,7 @@ use vaultyard_model::port::clock::Random;
 use super::reason::Reason;
 use super::requests::{Ask, Requests, encoded};
 
-/// Stands in each secret that a check writes, so that the next one knows it.
+/// Marks each secret that a check writes, so that later checks recognise it.
 const MARK: &str = "a check of Vaultyard; it may be deleted";
 
 /// The secret of a check.
@@ -25,7 +25,7 @@ struct Write<'a> {
 
 #[derive(Serialize)]
 struct Options {
-    /// The version that the newest one must have now. 0: there is none, not even a deleted one.
+    /// The required current version. 0 means that no version exists, not even a deleted one.
     cas: u64,
 }
 
@@ -40,11 +40,10 @@ struct Metadata {
     version: u64,
 }
 
-/// Tries the engine with a secret of a random value.
+/// Tests the engine with a random secret.
 ///
-/// A secret that no check has written is neither overwritten nor deleted. Where the policy does not allow to delete all of
-/// a secret, it stays with its mark, and the next check overwrites it: were only its newest version deleted, nobody could
-/// see any more whose it was.
+/// Never overwrites or deletes a secret that a check did not write. If the policy forbids deleting the secret's
+/// metadata, the secret stays and the next check overwrites it. Deleting only its latest version would hide the mark.
 pub(super) async fn try_out(
     requests: &Requests<'_>,
     mount: &str,
@@ -60,19 +59,19 @@ pub(super) async fn try_out(
     let held = match place.read().await {
         Ok(held) => held,
         Err(reason) => {
-            // What is told is why it could not be read.
+            // Report the read error, not a cleanup error.
             drop(place.delete().await);
             return Err(reason);
         }
     };
-    // Else it is somebody else's now.
+    // Without the mark, another client has overwritten it.
     if held.as_ref().is_some_and(|held| held.data.written_by == MARK) {
         place.delete().await?;
     }
     if held.is_some_and(|held| held.data == written) { Ok(()) } else { Err(place.changed()) }
 }
 
-/// Where the value is written.
+/// The location of the test secret.
 struct Place<'a> {
     requests: &'a Requests<'a>,
     mount: &'a str,
@@ -92,12 +91,12 @@ impl Place<'_> {
         Reason::Taken { request: self.ask(Method::PUT, "data").requested() }
     }
 
-    /// Writes it where nothing is, or over what a check has left. It looks first, since version 1 of the engine knows no `cas`.
+    /// Creates the secret, or overwrites one left by a check. Reads first, because KV version 1 ignores `cas`.
     async fn write(&self, written: &Written) -> Result<(), Reason> {
         let mut refused = None;
         loop {
             let cas = match self.read().await {
-                // Written by a try whose connection broke.
+                // An earlier attempt wrote it before its connection broke.
                 Ok(Some(held)) if held.data == *written => return Ok(()),
                 Ok(Some(held)) if held.data.written_by == MARK => held.metadata.version,
                 Ok(_) => return Err(self.taken()),
@@ -113,9 +112,9 @@ impl Place<'_> {
             match self.requests.succeed(&ask).await {
                 Ok(answer) if answer.data::<Metadata>().is_ok() => return Ok(()),
                 Ok(_) => {
-                    // Version 1 of the engine has taken the whole body for a secret.
+                    // KV version 1 has stored the whole request body as the secret.
                     drop(self.requests.succeed(&self.ask(Method::DELETE, "data")).await);
-                    let missing = "the number of a version, as `kv` of version 2 gives it";
+                    let missing = "a version number, as KV version 2 returns";
                     return Err(ask.without(missing));
                 }
                 Err(Reason::Answer(answer)) if answer.came.says("check-and-set") => {
@@ -126,13 +125,13 @@ impl Place<'_> {
         }
     }
 
-    /// What is there; `None` when it cannot be of a check.
+    /// Reads the secret. Returns `None` if it does not have the format of a check's secret.
     async fn read(&self) -> Result<Option<Held>, Reason> {
         let answer = self.requests.succeed(&self.ask(Method::GET, "data")).await?;
         Ok(answer.data().ok())
     }
 
-    /// Deletes all of it, where the policy allows that.
+    /// Deletes the secret with all its versions, if the policy allows that.
     async fn delete(&self) -> Result<(), Reason> {
         match self.requests.succeed(&self.ask(Method::DELETE, "metadata")).await {
             Err(Reason::Answer(answer)) if answer.came.has_status(403) => Ok(()),
@@ -165,7 +164,7 @@ mod tests {
         Act::Answer(text.leak())
     }
 
-    /// A secret with this value, as a check has written it.
+    /// Returns a response with a check's secret of this value.
     fn held(value: &str, version: u64) -> Act {
         let data = json!({"written_by": MARK, "value": value});
         answer("200 OK", &json!({"data": {"data": data, "metadata": {"version": version}}}))
@@ -207,7 +206,7 @@ mod tests {
         let (result, methods) = asked(vec![nothing(), written, held("other", 1), DELETED]).await;
         assert_eq!(
             result.unwrap_err().to_string(),
-            "GET /v1/secret/data/a%20b: expected the value that this check had sent before, got another one"
+            "GET /v1/secret/data/a%20b: expected the value that this check sent, got a different one"
         );
         assert_eq!(methods, ["GET", "PUT", "GET", "DELETE"]);
     }

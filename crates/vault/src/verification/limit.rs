@@ -1,13 +1,13 @@
-//! How long a check may take.
+//! The time limit of a check.
 
 use std::time::Duration;
 
 use tokio::time::{Instant, sleep};
 
-/// Between two tries. A change of leader takes a second or more.
+/// The delay between retries. A leader change takes a second or more.
 const PAUSE: Duration = Duration::from_millis(100);
 
-/// The time of one check.
+/// The time budget of one check.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Limit {
     began: Instant,
@@ -15,7 +15,7 @@ pub(super) struct Limit {
 }
 
 impl Limit {
-    /// It begins now.
+    /// Starts the timer.
     pub(super) fn begin(within: Duration) -> Self {
         Self { began: Instant::now(), within }
     }
@@ -28,8 +28,8 @@ impl Limit {
         self.within.saturating_sub(self.took())
     }
 
-    /// Waits before another try. When there is no time for one, waits until the end and says `false`: a try of a few
-    /// milliseconds would only hide what the one before it was told.
+    /// Waits before a retry. If too little time is left, waits until the limit and returns `false`: a retry that times
+    /// out at once would only hide the previous error.
     pub(super) async fn allows_another_try(&self) -> bool {
         let left = self.left();
         let enough = left >= 2 * PAUSE;

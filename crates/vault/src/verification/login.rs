@@ -1,4 +1,4 @@
-//! Logs in as a check says, and revokes the token at the end.
+//! Logs in as a check specifies, and revokes the token at the end.
 
 use std::time::Duration;
 
@@ -13,13 +13,13 @@ use super::requests::{Ask, Requests};
 use super::target::Target;
 use crate::authorised::token::Issued;
 
-/// For the end of a login, which is no part of the check's time.
+/// The timeout for revoking the token. It does not count towards the check's time limit.
 const END: Duration = Duration::from_secs(5);
 
 /// The client of one check.
 pub(super) struct LoggedIn<'a> {
     pub(super) requests: Requests<'a>,
-    /// Whether the token was made for this check.
+    /// Whether the token was issued for this check.
     own: bool,
 }
 
@@ -43,7 +43,7 @@ pub(super) async fn log_in<'a>(
     if let Some(ask) = ask {
         let answer = requests.succeed(&ask).await?.json::<Issued>().ok();
         let token = answer.map(Issued::token);
-        // It is empty when a second factor is asked for.
+        // The token is empty when MFA is required.
         let token = token.filter(|token| !token.expose().is_empty());
         requests.token = Some(token.ok_or_else(|| ask.without("a token"))?);
     }
@@ -51,7 +51,7 @@ pub(super) async fn log_in<'a>(
 }
 
 impl LoggedIn<'_> {
-    /// Shows that the cluster knows the token. A login has shown it already.
+    /// Verifies that the cluster accepts the token, unless a login has just issued it.
     pub(super) async fn prove(&self) -> Result<(), Reason> {
         if self.own {
             return Ok(());
@@ -59,11 +59,11 @@ impl LoggedIn<'_> {
         self.requests.succeed(&Ask::new(Method::GET, "auth/token/lookup-self")).await.map(drop)
     }
 
-    /// Revokes the token, if it was made for this check.
+    /// Revokes the token if it was issued for this check.
     pub(super) async fn end(self) {
         if self.own {
             let requests = Requests { limit: Limit::begin(END), ..self.requests };
-            // The check has its outcome. A token that cannot be revoked, as batch tokens cannot, ends with its lease.
+            // Errors do not affect the outcome. A token that cannot be revoked, such as a batch token, expires later.
             drop(requests.succeed(&Ask::new(Method::PUT, "auth/token/revoke-self")).await);
         }
     }

@@ -1,4 +1,4 @@
-//! A metric of the leader is within bounds.
+//! Checks that a metric of the leader is within bounds.
 
 use http::Method;
 use vaultyard_model::verification::ExpectedMetric;
@@ -6,7 +6,7 @@ use vaultyard_model::verification::ExpectedMetric;
 use super::reason::Reason;
 use super::requests::{Ask, Requests};
 
-/// Asks until it is: a new leader has most gauges only after some seconds.
+/// Polls until the metric is within bounds. A new leader needs a few seconds to publish most gauges.
 pub(super) async fn holds(
     requests: &Requests<'_>,
     expected: &ExpectedMetric,
@@ -33,7 +33,7 @@ pub(super) async fn holds(
     }
 }
 
-/// Of all series with this name, in lines of `NAME[{LABELS}] VALUE [TIME]` (Prometheus, "Exposition formats").
+/// Sums all series with this name, from lines of `NAME[{LABELS}] VALUE [TIME]` (Prometheus, "Exposition formats").
 fn sum(text: &str, name: &str) -> Option<f64> {
     let value = |line: &str| {
         let rest = line.strip_prefix(name).filter(|rest| rest.starts_with(['{', ' ']))?;

@@ -1,4 +1,4 @@
-//! A name has an address.
+//! Checks that a host name resolves.
 
 use std::net::IpAddr;
 
@@ -8,14 +8,14 @@ use vaultyard_model::verification::ExpectedName;
 use super::limit::Limit;
 use super::reason::Reason;
 
-/// Finds the addresses of names.
+/// Resolves host names.
 #[async_trait]
 pub trait Resolver: Send + Sync {
-    /// Those of this one; or why they are not known.
+    /// Returns the addresses of a name, or the lookup error.
     async fn addresses(&self, of: &ExpectedName) -> Result<Vec<IpAddr>, String>;
 }
 
-/// Asks until it has: a new record takes its time.
+/// Polls until the name resolves as expected. New records take time to propagate.
 pub(super) async fn resolves(
     resolver: &dyn Resolver,
     expected: &ExpectedName,
@@ -30,8 +30,8 @@ pub(super) async fn resolves(
                 None if all.is_empty() => "none".to_owned(),
                 None => return Ok(()),
             },
-            Ok(Err(why)) => format!("this error: {why}"),
-            Err(_) => "no answer".to_owned(),
+            Ok(Err(why)) => format!("an error: {why}"),
+            Err(_) => "no response".to_owned(),
         };
         if !limit.allows_another_try().await {
             let within =

@@ -1,4 +1,4 @@
-//! Why a check failed, for an operator who sees only this line.
+//! The reasons why a check failed. Each message must make sense on its own.
 
 use std::time::Duration;
 
@@ -7,138 +7,138 @@ use vaultyard_model::Address;
 
 use super::compared::{Came, Difference, Requested};
 
-/// Why a check failed. No secret is in it.
+/// Why a check failed. Contains no secrets.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Reason {
-    /// A file of the login gives nothing to log in with.
+    /// A credentials file cannot be used.
     #[error("cannot log in: {0}")]
     Credentials(String),
-    /// Another answer came than the one that was expected.
+    /// The response is not the expected one.
     #[error("{0}")]
     Answer(Box<Difference>),
-    /// The expected answer did not come in time, however often it was asked for.
-    #[error("{last}; given up after {}, since the check may take {}", seconds(*took), seconds(*within))]
+    /// Retries did not get the expected response in time.
+    #[error("{last}; gave up after {} (time limit: {})", seconds(*took), seconds(*within))]
     Late {
-        /// What came last.
+        /// The last mismatch.
         last: Box<Difference>,
         /// How long the check may take.
         within: Duration,
         /// How long it took.
         took: Duration,
     },
-    /// All answers were right, and came too late.
-    #[error("expected an end within {}, took {}", seconds(*within), seconds(*took))]
+    /// All responses were correct, but the check exceeded its time limit.
+    #[error("expected to finish within {}, took {}", seconds(*within), seconds(*took))]
     Slow {
         /// How long the check may take.
         within: Duration,
         /// How long it took.
         took: Duration,
     },
-    /// An answer of success lacks what it is there for.
-    #[error("{request}: expected {missing}, got an answer without it")]
+    /// A successful response lacks a required field.
+    #[error("{request}: expected {missing}, got a response without it")]
     Incomplete {
-        /// What was asked.
+        /// The request.
         request: Requested,
-        /// What the answer should hold.
+        /// The missing content.
         missing: &'static str,
     },
-    /// What was stored or encrypted came back as something else.
-    #[error("{request}: expected the value that this check had sent before, got another one")]
+    /// A stored or encrypted value came back changed.
+    #[error("{request}: expected the value that this check sent, got a different one")]
     Changed {
-        /// What gave it back.
+        /// The request that returned it.
         request: Requested,
     },
-    /// The secret belongs to somebody else.
+    /// The secret was not written by a check.
     #[error(
-        "{request}: expected no secret there, got one that no check has written (perhaps a deleted one). \
-         It is left as it is: give the check a path of its own"
+        "{request}: the path holds a secret (possibly a deleted one) that no check wrote. \
+         It was not modified; give the check a path of its own"
     )]
     Taken {
-        /// What would have overwritten it.
+        /// The request that would have overwritten it.
         request: Requested,
     },
-    /// Clients cannot believe the certificate that they are shown.
+    /// Clients cannot trust the cluster's certificate.
     #[error("the certificate at {address}: {distrust}")]
     Certificate {
-        /// Where it is shown.
+        /// The address that presents it.
         address: Address,
-        /// What is wrong with it.
+        /// The problem.
         distrust: Distrust,
     },
-    /// There was no TLS connection in time, however often it was tried.
-    #[error("{address}: expected a TLS connection, got {came}; given up after {}, since the check may take {}", seconds(*took), seconds(*within))]
+    /// Retries did not establish a TLS connection in time.
+    #[error("{address}: expected a TLS connection, got {came}; gave up after {} (time limit: {})", seconds(*took), seconds(*within))]
     NoHandshake {
-        /// Where.
+        /// The address.
         address: Address,
-        /// What came last.
+        /// The last failure.
         came: Came,
         /// How long the check may take.
         within: Duration,
         /// How long it took.
         took: Duration,
     },
-    /// A name or a metric is not as it should be.
+    /// A DNS record or a metric has an unexpected value.
     #[error("{name}: expected {expected}, got {got}")]
     Value {
-        /// Which.
+        /// The host name or metric.
         name: String,
-        /// What passes.
+        /// The expected value.
         expected: String,
-        /// What was found last.
+        /// The last observed value.
         got: String,
     },
-    /// The check describes no request.
-    #[error("{0}: expected a method and a path of HTTP, got something else")]
+    /// The check's request is invalid.
+    #[error("{0}: invalid HTTP method or path")]
     NoRequest(Requested),
     /// TLS cannot be set up on this machine.
-    #[error("TLS cannot be set up: {0}")]
+    #[error("cannot set up TLS: {0}")]
     Tls(String),
-    /// This machine gives no random bytes.
-    #[error("this machine gives no random bytes: {0}")]
+    /// The random number generator failed.
+    #[error("cannot generate random bytes: {0}")]
     Random(String),
 }
 
-/// What is wrong with a certificate.
+/// Why a certificate is not trusted.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Distrust {
-    /// Its time is over.
-    #[error("expected a valid one, got one that ended at {0}")]
+    /// It has expired.
+    #[error("it expired at {0}")]
     Ended(Timestamp),
-    /// Its time has not begun.
-    #[error("expected a valid one, got one that begins at {0}")]
+    /// It is not valid yet.
+    #[error("it is not valid before {0}")]
     NotYet(Timestamp),
-    /// Its time is over too soon.
-    #[error("expected one that is valid until {wanted} at least, got one that ends at {ends}")]
+    /// It expires too soon.
+    #[error("it expires at {ends}, but must be valid until at least {wanted}")]
     EndsSoon {
-        /// Its end, or that of one above it.
+        /// When it or one of its issuers expires.
         ends: Timestamp,
-        /// Until when it should hold.
+        /// The required validity.
         wanted: Timestamp,
     },
-    /// It is for others.
-    #[error("expected one for {name}, got one for {}", names(presented))]
+    /// It is issued for other names.
+    #[error("it is valid for {}, not for {name}", names(presented))]
     OtherName {
-        /// As clients call the cluster.
+        /// The host name that clients use.
         name: String,
-        /// What it is for.
+        /// The names in the certificate.
         presented: Vec<String>,
     },
-    /// Nobody issued it whom clients believe.
-    #[error("expected one of the given authorities, got one of another")]
+    /// Its issuer is unknown.
+    #[error("it was not issued by a trusted CA")]
     Stranger,
-    /// Something else.
-    #[error("expected a valid one, got this error: {0}")]
+    /// Any other validation error.
+    #[error("it is invalid: {0}")]
     Other(String),
 }
 
-/// To the millisecond.
+/// Formats a duration with millisecond precision.
 fn seconds(time: Duration) -> String {
     let whole = Duration::new(time.as_secs(), time.subsec_millis() * 1_000_000);
     format!("{} s", whole.as_secs_f64())
 }
 
 fn names(presented: &[String]) -> String {
-    if presented.is_empty() { "nobody".to_owned() } else { presented.join(", ") }
+    if presented.is_empty() { "no name".to_owned() } else { presented.join(", ") }
 }
 
 #[cfg(test)]
@@ -162,7 +162,7 @@ mod tests {
         assert_eq!(
             Reason::Late { last, within, took }.to_string(),
             "GET /v1/secret/data/app: expected 200, got no connection (Connection refused); \
-             given up after 2.004 s, since the check may take 2 s"
+             gave up after 2.004 s (time limit: 2 s)"
         );
     }
 }

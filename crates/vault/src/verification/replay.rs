@@ -1,4 +1,4 @@
-//! Reads of another cluster's clients, made again with tokens of the same policies.
+//! Replays the reads of another cluster's clients, using tokens with the same policies.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -15,7 +15,7 @@ use super::target::Target;
 use crate::audit_log::Read;
 use crate::{Authorised, Exposed, Hidden};
 
-/// A read, and the token for it. Its JSON is a secret.
+/// A read and the token for it. Its JSON form contains the token, so treat it as a secret.
 #[derive(Serialize, Deserialize)]
 pub struct Replayed {
     read: Read,
@@ -27,7 +27,7 @@ fn exposed<S: Serializer>(token: &Option<Hidden>, serializer: S) -> Result<S::Ok
     token.as_ref().map(|it| Exposed(&it.0)).serialize(serializer)
 }
 
-/// Makes one token for each set of policies. Reads for which the server gives none are left out, as those of a root token.
+/// Creates one token per set of policies. Omits reads for which the server refuses a token, such as root token reads.
 ///
 /// # Errors
 /// The server does not answer.
@@ -56,11 +56,11 @@ pub async fn with_tokens(
     Ok(all)
 }
 
-/// A client that makes them, one after the other.
+/// A client that replays reads one at a time.
 pub struct Replay<'a>(Requests<'a>);
 
 impl<'a> Replay<'a> {
-    /// Each read may take this long.
+    /// Creates a client that allows `within` for each read.
     ///
     /// # Errors
     /// TLS cannot be set up.
@@ -68,10 +68,10 @@ impl<'a> Replay<'a> {
         Requests::new(target, None, Limit::begin(within), now).map(Self)
     }
 
-    /// Makes one. What it gives is not looked at.
+    /// Replays one read, ignoring the response body.
     ///
     /// # Errors
-    /// It does not succeed.
+    /// The read does not succeed.
     pub async fn send(&mut self, Replayed { read, token }: &Replayed) -> Result<(), Reason> {
         self.0.token = token.as_ref().map(|it| it.0.duplicate());
         self.0.limit = Limit::begin(self.0.limit.within);

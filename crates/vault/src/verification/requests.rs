@@ -1,4 +1,4 @@
-//! The requests of one check, all within its time.
+//! Sends the requests of one check within its time limit.
 
 use http::Method;
 use jiff::Timestamp;
@@ -17,15 +17,15 @@ use super::target::Target;
 use crate::call::{Call, VaultResponse};
 use crate::{Client, Endpoint, json};
 
-/// What servers and proxies answer while the leader changes: one that lags behind (412), standbys (472, 473), sealed or
-/// without a leader (503). 502 is how the cluster's proxy says that its connection to the leader broke.
+/// The statuses returned during a leader change: a lagging server (412), a standby (472, 473), a sealed or leaderless
+/// server (503), or the cluster's proxy after its connection to the leader broke (502).
 const LEADER_CHANGES: [u16; 5] = [412, 472, 473, 502, 503];
 
-/// What may stand in a path as it is.
+/// The characters to percent-encode in a path.
 const PATH: &AsciiSet =
     &NON_ALPHANUMERIC.remove(b'/').remove(b'-').remove(b'_').remove(b'.').remove(b'~');
 
-/// A user, a secret or a key, as a path of a URL has it.
+/// Percent-encodes a user, secret or key name for a URL path.
 pub(super) fn encoded(path: &str) -> String {
     utf8_percent_encode(path, PATH).to_string()
 }
@@ -57,7 +57,7 @@ impl Ask {
         Requested { method: self.method.to_string(), path: self.path.clone() }
     }
 
-    /// The answer lacks this.
+    /// Returns the error for a response that lacks `missing`.
     pub(super) fn without(&self, missing: &'static str) -> Reason {
         Reason::Incomplete { request: self.requested(), missing }
     }
@@ -69,12 +69,12 @@ pub(super) struct Requests<'a> {
     pub(super) client: Client,
     pub(super) token: Option<Secret>,
     pub(super) limit: Limit,
-    /// By which the cluster's certificate is judged.
+    /// The time at which the cluster's certificate is validated.
     pub(super) now: Timestamp,
 }
 
 impl<'a> Requests<'a> {
-    /// Without a token; it shows this certificate, if any.
+    /// Creates a client without a token that presents `identity`, if any.
     pub(super) fn new(
         target: &'a Target,
         identity: Option<CertifiedKey>,
@@ -92,12 +92,12 @@ impl<'a> Requests<'a> {
         })
     }
 
-    /// Sends it and expects a success.
+    /// Sends a request and expects a 2xx.
     pub(super) async fn succeed(&self, ask: &Ask) -> Result<VaultResponse, Reason> {
         self.send(ask, &Expected::Success).await
     }
 
-    /// Sends it until the expected answer comes, or one that no change of leader explains.
+    /// Sends a request, retrying failures that a leader change can explain.
     pub(super) async fn send(
         &self,
         ask: &Ask,
@@ -113,7 +113,7 @@ impl<'a> Requests<'a> {
                 Ok(answer) if expected.is_met_by(&answer) => return Ok(answer),
                 Ok(answer) => Came::answer(&answer),
                 Err(error) => {
-                    // A certificate that is not valid is no broken connection: it will be the same the next time.
+                    // An invalid certificate is permanent, unlike a broken connection.
                     if let CallError::Unreachable(_) = error {
                         certificate::is_believed(self.target, self.now, self.limit).await?;
                     }

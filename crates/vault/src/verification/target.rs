@@ -1,4 +1,4 @@
-//! Where clients come to a cluster, and whom they believe there.
+//! The address that clients use for a cluster, and the CAs that they trust.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,29 +13,29 @@ use rustls_pki_types::pem::PemObject;
 use rustls_pki_types::{CertificateDer, ServerName as TlsName, UnixTime};
 use vaultyard_model::Address;
 
-/// A cluster as its clients know it: the proxy on one machine, or what stands before the cluster on Kubernetes.
+/// A cluster's client endpoint: the proxy on one machine, or the front end of the cluster on Kubernetes.
 #[derive(Debug, Clone)]
 pub struct Target {
-    /// What a connection is made to.
+    /// The address to connect to.
     pub(super) address: Address,
-    /// What the certificate there must be valid for.
+    /// The name that the certificate must be valid for.
     pub(super) name: TlsName<'static>,
     roots: Arc<RootCertStore>,
 }
 
-/// Why nobody can be believed.
+/// Why the trusted CAs cannot be loaded.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum TargetError {
     /// There is no certificate, or one of them cannot be read.
-    #[error("the authorities of the cluster's clients are no certificates in PEM")]
+    #[error("the CA bundle for the cluster's clients is empty or not valid PEM")]
     NoPem,
-    /// One of them is none that can be believed.
-    #[error("an authority of the cluster's clients cannot be used: {0}")]
+    /// A certificate cannot be used as a trust anchor.
+    #[error("cannot use a CA in the bundle for the cluster's clients: {0}")]
     Unusable(String),
 }
 
 impl Target {
-    /// The cluster at `address`, whose certificate is for `name` and was issued below one of `roots` (PEM).
+    /// Creates a target at `address` whose certificate must be valid for `name` and chain to one of `roots` (PEM).
     ///
     /// # Errors
     /// [`TargetError`] when the roots cannot be used.
@@ -53,7 +53,7 @@ impl Target {
         Ok(Self { address, name, roots: Arc::new(roots) })
     }
 
-    /// Settings for connections that judge the server's certificate by this time, and show this one, if any.
+    /// Returns a TLS configuration that validates the server's certificate at `now` and presents `identity`, if any.
     pub(super) fn tls(
         &self,
         identity: Option<CertifiedKey>,
@@ -72,7 +72,7 @@ impl Target {
         Ok(Arc::new(config))
     }
 
-    /// Judges certificates by the same authorities, at any time.
+    /// Returns a verifier with the same CAs, for validating at any time.
     pub(super) fn verifier(&self) -> Result<Arc<WebPkiServerVerifier>, rustls::Error> {
         let provider = Arc::new(default_provider());
         let builder = WebPkiServerVerifier::builder_with_provider(self.roots.clone(), provider);
@@ -80,7 +80,7 @@ impl Target {
     }
 }
 
-/// A time as rustls has it. Certificates know none before 1970.
+/// Converts a time for rustls, clamping it to 1970 or later.
 pub(super) fn unix(time: Timestamp) -> UnixTime {
     UnixTime::since_unix_epoch(Duration::from_secs(time.as_second().try_into().unwrap_or(0)))
 }

@@ -1,4 +1,4 @@
-//! A text is encrypted and decrypted.
+//! Checks that the transit engine can encrypt and decrypt.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -20,8 +20,8 @@ struct Cipher {
     ciphertext: String,
 }
 
-/// Encrypts random bytes with the key, and decrypts them. A server makes a key that is missing when the token may
-/// `create` below `encrypt/`; one that may only `update` there is told that it is missing.
+/// Encrypts random bytes with the key and decrypts them. The server creates a missing key if the token has `create` on
+/// `encrypt/`. With only `update`, it reports that the key is missing.
 pub(super) async fn try_out(
     requests: &Requests<'_>,
     mount: &str,

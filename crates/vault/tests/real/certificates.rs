@@ -1,4 +1,4 @@
-//! What clients are shown, at different times and under different names. The server need not be initialised for it.
+//! Certificate checks at different times and with different names. They work on an uninitialised server.
 
 use std::time::Duration;
 
@@ -15,14 +15,14 @@ async fn a_certificate_that_clients_do_not_believe_fails_every_check_at_once() {
     let (valid, over) = ("2089-01-01T00:00:00Z", "2090-01-01T00:00:00Z");
     let table = [
         (&right, valid, ""),
-        (&right, over, "expected a valid one, got one that ended at 2089-12-31T00:00:00Z"),
+        (&right, over, "it expired at 2089-12-31T00:00:00Z"),
         (
             &right,
             "1970-01-01T00:00:00Z",
-            "expected a valid one, got one that begins at 1975-01-01T00:00:00Z",
+            "it is not valid before 1975-01-01T00:00:00Z",
         ),
-        (&other_name, valid, "expected one for other.test, got one for vault.test"),
-        (&other_authority, valid, "expected one of the given authorities, got one of another"),
+        (&other_name, valid, "it is valid for vault.test, not for other.test"),
+        (&other_authority, valid, "it was not issued by a trusted CA"),
     ];
     for (target, now, expected) in table {
         let served = Probe::ServedCertificate { valid_for: Duration::ZERO };
@@ -45,8 +45,8 @@ async fn a_certificate_must_hold_for_as_long_as_the_check_says() {
         (29, ""),
         (
             31,
-            "expected one that is valid until 2090-01-01T00:00:00Z at least, \
-             got one that ends at 2089-12-31T00:00:00Z",
+            "it expires at 2089-12-31T00:00:00Z, \
+             but must be valid until at least 2090-01-01T00:00:00Z",
         ),
     ] {
         let valid_for = Duration::from_secs(days * 24 * 3600);

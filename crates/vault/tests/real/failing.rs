@@ -42,7 +42,7 @@ async fn each_check_says_what_was_wrong_and_the_next_one_runs() {
             Probe::Login,
             format!("cannot log in: {}: No such file or directory (os error 2)", file("missing")),
         ),
-        (Some(stranger), Probe::Login, format!("cannot log in: {}: does not go with the key in {}", file("client.pem"), file("server.key"))),
+        (Some(stranger), Probe::Login, format!("cannot log in: {}: does not match the key in {}", file("client.pem"), file("server.key"))),
         (
             ada.clone(),
             key_value("elsewhere"),
@@ -67,16 +67,16 @@ async fn each_check_says_what_was_wrong_and_the_next_one_runs() {
         (
             root.clone(),
             Probe::KeyValue { mount: engine("old"), path: "x".to_owned() },
-            "PUT /v1/old/data/x: expected the number of a version, as `kv` of version 2 gives it, \
-             got an answer without it"
+            "PUT /v1/old/data/x: expected a version number, as KV version 2 returns, \
+             got a response without it"
                 .to_owned(),
         ),
         (root.clone(), answer("old/data/x", 404, None), String::new()),
         (
             root.clone(),
             Probe::KeyValue { mount: engine("old"), path: "kept".to_owned() },
-            "PUT /v1/old/data/kept: expected no secret there, got one that no check has written \
-             (perhaps a deleted one). It is left as it is: give the check a path of its own"
+            "PUT /v1/old/data/kept: the path holds a secret (possibly a deleted one) that no check wrote. \
+             It was not modified; give the check a path of its own"
                 .to_owned(),
         ),
         (root, answer("old/data/kept", 200, None), String::new()),

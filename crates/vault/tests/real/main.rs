@@ -1,6 +1,6 @@
-//! The checks of a release, on a real OpenBao server.
+//! Runs release checks against a real OpenBao server.
 
-#![allow(clippy::unwrap_used)] // A test may end where it does not find what it expects.
+#![allow(clippy::unwrap_used)] // Tests may panic on unexpected results.
 
 mod certificates;
 mod failing;

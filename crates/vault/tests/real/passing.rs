@@ -65,8 +65,8 @@ async fn a_secret_that_may_not_be_deleted_is_used_again_and_those_of_others_are_
     for path in ["checks/taken", "checks/deleted"] {
         let others = check("", server.user("ada", "password"), key_value(path));
         let expected = format!(
-            "PUT /v1/secret/data/{path}: expected no secret there, got one that no check has written \
-             (perhaps a deleted one). It is left as it is: give the check a path of its own"
+            "PUT /v1/secret/data/{path}: the path holds a secret (possibly a deleted one) that no check wrote. \
+             It was not modified; give the check a path of its own"
         );
         assert_eq!(server.reasons(vec![others]).await, [expected]);
     }

@@ -1,4 +1,4 @@
-//! One real server with users, keys and secrets, and checks of it.
+//! A real server with users, keys and secrets, and helpers that run checks against it.
 
 use std::fs::{self, File};
 use std::net::IpAddr;
@@ -28,15 +28,15 @@ use vaultyard_vault::Client;
 use vaultyard_vault::verification::Resolver;
 use vaultyard_vault::verification::{Means, Outcome, Target, run};
 
-/// What the server's certificate is for.
+/// The name in the server's certificate.
 pub(crate) const HOST: &str = "vault.test";
 /// The last year in which it is valid.
 const LAST_YEAR: i32 = 2089;
-/// For what is expected to come.
+/// The timeout for expected events.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
 const PAUSE: Duration = Duration::from_millis(20);
 
-/// Writes an authority, the server's certificate and one of a client into the folder.
+/// Writes a CA, a server certificate and a client certificate to the directory.
 fn write_certificates(folder: &Path) {
     let write = |name: &str, text: String| fs::write(folder.join(name), text).unwrap();
     let authority = |name: &str| {
@@ -74,11 +74,11 @@ fn read_secret(path: &Path) -> Result<Secret, String> {
     }
 }
 
-/// A server, which ends when this is dropped.
+/// A server that is killed on drop.
 pub(crate) struct RealServer {
     pub(crate) folder: TempDir,
     pub(crate) address: SocketAddr,
-    /// Its own socket.
+    /// A client of its Unix socket.
     pub(crate) own: Client,
     /// The root token and the share that unseals it, once it is initialised.
     pub(crate) keys: Option<(Secret, Secret)>,
@@ -87,7 +87,7 @@ pub(crate) struct RealServer {
 }
 
 impl RealServer {
-    /// Starts one that nobody has initialised.
+    /// Starts an uninitialised server.
     pub(crate) fn start() -> Self {
         let folder = tempfile::Builder::new().prefix("vy-").tempdir().unwrap();
         write_certificates(folder.path());
@@ -111,7 +111,7 @@ impl RealServer {
         Self { folder, address, own, keys: None, child, seed: AtomicU64::new(0) }
     }
 
-    /// Starts one that is initialised and leads.
+    /// Starts an initialised, active server.
     pub(crate) async fn leading() -> Self {
         let mut server = Self::start();
         let mut keys = server.own.initialise(KeyKind::Unseal, 1, 1).await.unwrap();
@@ -125,7 +125,7 @@ impl RealServer {
         &self.keys.as_ref().unwrap().0
     }
 
-    /// Unseals it, and waits until it leads.
+    /// Unseals the server and waits until it is active.
     pub(crate) async fn unseal(&self) {
         self.own.unseal(&self.keys.as_ref().unwrap().1, false).await.unwrap();
         let until = Instant::now() + PATIENCE;
@@ -135,7 +135,7 @@ impl RealServer {
         }
     }
 
-    /// Ends it as `kill -9` does.
+    /// Kills the server with SIGKILL.
     pub(crate) fn end(&self) {
         if let Some(mut child) = self.child.lock().unwrap().take() {
             child.kill().unwrap();
@@ -143,12 +143,12 @@ impl RealServer {
         }
     }
 
-    /// Starts it after it was ended. It is sealed.
+    /// Restarts the killed server, which comes up sealed.
     pub(crate) fn start_again(&self) {
         *self.child.lock().unwrap() = Some(spawn(self.folder.path(), self.address));
     }
 
-    /// Sends a signal to this process alone: `-STOP` holds it, `-CONT` lets it go on.
+    /// Sends a signal to this process only: `-STOP` suspends it and `-CONT` resumes it.
     pub(crate) fn signal(&self, signal: &str) {
         let id = self.child.lock().unwrap().as_ref().unwrap().id().to_string();
         assert!(Command::new("kill").args([signal, &id]).status().unwrap().success());
@@ -158,7 +158,7 @@ impl RealServer {
         self.folder.path().join(name)
     }
 
-    /// The cluster as this name, judged by the authority in this file.
+    /// Returns a target with this host name that trusts the CA in this file.
     pub(crate) fn target(&self, host: &'static str, authority: &str) -> Target {
         let name = TlsName::try_from(host).unwrap();
         Target::new(self.address.into(), name, &fs::read(self.path(authority)).unwrap()).unwrap()
@@ -182,14 +182,14 @@ impl RealServer {
         self.run_at(&self.target(HOST, "ca.pem"), "2030-01-01T00:00:00Z", checks).await
     }
 
-    /// Why each of the checks failed, as an operator reads it; empty when it passed.
+    /// Returns each check's failure message, or an empty string if it passed.
     pub(crate) async fn reasons(&self, checks: Vec<Check>) -> Vec<String> {
         let outcomes = self.run(checks).await.into_iter();
         let reason = |outcome: Outcome| outcome.failed.map(|reason| reason.to_string());
         outcomes.map(|outcome| reason(outcome).unwrap_or_default()).collect()
     }
 
-    /// Has the root token do this.
+    /// Sends these requests with the root token.
     pub(crate) async fn administer(&self, changes: &[(&str, &str, Value)]) {
         let login = CheckLogin::Token { file: self.path("root") };
         let checks = changes.iter().map(|(method, path, body)| {
@@ -198,7 +198,7 @@ impl RealServer {
             check(path, Some(login.clone()), Probe::Request(request))
         });
         for outcome in self.run(checks.collect()).await {
-            // Some say what they have made, with 200.
+            // Some endpoints return 200 with the created object.
             let failed = outcome.failed.map(|reason| reason.to_string()).unwrap_or_default();
             assert!(failed.is_empty() || failed.ends_with("got 200"), "{failed}");
         }
@@ -268,7 +268,7 @@ impl Drop for RealServer {
 }
 
 fn spawn(folder: &Path, address: SocketAddr) -> Child {
-    // One that was killed has left its socket behind.
+    // A killed server leaves its socket behind.
     drop(fs::remove_file(folder.join("own.sock")));
     let log = File::options().create(true).append(true).open(folder.join("server.log")).unwrap();
     let mut child = Command::new(program())

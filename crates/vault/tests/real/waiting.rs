@@ -1,4 +1,4 @@
-//! Servers that do not answer as they should for a while, or for too long.
+//! Checks against servers that are temporarily or permanently unavailable.
 
 use std::time::Duration;
 
@@ -30,7 +30,7 @@ async fn a_check_says_what_came_until_its_time_was_over() {
         let reason = outcome.failed.unwrap().to_string();
         assert!(
             reason.contains("success, got no connection (")
-                || reason.contains("TLS connection, got no answer ("),
+                || reason.contains("TLS connection, got no response ("),
             "{reason}"
         );
     }

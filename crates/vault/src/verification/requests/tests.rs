@@ -13,7 +13,7 @@ const BROKEN: Act = Act::Answer("HTTP/1.1 502 Bad Gateway\r\ncontent-length: 0\r
 const SEALED: Act = Act::Answer("HTTP/1.1 503 Service Unavailable\r\ncontent-length: 0\r\n\r\n");
 const FAULT: Act = Act::Answer("HTTP/1.1 500 Internal Server Error\r\ncontent-length: 0\r\n\r\n");
 
-/// The requests of a check that asks this client.
+/// Returns a check's request sender that uses this client.
 pub(in crate::verification) fn asking(client: Client, within: Duration) -> Requests<'static> {
     let root = generate_simple_self_signed(["vault.test".to_owned()]).unwrap().cert.pem();
     let address = std::net::SocketAddr::from(([127, 0, 0, 1], 8200));
@@ -23,7 +23,7 @@ pub(in crate::verification) fn asking(client: Client, within: Duration) -> Reque
     Requests { target: Box::leak(Box::new(target)), client, token: None, limit, now }
 }
 
-/// What comes of a write to a server that follows this script, and how often it was asked.
+/// Sends a write to a scripted server, and returns the result and the number of requests.
 async fn write(
     script: Vec<Act>,
     within: Duration,
