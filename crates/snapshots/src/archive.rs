@@ -1,6 +1,6 @@
-//! The archive of a raft snapshot as OpenBao and Vault send it: a tar, compressed with gzip, of
-//! `meta.json`, `state.bin`, the checksums of both in `SHA256SUMS`, and these under the server's seal in
-//! `SHA256SUMS.sealed` (hashicorp/raft-snapshot, `archive.go`).
+//! The raft snapshot archive that OpenBao and Vault send: a gzipped tar of `meta.json`, `state.bin`, their checksums in
+//! `SHA256SUMS`, and a copy of those encrypted by the seal in `SHA256SUMS.sealed` (hashicorp/raft-snapshot,
+//! `archive.go`).
 
 mod isolate;
 
@@ -14,47 +14,46 @@ use vaultyard_keys::text::hex;
 
 pub use isolate::{isolate, without_audit_devices};
 
-/// Members whose checksums must stand in [`SUMS`].
+/// The members whose checksums must be in [`SUMS`].
 const META: &str = "meta.json";
 const STATE: &str = "state.bin";
 const SUMS: &str = "SHA256SUMS";
-/// The checksums under the seal of the cluster: only a server can open them.
+/// The checksums encrypted by the cluster's seal. Only a server can decrypt them.
 const SEALED: &str = "SHA256SUMS.sealed";
-/// The largest of the small members, in bytes. Real ones have some hundreds.
+/// The size limit for the small members, in bytes. Real ones have a few hundred.
 const SMALL: u64 = 1 << 20;
 
-/// What an archive says of itself.
+/// An archive's metadata.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "PascalCase")]
 pub struct Meta {
-    /// The raft index up to which everything is in it.
+    /// The last raft index that it includes.
     pub index: u64,
     /// The raft term of that index.
     pub term: u64,
 }
 
-/// Why an archive is none that could be restored.
+/// Why an archive is invalid. Messages follow the name of the archive.
 #[derive(Debug, thiserror::Error)]
 pub enum ArchiveError {
-    /// It ends too early, or is damaged where its own checksums do not look.
-    #[error("is cut off or damaged: {0}")]
+    /// It is truncated, or damaged outside the checksummed members.
+    #[error("is truncated or damaged: {0}")]
     Damaged(io::Error),
-    /// A part that every snapshot has is not in it.
-    #[error("is no whole snapshot: {0} is missing")]
+    /// A required member is missing.
+    #[error("is incomplete: {0} is missing")]
     Missing(&'static str),
-    /// A part that no snapshot has.
-    #[error("is no raft snapshot: it holds {0:?}")]
+    /// It has an unexpected member.
+    #[error("is not a raft snapshot: it contains {0:?}")]
     Foreign(String),
-    /// A part is not what the checksums say.
-    #[error("was changed or damaged: {0} does not have the checksum that stands beside it")]
+    /// A member does not match its checksum.
+    #[error("was changed or damaged: {0} does not match its checksum")]
     Checksum(String),
-    /// What describes it cannot be understood.
-    #[error("is described by a {0} that cannot be understood")]
+    /// The metadata or the checksum file cannot be parsed.
+    #[error("contains a malformed {0}")]
     NotUnderstood(&'static str),
 }
 
-/// Reads a whole archive and holds every part of it against its checksum. Nothing of it is kept in
-/// memory but the small parts.
+/// Reads a whole archive and verifies its checksums. Only the small members are held in memory.
 ///
 /// # Errors
 /// [`ArchiveError`].
@@ -76,14 +75,14 @@ pub fn check(archive: impl Read) -> Result<Meta, ArchiveError> {
             _ => return Err(ArchiveError::Foreign(name)),
         }
     }
-    // The checksum of gzip itself comes behind the last byte.
+    // Read to the end, so that gzip's trailing checksum is verified.
     io::copy(&mut parts.into_inner(), &mut io::sink()).map_err(ArchiveError::Damaged)?;
     compare(&digests, &sums.ok_or(ArchiveError::Missing(SUMS))?)?;
     let meta = meta.ok_or(ArchiveError::Missing(META))?;
     serde_json::from_slice(&meta).map_err(|_| ArchiveError::NotUnderstood(META))
 }
 
-/// Whether both parts are there and have the checksums of lines like `DIGEST  NAME`.
+/// Checks that both members exist and match their `DIGEST  NAME` lines in `sums`.
 fn compare(digests: &BTreeMap<String, String>, sums: &[u8]) -> Result<(), ArchiveError> {
     let not_understood = || ArchiveError::NotUnderstood(SUMS);
     let sums = std::str::from_utf8(sums).map_err(|_| not_understood())?;
@@ -110,7 +109,7 @@ fn small(part: impl Read, name: &'static str) -> Result<Vec<u8>, ArchiveError> {
     Ok(bytes)
 }
 
-/// The SHA-256 of what is read, in hexadecimal.
+/// Returns the SHA-256 of the reader's contents, in hexadecimal.
 fn digest(mut from: impl Read) -> io::Result<String> {
     let mut digest = Context::new(&SHA256);
     let mut buffer = vec![0; 64 * 1024];
@@ -133,7 +132,7 @@ pub(crate) mod tests {
 
     const INDEX: &[u8] = br#"{"Version":1,"ID":"bolt-snapshot","Index":4711,"Term":3,"Size":11}"#;
 
-    /// An archive of these parts.
+    /// Builds an archive from these members.
     fn packed(parts: &[(&str, &[u8])]) -> Vec<u8> {
         let mut tar = tar::Builder::new(GzEncoder::new(Vec::new(), Compression::fast()));
         for (name, bytes) in parts {
@@ -150,7 +149,7 @@ pub(crate) mod tests {
         format!("{}  meta.json\n{}  state.bin\n", digest(INDEX), digest(state))
     }
 
-    /// A whole one, as a server makes it.
+    /// Builds a valid archive, as a server would.
     pub(crate) fn whole(state: &[u8]) -> Vec<u8> {
         let sums = sums(state);
         packed(&[(META, INDEX), (STATE, state), (SUMS, sums.as_bytes()), (SEALED, b"sealed")])
@@ -173,20 +172,20 @@ pub(crate) mod tests {
         let good = good.as_bytes();
         assert_eq!(
             said(&[(META, INDEX), (STATE, b"other"), (SUMS, good)]),
-            "was changed or damaged: state.bin does not have the checksum that stands beside it"
+            "was changed or damaged: state.bin does not match its checksum"
         );
         assert_eq!(
             said(&[(META, INDEX), (SUMS, good)]),
-            "is no whole snapshot: state.bin is missing"
+            "is incomplete: state.bin is missing"
         );
         assert_eq!(
             said(&[(META, INDEX), (STATE, b"state")]),
-            "is no whole snapshot: SHA256SUMS is missing"
+            "is incomplete: SHA256SUMS is missing"
         );
-        assert_eq!(said(&[("vault.db", b"")]), "is no raft snapshot: it holds \"vault.db\"");
+        assert_eq!(said(&[("vault.db", b"")]), "is not a raft snapshot: it contains \"vault.db\"");
         assert_eq!(
             said(&[(META, INDEX), (STATE, b"state"), (SUMS, b"nonsense")]),
-            "is described by a SHA256SUMS that cannot be understood"
+            "contains a malformed SHA256SUMS"
         );
     }
 
@@ -198,13 +197,13 @@ pub(crate) mod tests {
             flip in 1u8..,
         ) {
             let archive = whole(&state);
-            // The head of gzip holds a time and names an operating system, which nothing depends on.
+            // Skip the gzip header, whose timestamp and operating system fields are not checked.
             let body = 10..archive.len();
             let at = body.start + place.index(body.len());
             prop_assert!(check(&archive[..at]).is_err(), "cut at {at}");
             let mut changed = archive.clone();
             changed[at] ^= flip;
-            // Some bits of the compression mean nothing.
+            // Some bits of the compressed stream are unused.
             let same = || unpacked(&changed) == unpacked(&archive);
             prop_assert!(check(&*changed).is_err() || same(), "changed at {at}");
         }

@@ -1,9 +1,9 @@
-//! A snapshot as it is kept, in one file: a line of JSON that says what it is, then the archive as an age
-//! file (<https://age-encryption.org/v1>), encrypted with a key of its own.
+//! The snapshot file format: a JSON header line, followed by the archive as an age file
+//! (<https://age-encryption.org/v1>) encrypted with a per-snapshot key.
 //!
-//! The key-encryption key of the unseal keys encrypts that key and authenticates the line beside it, so
-//! that nobody can pass a snapshot off as that of another cluster, generation or time. Whoever has the
-//! key can open the rest with `age` itself: `tail -n +2 FILE | age --decrypt`.
+//! The cluster's key-encryption key encrypts that key and authenticates the header, so a snapshot cannot be passed off
+//! as one of another cluster, generation or time. With the snapshot's key, `age` can decrypt the archive directly:
+//! `tail -n +2 FILE | age --decrypt`.
 
 use std::io::{self, BufRead, Read, Write};
 
@@ -21,35 +21,35 @@ use vaultyard_model::port::clock::Random;
 use vaultyard_model::port::custody::{CustodyError, KeyEncryption, WrappedKey};
 use zeroize::Zeroizing;
 
-/// What is authenticated beside the header, so that nothing else made with the same key-encryption key
-/// is ever taken for the key of a snapshot.
+/// Authenticated with the header, so that other data encrypted with the same key-encryption key is never mistaken for a
+/// snapshot's key.
 const PURPOSE: &str = "vaultyard snapshot";
-/// The longest line, in bytes: the key of a cloud or a module has some hundreds.
+/// The maximum header length, in bytes. A key wrapped by a cloud KMS or an HSM takes a few hundred.
 pub(crate) const LONGEST_HEADER: usize = 64 * 1024;
-/// 256 random bits need no stretching. age takes a secret of 32 bytes as a passphrase only, and
-/// stretches each; this is the least.
+/// The minimum scrypt work factor. age accepts a symmetric key only as a passphrase and always stretches it, which 256
+/// random bits do not need.
 const WORK_FACTOR: u8 = 1;
-/// In bytes, as every [`KeyEncryption`] takes it.
+/// The key length in bytes, which every [`KeyEncryption`] supports.
 const KEY: usize = 32;
 
-/// What a snapshot is, readable without a key.
+/// A snapshot's metadata, readable without a key.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Header {
-    /// Whose data it is.
+    /// The cluster that it was taken from.
     pub cluster: String,
-    /// When it was begun.
+    /// When it was started.
     pub taken: Timestamp,
-    /// The server that led and gave it.
+    /// The leader that produced it.
     pub server: String,
     /// The version of that server.
     pub version: String,
-    /// The keys without which no server can be unsealed that was restored from it.
+    /// The generation of the keys needed to unseal a server restored from it.
     pub generation: Generation,
-    /// Which rekey of them; `None` before the first.
+    /// The rekey of those keys. `None` before the first rekey.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rekey: Option<u32>,
-    /// Whether nobody asked for it: such a one goes when there are enough newer ones.
+    /// Whether it was taken on schedule. Such snapshots are deleted when there are enough newer ones.
     #[serde(default, skip_serializing_if = "is_false")]
     pub scheduled: bool,
 }
@@ -69,36 +69,36 @@ struct Line {
     wrapped_key: Vec<u8>,
 }
 
-/// Why a file is no snapshot that can be used.
+/// Why a snapshot file cannot be used. Messages follow the name of the snapshot.
 #[derive(Debug, thiserror::Error)]
 pub enum FileError {
     /// It cannot be read.
     #[error("cannot be read: {0}")]
     Read(io::Error),
-    /// Its first line is not that of a snapshot.
-    #[error("is no snapshot of Vaultyard, or only a part of one")]
+    /// Its first line is not a snapshot header.
+    #[error("is not a Vaultyard snapshot, or is truncated")]
     NotASnapshot,
-    /// A later version wrote it.
+    /// A newer version of Vaultyard wrote it.
     #[error(transparent)]
     Header(RecordError),
-    /// Its key cannot be used.
-    #[error("its key cannot be decrypted: {0}")]
+    /// Its key cannot be decrypted.
+    #[error("has a key that cannot be decrypted: {0}")]
     Custody(#[from] CustodyError),
-    /// Its bytes are not those that were written.
+    /// It was modified after it was written.
     #[error("was changed after it was written")]
     Changed,
 }
 
-/// The key of one snapshot, under the key-encryption key and in the clear.
+/// The key of a new snapshot, both wrapped and in plaintext.
 pub struct NewKey {
     line: Line,
     key: Secret,
 }
 
-/// Makes the key of a new snapshot.
+/// Generates the key of a new snapshot.
 ///
 /// # Errors
-/// [`CustodyError`]; `Retryable` when the operating system has no randomness.
+/// [`CustodyError`]; `Retryable` if the random number generator fails.
 pub async fn new_key(
     header: Header,
     encryption: &dyn KeyEncryption,
@@ -112,16 +112,16 @@ pub async fn new_key(
 }
 
 impl NewKey {
-    /// What the snapshot will say of itself.
+    /// Returns the snapshot's header.
     pub fn header(&self) -> &Header {
         &self.line.header
     }
 
-    /// Begins the file; what is written to the writer that this gives is encrypted. It must be
-    /// finished: without its last part, an age file counts as cut off.
+    /// Writes the header and returns a writer that encrypts the archive. The caller must finish the writer, or the age
+    /// file is truncated.
     ///
     /// # Errors
-    /// Those of `to`.
+    /// I/O errors from `to`.
     pub fn begin<W: Write>(&self, mut to: W) -> io::Result<StreamWriter<W>> {
         let mut line = serde_json::to_vec(&self.line)?;
         line.push(b'\n');
@@ -133,13 +133,13 @@ impl NewKey {
     }
 }
 
-/// A snapshot of which the first line was read.
+/// A snapshot whose header has been read.
 pub struct Opened<R> {
     line: Line,
     body: R,
 }
 
-/// Reads the first line.
+/// Reads the header.
 ///
 /// # Errors
 /// [`FileError`].
@@ -154,7 +154,7 @@ pub fn open<R: BufRead>(mut file: R) -> Result<Opened<R>, FileError> {
         RecordError::Damaged { .. } => FileError::NotASnapshot,
         newer @ RecordError::Newer(_) => FileError::Header(newer),
     })?;
-    // One form of bytes alone: what is authenticated is what stands there.
+    // Require the canonical encoding, so that the authenticated header is exactly the stored one.
     if serde_json::to_vec(&line).is_ok_and(|written| written == text) {
         Ok(Opened { line, body: file })
     } else {
@@ -163,12 +163,12 @@ pub fn open<R: BufRead>(mut file: R) -> Result<Opened<R>, FileError> {
 }
 
 impl<R: Read> Opened<R> {
-    /// What the snapshot says of itself. Only who has decrypted the key knows that it is true.
+    /// Returns the header. It is not authenticated until the key is decrypted.
     pub fn header(&self) -> &Header {
         &self.line.header
     }
 
-    /// Decrypts the key, which proves the header.
+    /// Decrypts the key, which authenticates the header.
     ///
     /// # Errors
     /// [`FileError::Custody`].
@@ -187,7 +187,7 @@ pub struct Unlocked<R> {
 }
 
 impl<R: Read> Unlocked<R> {
-    /// The archive in the clear. Reading fails where its bytes are not those that were written.
+    /// Returns a reader of the decrypted archive. Reading fails if the file was modified.
     ///
     /// # Errors
     /// [`FileError::Changed`]
@@ -204,7 +204,7 @@ fn passphrase(key: &Secret) -> SecretString {
     STANDARD_NO_PAD.encode(key.expose()).into()
 }
 
-/// What the key-encryption key authenticates. No name, version or time holds an end of a line.
+/// Returns the associated data for the key-encryption key. No field can contain a newline.
 fn context(header: &Header) -> Vec<u8> {
     let Header { cluster, taken, server, version, generation, rekey, scheduled } = header;
     let parts = [PURPOSE, cluster, &taken.to_string(), server, version, &generation.to_string()];

@@ -1,4 +1,4 @@
-//! The snapshots of a cluster: a folder, one file each.
+//! The local snapshot directory, with one file per snapshot.
 
 use std::fmt;
 use std::fs::File;
@@ -12,30 +12,30 @@ use vaultyard_durable::{self as durable, Unnamed};
 
 use crate::file::{self, FileError, Header};
 
-/// Of a file, and of an object elsewhere.
+/// The extension of snapshot files and bucket objects.
 pub(crate) const EXTENSION: &str = "snapshot";
-/// Of a name, in UTC.
+/// The format of a snapshot's name, in UTC.
 const FORM: &str = "%Y%m%dT%H%M%SZ";
-/// No snapshot takes so long: what is still without a name then is what a kill has left.
+/// The age at which an unfinished file must have been left by a killed process. No snapshot takes this long.
 const ABANDONED: Duration = Duration::from_secs(24 * 3600);
 
-/// The name of a snapshot: the second in which it was begun, as in `20261129T225620Z`.
+/// A snapshot's name: its start time to the second, such as `20261129T225620Z`.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Name(String);
 
 impl Name {
-    /// The name of one that is begun now.
+    /// Returns the name of a snapshot started at `now`.
     pub fn at(now: Timestamp) -> Self {
         Self(now.strftime(FORM).to_string())
     }
 
-    /// What a person wrote; `None` when it names no snapshot.
+    /// Parses a name. Returns `None` if the text is not a valid snapshot name.
     pub fn parse(text: &str) -> Option<Self> {
         let name = Self(text.to_owned());
         (Self::at(name.time()?) == name).then_some(name)
     }
 
-    /// The second in which it was begun.
+    /// Returns the start time.
     pub(crate) fn time(&self) -> Option<Timestamp> {
         let time = jiff::civil::DateTime::strptime(FORM, &self.0).ok()?;
         TimeZone::UTC.to_timestamp(time).ok()
@@ -48,52 +48,52 @@ impl fmt::Display for Name {
     }
 }
 
-/// A snapshot that is kept.
+/// A stored snapshot.
 #[derive(Debug)]
 pub struct Kept {
     /// Its name.
     pub name: Name,
     /// Its size, in bytes.
     pub bytes: u64,
-    /// What it says of itself, unproven.
+    /// Its header, not authenticated.
     pub header: Result<Header, FileError>,
-    /// When it was last restored, to see that it can be.
+    /// When it last passed a restore test.
     pub proven: Option<Timestamp>,
-    /// The place that it is in, when that is not the folder.
+    /// Its location, if it is not in the local directory.
     pub elsewhere: Option<String>,
 }
 
-/// The folder.
+/// The local snapshot directory.
 #[derive(Debug, Clone)]
 pub struct Folder {
     path: PathBuf,
 }
 
 impl Folder {
-    /// The one at this path. It is made with its first snapshot.
+    /// Uses the directory at `path`, which is created with the first snapshot.
     pub fn at(path: PathBuf) -> Self {
         Self { path }
     }
 
-    /// Where it is.
+    /// Returns the directory's path.
     pub fn path(&self) -> &Path {
         &self.path
     }
 
-    /// A file for a new snapshot.
+    /// Creates the file for a new snapshot.
     ///
     /// # Errors
-    /// The file system's.
+    /// An I/O error.
     pub fn begin(&self, name: &Name, now: Timestamp) -> io::Result<Unnamed> {
         durable::make_private_folder(&self.path)?;
         self.tidy(now)?;
         Unnamed::beside(&self.file(name))
     }
 
-    /// All of them, the oldest first. Other files are left alone.
+    /// Lists the snapshots, oldest first. Other files are ignored.
     ///
     /// # Errors
-    /// The file system's.
+    /// An I/O error.
     pub fn list(&self) -> io::Result<Vec<Kept>> {
         let mut all = Vec::new();
         for entry in durable::absent(std::fs::read_dir(&self.path))?.into_iter().flatten() {
@@ -101,7 +101,7 @@ impl Folder {
             let stem = path.file_stem().and_then(|stem| stem.to_str());
             let ours = path.extension().is_some_and(|extension| extension == EXTENSION);
             if let (true, Some(name)) = (ours, stem.and_then(Name::parse)) {
-                // One may be removed while they are listed.
+                // A snapshot may be removed during the listing.
                 let Some(metadata) = durable::absent(std::fs::metadata(&path))? else { continue };
                 let bytes = metadata.len();
                 let opened = File::open(&path).map_err(FileError::Read).map(BufReader::new);
@@ -114,37 +114,37 @@ impl Folder {
         Ok(all)
     }
 
-    /// The file of one, and how many bytes it has; `None` when there is none of this name.
+    /// Opens a snapshot and returns its file and size, or `None` if it does not exist.
     pub(crate) fn open(&self, name: &Name) -> io::Result<Option<(File, u64)>> {
         let Some(file) = durable::absent(File::open(self.file(name)))? else { return Ok(None) };
         let length = file.metadata()?.len();
         Ok(Some((file, length)))
     }
 
-    /// A file that never has a name and goes when it is closed.
+    /// Creates an anonymous file that is deleted when it is closed.
     pub(crate) fn nameless(&self) -> io::Result<File> {
         durable::make_private_folder(&self.path)?;
         tempfile::tempfile_in(&self.path)
     }
 
-    /// Removes one, and the note that it was proven.
+    /// Removes a snapshot and the record of its restore test.
     ///
     /// # Errors
-    /// The file system's; the call can be repeated.
+    /// An I/O error. The call can be repeated.
     pub fn remove(&self, name: &Name) -> io::Result<()> {
         durable::remove(&self.file(name))?;
         durable::remove(&self.proof(name))
     }
 
-    /// Notes that this one was restored, to see that it can be.
+    /// Records that a snapshot passed a restore test.
     ///
     /// # Errors
-    /// The file system's.
+    /// An I/O error.
     pub fn note_proven(&self, name: &Name, at: Timestamp) -> io::Result<()> {
         durable::replace(&self.proof(name), format!("{at}\n").as_bytes(), durable::PRIVATE)
     }
 
-    /// When that was; nothing also where the note is damaged, which a new proof mends.
+    /// Returns the time of the last restore test. A damaged record counts as none, and the next test replaces it.
     fn proven(&self, name: &Name) -> io::Result<Option<Timestamp>> {
         let note = durable::read(&self.proof(name))?;
         let text = note.and_then(|note| String::from_utf8(note).ok());
@@ -159,7 +159,7 @@ impl Folder {
         self.path.join(format!("{name}.{EXTENSION}"))
     }
 
-    /// Removes what was begun long ago and never finished.
+    /// Removes abandoned temporary files.
     fn tidy(&self, now: Timestamp) -> io::Result<()> {
         for entry in std::fs::read_dir(&self.path)? {
             let entry = entry?;
@@ -194,7 +194,7 @@ mod tests {
         let home = tempfile::tempdir().unwrap();
         let folder = Folder::at(home.path().join("snapshots"));
         let now = Timestamp::now();
-        assert!(folder.list().unwrap().is_empty(), "there is no folder yet");
+        assert!(folder.list().unwrap().is_empty(), "there is no directory yet");
         let name = Name::at(now);
         std::mem::forget(folder.begin(&name, now).unwrap());
         std::fs::write(folder.path().join("notes.txt"), "mine").unwrap();

@@ -1,16 +1,15 @@
-//! Snapshots of a cluster's data: taken through the leader, checked while they arrive, kept encrypted.
+//! Snapshots of a cluster's data. They are taken from the leader, verified while they stream, and stored encrypted.
 //!
-//! - [`archive`]: what a server sends, and whether it is whole.
-//! - [`file`](mod@file): a snapshot as it is kept: a header that anybody may read, and the archive, encrypted.
-//! - [`folder`]: the snapshots of a cluster, one file each.
-//! - [`repository`]: that folder, or a bucket that they come to from there.
-//! - [`probe`]: whether that bucket does its part.
-//! - [`schedule`]: when one is due by itself, and which are too many.
-//! - [`take`](mod@take), [`verify`](mod@verify) and [`restore`]: what people do with them.
+//! - [`archive`]: the server's archive format and its checksums.
+//! - [`file`](mod@file): the stored format, a plaintext header and the encrypted archive.
+//! - [`folder`]: the local snapshot directory.
+//! - [`repository`]: that directory, plus an optional bucket that snapshots are moved to.
+//! - [`probe`]: tests that the bucket works.
+//! - [`schedule`]: when a snapshot is due, and which ones to delete.
+//! - [`take`](mod@take), [`verify`](mod@verify) and [`restore`]: the operations on snapshots.
 //!
-//! A snapshot holds all data of the cluster under its own seal, and neither raft peers nor unseal keys:
-//! it is worth as much as the keys of its [`Generation`](vaultyard_keys::record::Generation), which the
-//! header names.
+//! A snapshot contains all of the cluster's data, encrypted by its seal, but no raft peers or unseal keys. It is
+//! useless without the keys of the [`Generation`](vaultyard_keys::record::Generation) in its header.
 
 pub mod archive;
 pub mod file;

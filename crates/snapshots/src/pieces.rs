@@ -1,4 +1,4 @@
-//! What is sent to a place for snapshots, piece by piece.
+//! Chunked data sources for uploads to a snapshot store.
 
 use std::fs::File;
 use std::io::{self, Read};
@@ -7,14 +7,14 @@ use async_trait::async_trait;
 use tokio::task::spawn_blocking;
 use vaultyard_model::port::snapshots::{PIECE, Pieces};
 
-/// Does what waits for a disk on a thread for that.
+/// Runs disk I/O on a blocking thread.
 pub(crate) async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> io::Result<T> + Send + 'static,
 ) -> io::Result<T> {
     spawn_blocking(work).await.unwrap_or_else(|gone| Err(io::Error::other(gone)))
 }
 
-/// A file, read piece by piece.
+/// A file that is read in chunks.
 pub(crate) struct OfFile {
     file: Option<File>,
     length: u64,

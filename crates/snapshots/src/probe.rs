@@ -1,4 +1,4 @@
-//! Whether a place for snapshots does what it is for, found out on what nobody needs.
+//! Tests a snapshot store with a throwaway object.
 
 use vaultyard_keys::text::hex;
 use vaultyard_model::port::clock::Random;
@@ -7,10 +7,10 @@ use vaultyard_model::port::snapshots::SnapshotStore;
 
 use crate::pieces::OfText;
 
-/// Creates an object of no use, reads it, finds that it is listed and cannot be replaced, and removes it.
+/// Creates a random object, reads it, checks that it is listed and cannot be overwritten, and removes it.
 ///
 /// # Errors
-/// [`CustodyError`]; `Fatal` when the place does not keep what it has taken, or replaces it.
+/// [`CustodyError`]. `Fatal` if the store loses or overwrites the object.
 pub async fn store(store: &dyn SnapshotStore, random: &dyn Random) -> Result<(), CustodyError> {
     let mut id = [0; 16];
     random.fill(&mut id).map_err(CustodyError::Retryable)?;
@@ -18,20 +18,20 @@ pub async fn store(store: &dyn SnapshotStore, random: &dyn Random) -> Result<(),
     let lies =
         |what: &str| CustodyError::Fatal(format!("{} {what}; use another store", store.describe()));
     if !store.create(&name, &mut OfText::new(text.clone())).await? {
-        return Err(lies("says that an object with a random name exists"));
+        return Err(lies("reports that an object with a random name exists"));
     }
     match store.read(&name, 0, text.len()).await? {
         None => return Err(lies("accepts an object but does not return it")),
         Some(bytes) if bytes != text.as_bytes() => {
-            return Err(lies("returns other bytes than were written"));
+            return Err(lies("returns different bytes than were written"));
         }
         Some(_) => {}
     }
     if store.create(&name, &mut OfText::new("another")).await? {
-        return Err(lies("replaces objects that must only be created"));
+        return Err(lies("overwrites objects that must only be created"));
     }
     if store.list().await?.iter().all(|stored| stored.name != name) {
-        return Err(lies("does not list an object that it has"));
+        return Err(lies("does not list an existing object"));
     }
     store.remove(&name).await
 }
@@ -59,7 +59,7 @@ mod tests {
         let mut id = [0; 16];
         assert!(random.fill(&mut id).is_ok());
         place.put(&format!("probe-{}", hex(&id)), b"somebody's");
-        // What it was made of comes once more.
+        // The same seed generates the same name.
         let refused = store(&place, &SeededRandom::new(1)).await;
         assert!(matches!(refused, Err(CustodyError::Fatal(_))), "{refused:?}");
     }

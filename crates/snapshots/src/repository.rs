@@ -1,6 +1,7 @@
-//! Where the snapshots of a cluster are kept: a folder, or a place elsewhere (a bucket). They are taken into the
-//! folder in both cases, so that none comes to the other place before it is whole; what lies in the folder since
-//! before there was another place, or was cut off on its way there, is kept and shown too.
+//! A cluster's snapshot storage: a local directory, and optionally a remote store (a bucket).
+//!
+//! Snapshots are always written to the directory first, so that only complete ones are uploaded. Snapshots that remain
+//! there, because they predate the bucket or their upload was interrupted, are kept and listed too.
 
 pub mod tenancy;
 
@@ -21,58 +22,58 @@ use crate::file::{self, FileError, Header};
 use crate::folder::{EXTENSION, Folder, Kept, Name};
 use crate::pieces::{OfFile, OfText, blocking};
 
-/// As much of an object as holds the first line of a snapshot, in bytes, unless its key is very long.
+/// How many bytes to read for a snapshot's header. This is enough unless the wrapped key is very long.
 const HEAD: usize = 4 * 1024;
-/// From so many objects at once the first line is read.
+/// How many headers are read concurrently.
 const AT_ONCE: usize = 8;
-/// Between the name of a snapshot and the second in which it was proven.
+/// Separates a snapshot's name from the time of its restore test in an object name.
 const PROVEN: &str = ".proven.";
 
-/// Why a place for snapshots cannot be used.
+/// Why snapshot storage cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum RepositoryError {
-    /// The folder.
+    /// The local directory failed.
     #[error("{folder}: {}", chain(.source))]
     Folder {
-        /// Which.
+        /// Its path.
         folder: String,
-        /// Why.
+        /// The cause.
         source: io::Error,
     },
-    /// The other place.
+    /// The remote store failed.
     #[error("{place}: {why}")]
     Elsewhere {
-        /// Which.
+        /// Its location.
         place: String,
-        /// Why.
+        /// The cause.
         why: CustodyError,
     },
 }
 
-/// The place.
+/// A cluster's snapshot storage.
 pub struct SnapshotRepository {
     folder: Folder,
     elsewhere: Option<Arc<dyn SnapshotStore>>,
     tenancy: Option<Arc<dyn Tenancy>>,
-    /// What was read of objects elsewhere. None of them ever changes.
+    /// Cached headers of remote snapshots, which are immutable.
     headers: Mutex<BTreeMap<Name, Header>>,
     changes: AtomicU64,
 }
 
 impl SnapshotRepository {
-    /// The folder, or, where there is one, the other place.
+    /// Creates a repository that stores snapshots in `elsewhere` if given, and otherwise in the local directory.
     pub fn new(folder: Folder, elsewhere: Option<Arc<dyn SnapshotStore>>) -> Self {
         let (headers, changes) = Default::default();
         Self { folder, elsewhere, tenancy: None, headers, changes }
     }
 
-    /// Asks `tenancy` before anything in the other place is created or deleted.
+    /// Consults `tenancy` before creating or deleting anything in the remote store.
     #[must_use]
     pub fn guarded_by(self, tenancy: Arc<dyn Tenancy>) -> Self {
         Self { tenancy: Some(tenancy), ..self }
     }
 
-    /// Lets `check` refuse a change if another cluster owns the other place.
+    /// Lets `check` refuse a change if another cluster owns the remote store.
     async fn permit(
         &self,
         elsewhere: &dyn SnapshotStore,
@@ -85,7 +86,7 @@ impl SnapshotRepository {
         }
     }
 
-    /// Where new ones are kept.
+    /// Returns the location for new snapshots.
     pub fn describe(&self) -> String {
         match &self.elsewhere {
             Some(elsewhere) => elsewhere.describe(),
@@ -93,28 +94,28 @@ impl SnapshotRepository {
         }
     }
 
-    /// Whether that is a service, which is not asked all the time.
+    /// Returns whether snapshots go to a remote store, which should not be polled often.
     pub fn is_elsewhere(&self) -> bool {
         self.elsewhere.is_some()
     }
 
-    /// Where they are taken.
+    /// Returns the local directory that snapshots are written to first.
     pub(crate) fn folder(&self) -> &Folder {
         &self.folder
     }
 
-    /// How often something was changed here by this program.
+    /// Returns how many changes this process has made to the repository.
     pub fn changes(&self) -> u64 {
         self.changes.load(Ordering::Relaxed)
     }
 
-    /// Brings one that was taken into the folder where it is to be kept. `false` when there is another one of
-    /// this name. Whenever it is not kept, it is not in the folder any more.
+    /// Moves a snapshot from the local directory to the remote store, if there is one. Returns `false` if the name is
+    /// taken there. The local file is removed even if the upload fails.
     ///
     /// # Errors
     /// [`RepositoryError`].
     pub(crate) async fn keep(&self, name: &Name) -> Result<bool, RepositoryError> {
-        // A look while it is sent sees it in the folder; one afterwards must not.
+        // Count the change last: a listing during the upload sees the local file, and must be refreshed afterwards.
         let _after = Counted(&self.changes);
         let Some(elsewhere) = &self.elsewhere else { return Ok(true) };
         let sent = match self.folder.open(name) {
@@ -130,7 +131,7 @@ impl SnapshotRepository {
         sent
     }
 
-    /// Whether one could be kept now: nobody need give one otherwise.
+    /// Checks that a snapshot could be stored, to avoid requesting one in vain.
     pub(crate) async fn answers(&self) -> Result<(), RepositoryError> {
         let Some(elsewhere) = &self.elsewhere else { return Ok(()) };
         let refused = |why| self.of_elsewhere(&**elsewhere, why);
@@ -138,7 +139,7 @@ impl SnapshotRepository {
         self.permit(&**elsewhere, Guest::may_write).await.map_err(refused)
     }
 
-    /// Those in the folder alone, the oldest first.
+    /// Lists the snapshots in the local directory, oldest first.
     ///
     /// # Errors
     /// [`RepositoryError`].
@@ -146,7 +147,7 @@ impl SnapshotRepository {
         self.folder.list().map_err(|error| self.of_folder(error))
     }
 
-    /// All of them, the oldest first.
+    /// Lists all snapshots, oldest first.
     ///
     /// # Errors
     /// [`RepositoryError`].
@@ -155,7 +156,7 @@ impl SnapshotRepository {
         if let Some(elsewhere) = &self.elsewhere {
             let there = self.list_of(&**elsewhere).await;
             let there = there.map_err(|why| self.of_elsewhere(&**elsewhere, why))?;
-            // One that is in both was cut off after it had arrived: the folder's own goes with the other.
+            // A snapshot in both places was interrupted after its upload. `remove` deletes both copies.
             all.retain(|kept| there.iter().all(|other| other.name != kept.name));
             all.extend(there);
             all.sort_by(|one, other| one.name.cmp(&other.name));
@@ -176,7 +177,7 @@ impl SnapshotRepository {
         }
         let described = stream::iter(found).map(|(name, bytes)| async move {
             let header = self.header(elsewhere, &name).await?;
-            // One may be removed while they are listed.
+            // A snapshot may be removed during the listing.
             Ok::<_, CustodyError>(header.map(|header| (name, bytes, header)))
         });
         let all: Vec<_> = described.buffered(AT_ONCE).try_collect().await?;
@@ -187,7 +188,7 @@ impl SnapshotRepository {
         Ok(kept.collect())
     }
 
-    /// What a snapshot elsewhere says of itself; `None` when it is not there any more.
+    /// Returns a remote snapshot's header, or `None` if the snapshot does not exist.
     async fn header(
         &self,
         elsewhere: &dyn SnapshotStore,
@@ -197,7 +198,7 @@ impl SnapshotRepository {
             return Ok(Some(Ok(known.clone())));
         }
         let mut head = match elsewhere.read(&object(name), 0, HEAD).await {
-            // One that cannot be read, since it was moved to where that takes hours, is there all the same.
+            // An unreadable snapshot, such as one moved to an archive storage class, is still listed.
             Err(CustodyError::Fatal(why)) => {
                 return Ok(Some(Err(FileError::Read(io::Error::other(why)))));
             }
@@ -218,8 +219,8 @@ impl SnapshotRepository {
         self.headers.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The bytes of one; `None` when there is none of this name. From elsewhere all of it is fetched first: it is
-    /// read from a file without a name in the folder, which needs room for it.
+    /// Opens a snapshot, or returns `None` if it does not exist. A remote snapshot is first downloaded to an anonymous
+    /// file in the local directory, which needs enough free space.
     ///
     /// # Errors
     /// [`RepositoryError`].
@@ -258,7 +259,7 @@ impl SnapshotRepository {
         Ok(Some(BufReader::new(fetched)))
     }
 
-    /// Removes one, and the notes that it was proven.
+    /// Removes a snapshot and the records of its restore tests.
     ///
     /// # Errors
     /// [`RepositoryError`]; the call can be repeated.
@@ -278,7 +279,7 @@ impl SnapshotRepository {
         name: &Name,
     ) -> Result<(), CustodyError> {
         self.permit(elsewhere, |guest, all| guest.may_remove(all, name)).await?;
-        // The snapshot goes last: by its name the call is repeated.
+        // Remove the snapshot last, so that an interrupted removal can be repeated by name.
         for stored in elsewhere.list().await? {
             if proof(&stored.name).is_some_and(|(of, _)| of == *name) {
                 elsewhere.remove(&stored.name).await?;
@@ -287,7 +288,7 @@ impl SnapshotRepository {
         elsewhere.remove(&object(name)).await
     }
 
-    /// Notes that this one was restored, to see that it can be.
+    /// Records that a snapshot passed a restore test.
     ///
     /// # Errors
     /// [`RepositoryError`].
@@ -296,7 +297,7 @@ impl SnapshotRepository {
         let here = self.folder.open(name).map_err(|error| self.of_folder(error))?;
         match &self.elsewhere {
             Some(elsewhere) if here.is_none() => {
-                // Objects are created once: the time is a part of the name.
+                // Objects cannot be overwritten, so the time is part of the name.
                 let note = format!("{name}{PROVEN}{}", Name::at(at));
                 let made = elsewhere.create(&note, &mut OfText::new(format!("{at}\n"))).await;
                 made.map(drop).map_err(|why| self.of_elsewhere(&**elsewhere, why))
@@ -314,7 +315,7 @@ impl SnapshotRepository {
     }
 }
 
-/// Counts a change when it is over, however it ends.
+/// Counts a change on drop, whether or not it succeeded.
 struct Counted<'a>(&'a AtomicU64);
 
 impl Drop for Counted<'_> {
@@ -327,12 +328,12 @@ fn object(name: &Name) -> String {
     format!("{name}.{EXTENSION}")
 }
 
-/// The snapshot that an object is.
+/// Parses the object name of a snapshot.
 fn snapshot(object: &str) -> Option<Name> {
     Name::parse(object.strip_suffix(EXTENSION)?.strip_suffix('.')?)
 }
 
-/// Which snapshot an object says was proven, and when.
+/// Parses the object name of a restore test record into the snapshot's name and the time.
 fn proof(object: &str) -> Option<(Name, Timestamp)> {
     let (name, at) = object.split_once(PROVEN)?;
     Some((Name::parse(name)?, Name::parse(at)?.time()?))

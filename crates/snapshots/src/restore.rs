@@ -1,4 +1,4 @@
-//! Giving a snapshot that was kept back to a server.
+//! Streams a stored snapshot back to a server.
 
 use std::io::{self, Read};
 
@@ -10,8 +10,8 @@ use crate::file::Unlocked;
 /// How much is decrypted at once, in bytes.
 const PIECE: usize = 64 * 1024;
 
-/// Decrypts the archive and puts it into the channel, piece by piece. What cannot be decrypted is an
-/// error among the pieces; whoever takes them may go at any time. Blocks: it runs on a thread for that.
+/// Decrypts the archive and sends it to the channel in chunks. A decryption failure is sent as an error, and the
+/// receiver may be dropped at any time. This blocks, so run it on a blocking thread.
 pub fn send<R: Read>(unlocked: Unlocked<R>, to: &mpsc::Sender<io::Result<Bytes>>) {
     let opened = unlocked.archive();
     match opened.map_err(|error| io::Error::other(error.to_string())) {
@@ -20,7 +20,7 @@ pub fn send<R: Read>(unlocked: Unlocked<R>, to: &mpsc::Sender<io::Result<Bytes>>
     }
 }
 
-/// The same with an archive that is not encrypted.
+/// Like [`send`], for an unencrypted archive.
 pub fn send_archive(mut archive: impl Read, to: &mpsc::Sender<io::Result<Bytes>>) {
     loop {
         let mut piece = vec![0; PIECE];

@@ -1,4 +1,4 @@
-//! When a snapshot is to be taken by itself, which are too many, and when one is to be restored as a test. Pure.
+//! Decides when a snapshot or a restore test is due, and which snapshots to delete. Performs no I/O.
 
 use std::time::Duration;
 
@@ -7,32 +7,32 @@ use vaultyard_keys::record::Generation;
 
 use crate::folder::{Kept, Name};
 
-/// Whether the next one is due: the newest is as old as `interval`, or there is none.
+/// Returns whether a snapshot is due: there is none, or the newest is at least `interval` old.
 pub fn is_due(newest: Option<Timestamp>, interval: Duration, now: Timestamp) -> bool {
     let interval = SignedDuration::try_from(interval).unwrap_or(SignedDuration::MAX);
     newest.is_none_or(|newest| now.duration_since(newest) >= interval)
 }
 
-/// Those that count where new ones are kept: in the folder all; in a bucket, which may hold those of a cluster of
-/// the same name too, those that the keys of `ours` open.
+/// Returns the snapshots that count for scheduling and retention. Without a bucket, all do. A bucket may also hold
+/// snapshots of another cluster with the same name, so only those of the generation `ours` count there.
 pub fn counting(all: Vec<Kept>, ours: Option<&Generation>) -> Vec<Kept> {
     let counts = |kept: &Kept| match (ours, &kept.elsewhere) {
         (Some(ours), Some(_)) => kept.header.as_ref().is_ok_and(|it| it.generation == *ours),
-        // What lies in the folder of before, or was cut off on its way, displaces none in the bucket.
+        // Local leftovers, from before the bucket or from an interrupted upload, must not displace any in the bucket.
         (Some(_), None) => false,
         (None, _) => true,
     };
     all.into_iter().filter(counts).collect()
 }
 
-/// When the newest was begun, of those that say what they are. One of the future, from before the clock was
-/// set back, says nothing of how old the newest is.
+/// Returns the start time of the newest snapshot with a readable header. Ignores future times, which occur when the
+/// clock is set back.
 pub fn newest(all: &[Kept], now: Timestamp) -> Option<Timestamp> {
     let taken = all.iter().filter_map(|kept| Some(kept.header.as_ref().ok()?.taken));
     taken.filter(|taken| *taken <= now).max()
 }
 
-/// Those that were taken by themselves and are older than the newest `retain` of them.
+/// Returns the scheduled snapshots other than the newest `retain`.
 pub fn surplus(all: &[Kept], retain: usize) -> Vec<Name> {
     let scheduled =
         all.iter().filter(|kept| kept.header.as_ref().is_ok_and(|header| header.scheduled));
@@ -42,14 +42,14 @@ pub fn surplus(all: &[Kept], retain: usize) -> Vec<Name> {
     names
 }
 
-/// Those whose data the keys of the cluster open, which lie in a folder or bucket with others.
+/// Returns the snapshots that belong to the cluster's keys. A directory or bucket may hold others too.
 pub fn of_generation(all: Vec<Kept>, ours: &Generation) -> Vec<Kept> {
     let is_ours = |kept: &Kept| kept.header.as_ref().is_ok_and(|it| it.generation == *ours);
     all.into_iter().filter(is_ours).collect()
 }
 
-/// The one that was proven last by restoring it, and when. A proof of the future, from before the clock was set back, says
-/// nothing of how old the last is.
+/// Returns the snapshot that last passed a restore test, and when. Ignores future times, which occur when the clock is
+/// set back.
 pub fn last_proven(all: &[Kept], now: Timestamp) -> Option<(&Name, Timestamp)> {
     let proven = all.iter().filter_map(|kept| Some((&kept.name, kept.proven?)));
     proven.filter(|(_, at)| *at <= now).max_by_key(|(_, at)| *at)

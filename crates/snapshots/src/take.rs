@@ -1,4 +1,4 @@
-//! Taking a snapshot: it is checked and encrypted while it arrives, and gets its name when it is whole.
+//! Takes a snapshot. It is verified and encrypted while it streams, and gets its name only when it is complete.
 
 use std::future::Future;
 use std::io::{self, Read, Write};
@@ -21,51 +21,51 @@ use crate::repository::{RepositoryError, SnapshotRepository};
 pub struct Taken {
     /// Its name.
     pub name: Name,
-    /// What it says of itself.
+    /// Its header.
     pub header: Header,
-    /// Up to where it goes.
+    /// Its raft index and term.
     pub meta: Meta,
 }
 
-/// Why none was taken. What was there before is as it was.
+/// Why taking a snapshot failed. Existing snapshots are unaffected.
 #[derive(Debug, thiserror::Error)]
 pub enum TakeError {
-    /// The server did not give one.
-    #[error("{server}, which leads, gave no snapshot")]
+    /// The request to the server failed.
+    #[error("cannot get a snapshot from the leader {server}")]
     Server {
-        /// Which.
+        /// The server.
         server: String,
-        /// Why.
+        /// The cause.
         source: CallError,
     },
-    /// What the server gave is not whole.
-    #[error("what {server} gave {why}")]
+    /// The server sent an invalid archive.
+    #[error("the snapshot from {server} {why}")]
     Arrived {
-        /// Which.
+        /// The server.
         server: String,
-        /// What is wrong with it.
+        /// The problem.
         why: ArchiveError,
     },
     /// The key-encryption key could not be used.
-    #[error("the key of the snapshot cannot be encrypted")]
+    #[error("cannot encrypt the snapshot's key")]
     Custody(#[from] CustodyError),
     /// It cannot be written.
-    #[error("the snapshot cannot be kept in {folder}")]
+    #[error("cannot store the snapshot in {folder}")]
     NotKept {
-        /// Where.
+        /// The directory.
         folder: String,
-        /// Why.
+        /// The cause.
         source: io::Error,
     },
-    /// It cannot be brought where it is to be kept.
-    #[error("the snapshot cannot be kept in {0}")]
+    /// It cannot be moved to the repository.
+    #[error("cannot store the snapshot in {0}")]
     NotSent(#[from] RepositoryError),
-    /// Another one was begun in the same second.
-    #[error("a snapshot {0} is there already; try again")]
+    /// Another snapshot was started in the same second.
+    #[error("the snapshot {0} already exists; try again")]
     Exists(Name),
 }
 
-/// Keeps what `sending` puts into the channel of `chunks`.
+/// Stores the archive that `sending` streams into `chunks`.
 ///
 /// # Errors
 /// [`TakeError`].
@@ -86,7 +86,7 @@ pub async fn take(
     let key = file::new_key(header, encryption, random).await?;
     let receiving = spawn_blocking(move || receive(chunks, &key, file).map(|kept| (key, kept)));
     let (sent, received) = tokio::join!(sending, receiving);
-    // When a server gives up in the middle, what arrived is cut off: its own words say more.
+    // Report the server's error first: it explains more than the truncated archive does.
     sent.map_err(|source| TakeError::Server { server: server.clone(), source })?;
     let received = received.map_err(io::Error::other).map_err(not_kept)?;
     let (key, (meta, file)) = received.map_err(|failed| match failed {
@@ -104,7 +104,7 @@ enum Failed {
     NotKept(io::Error),
 }
 
-/// Writes all that arrives into the file, and holds it against its checksums at the same time.
+/// Encrypts the stream into the file while verifying its checksums.
 fn receive(
     chunks: mpsc::Receiver<Bytes>,
     key: &NewKey,
@@ -113,7 +113,7 @@ fn receive(
     let encrypted = key.begin(&mut file).map_err(Failed::NotKept)?;
     let mut arriving = Copied { from: Chunks::of(chunks), to: encrypted, not_kept: None };
     let checked = archive::check(&mut arriving).and_then(|meta| {
-        // Whatever comes behind the archive belongs to what the server gave.
+        // Also store any bytes that follow the archive.
         io::copy(&mut arriving, &mut io::sink()).map_err(ArchiveError::Damaged)?;
         Ok(meta)
     });
@@ -126,11 +126,11 @@ fn receive(
     Ok((meta, file))
 }
 
-/// Reads, and writes down what was read.
+/// A reader that copies everything it reads to a writer.
 struct Copied<R, W> {
     from: R,
     to: W,
-    /// Why it could not be written down.
+    /// The write error, if any.
     not_kept: Option<io::Error>,
 }
 
@@ -146,7 +146,7 @@ impl<R: Read, W: Write> Read for Copied<R, W> {
     }
 }
 
-/// What arrives in pieces, as something that can be read; blocks until there is more.
+/// A blocking reader over a channel of chunks.
 struct Chunks {
     chunks: mpsc::Receiver<Bytes>,
     present: Bytes,

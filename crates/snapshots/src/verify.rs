@@ -1,4 +1,4 @@
-//! Whether a snapshot that was kept is still whole, and opens.
+//! Verifies that a stored snapshot is intact and can be decrypted.
 
 use std::fs::File;
 use std::io::{self, BufReader};
@@ -13,76 +13,76 @@ use crate::file::{self, FileError, Header, Unlocked};
 use crate::folder::Name;
 use crate::repository::{RepositoryError, SnapshotRepository};
 
-/// A snapshot of which every byte was read.
+/// A snapshot that was fully read and verified.
 #[derive(Debug)]
 pub struct Verified {
-    /// What it is, proven.
+    /// Its authenticated header.
     pub header: Header,
-    /// Up to where it goes.
+    /// Its raft index and term.
     pub meta: Meta,
 }
 
-/// Why a snapshot could not be restored.
+/// Why a snapshot cannot be restored.
 #[derive(Debug, thiserror::Error)]
 pub enum VerifyError {
-    /// There is none of this name.
+    /// No snapshot has this name.
     #[error("there is no snapshot {name} in {place}")]
     Missing {
-        /// Which.
+        /// The snapshot.
         name: Name,
-        /// Where.
+        /// The repository.
         place: String,
     },
-    /// It cannot be had.
-    #[error("the snapshot {name} cannot be read from {why}")]
+    /// It cannot be read from the repository.
+    #[error("cannot read the snapshot {name} from {why}")]
     Unread {
-        /// Which.
+        /// The snapshot.
         name: Name,
-        /// Why.
+        /// The cause.
         why: RepositoryError,
     },
-    /// The file is not what was written.
+    /// The file is invalid or cannot be decrypted.
     #[error("the snapshot {name} {why}")]
     File {
-        /// Which.
+        /// The snapshot.
         name: Name,
-        /// Why.
+        /// The cause.
         why: FileError,
     },
-    /// The archive in it is not whole.
+    /// The archive in it is invalid.
     #[error("the snapshot {name} {why}")]
     Archive {
-        /// Which.
+        /// The snapshot.
         name: Name,
-        /// Why.
+        /// The cause.
         why: ArchiveError,
     },
-    /// It is of another cluster.
-    #[error("the snapshot {name} is of the cluster {found:?}, not of {expected}")]
+    /// It belongs to another cluster.
+    #[error("the snapshot {name} belongs to the cluster {found:?}, not to {expected}")]
     OtherCluster {
-        /// Which.
+        /// The snapshot.
         name: Name,
-        /// Whose data it is.
+        /// The cluster in its header.
         found: String,
-        /// Whose was asked for.
+        /// The expected cluster.
         expected: ClusterName,
     },
-    /// No server that is restored from it could be unsealed with the keys that are kept.
+    /// The stored keys could not unseal a server restored from it.
     #[error(
-        "the snapshot {name} belongs to the keys of {found}, and the store holds those of {stored}; \
-         bring these back from a backup of the store"
+        "the snapshot {name} needs the keys of {found}, but the store holds those of {stored}; \
+         restore the snapshot's keys from a backup of the store"
     )]
     OtherKeys {
-        /// Which.
+        /// The snapshot.
         name: Name,
-        /// Which keys open a server that was restored from it.
+        /// The generation that it needs.
         found: Generation,
-        /// Which keys there are.
+        /// The generation in the store.
         stored: Generation,
     },
 }
 
-/// A snapshot of this cluster, under the keys that it has, ready to be decrypted.
+/// Opens a snapshot, checks that it belongs to this cluster and these keys, and decrypts its key.
 ///
 /// # Errors
 /// [`VerifyError`].
@@ -99,7 +99,7 @@ pub async fn unlock(
     let found = found
         .ok_or_else(|| VerifyError::Missing { name: name.clone(), place: repository.describe() })?;
     let opened = file::open(found).map_err(of_file)?;
-    // It is unproven yet. What is wrong here would be wrong of a proven one too.
+    // The header is not authenticated yet, but a mismatch is an error either way.
     let header = opened.header().clone();
     if header.cluster != cluster.as_str() {
         let (found, expected) = (header.cluster, cluster.clone());
@@ -113,8 +113,7 @@ pub async fn unlock(
     Ok((header, unlocked))
 }
 
-/// Decrypts a snapshot from its first byte to its last and holds it against its checksums. `keys` are
-/// the unseal keys that are kept.
+/// Decrypts a whole snapshot and verifies its checksums. `keys` is the generation of the stored unseal keys.
 ///
 /// # Errors
 /// [`VerifyError`].

@@ -1,8 +1,9 @@
-//! A snapshot whose server can harm nothing elsewhere. A server that becomes active revokes the leases that have run out and rotates
-//! the passwords that are due, in the databases and clouds that the original still uses. No network policy is needed to keep it from
-//! that if it has neither the leases nor the credentials.
+//! Filters a snapshot so that a server restored from it cannot affect external systems.
 //!
-//! `state.bin` is a row of entries, each with its length before it. Values are encrypted and keys are not (OpenBao,
+//! When a server becomes active, it revokes expired leases and rotates passwords that are due, in databases and clouds
+//! that the original cluster still uses. Removing the leases and credentials prevents that without a network policy.
+//!
+//! `state.bin` is a sequence of length-prefixed entries. Values are encrypted but keys are not (OpenBao,
 //! `physical/raft/fsm.go`, `writeTo`), so nothing is decrypted here.
 
 use std::collections::BTreeSet;
@@ -16,11 +17,11 @@ use serde_json::Value;
 
 use super::{ArchiveError, META, STATE, SUMS, check, digest};
 
-/// The first byte of an entry: field 1 of `StorageEntry`, its key, in the encoding of Protocol Buffers.
+/// The first byte of an entry: the Protocol Buffers tag of field 1 of `StorageEntry`, its key.
 const KEY: u8 = 0x0a;
 
-/// The same archive without rate limits and leases of secrets, and with the data of no secret engines but those with these UUIDs. It has no sealed
-/// checksums, so it is restored by force, as another cluster's is.
+/// Returns the archive without rate limit quotas, secret leases, and the data of secrets engines whose UUID is not in
+/// `engines`. The result has no sealed checksums, so it needs a forced restore, like another cluster's snapshot.
 ///
 /// # Errors
 /// [`ArchiveError`]
@@ -47,10 +48,10 @@ fn stays(key: &str, engines: &BTreeSet<String>) -> bool {
     let in_namespace = key.strip_prefix("namespaces/").and_then(|it| it.split_once('/'));
     let key = in_namespace.map_or(key, |(_, within)| within);
     if let Some(lease) = key.strip_prefix("sys/expire/id/") {
-        // A token without its lease is refused.
+        // Keep token leases, because a token without its lease is rejected.
         return lease.starts_with("auth/");
     }
-    // They count by address, and the load of all clients comes from one.
+    // Rate limits count by address, and the test load of all clients comes from one address.
     if key.starts_with("sys/quotas/rate-limit/") {
         return false;
     }
@@ -95,7 +96,7 @@ fn filter(
     mut to: impl Write,
     keep: &dyn Fn(&str) -> bool,
 ) -> io::Result<()> {
-    let odd = || io::Error::other("an entry of its state has no key");
+    let odd = || io::Error::other("an entry in state.bin has no key");
     let mut entry = Vec::new();
     while !from.fill_buf()?.is_empty() {
         entry.clear();
@@ -110,7 +111,7 @@ fn filter(
     to.flush()
 }
 
-/// Reads a length, seven bits a byte, and so many bytes; where these begin in what was read.
+/// Appends a varint length and that many bytes to `read`. Returns the size of the length prefix.
 fn with_length(from: &mut impl Read, read: &mut Vec<u8>) -> io::Result<usize> {
     let (mut length, mut byte) = (0, [0]);
     for place in 0..5 {

@@ -61,8 +61,8 @@ async fn no_byte_can_be_changed_added_or_left_out() {
 #[tokio::test]
 async fn what_is_no_snapshot_or_a_newer_one_is_told_apart() {
     let said = |bytes: &[u8]| open(bytes).err().unwrap().to_string();
-    assert_eq!(said(b""), "is no snapshot of Vaultyard, or only a part of one");
-    assert_eq!(said(&[b'x'; 100_000]), "is no snapshot of Vaultyard, or only a part of one");
+    assert_eq!(said(b""), "is not a Vaultyard snapshot, or is truncated");
+    assert_eq!(said(&[b'x'; 100_000]), "is not a Vaultyard snapshot, or is truncated");
     let file = String::from_utf8_lossy(&written(b"").await).replace("\"format\":1", "\"format\":9");
     assert!(said(file.as_bytes()).starts_with("has format 9"), "{}", said(file.as_bytes()));
 }

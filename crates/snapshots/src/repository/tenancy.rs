@@ -1,4 +1,4 @@
-//! What a cluster may do in a snapshot store that belongs to another cluster instance.
+//! Limits what a cluster may do in a snapshot store that belongs to another cluster instance.
 
 use async_trait::async_trait;
 use vaultyard_keys::record::Generation;
@@ -6,13 +6,13 @@ use vaultyard_model::port::custody::CustodyError;
 
 use crate::folder::{Kept, Name};
 
-/// Tells whether the cluster owns the store.
+/// Reports whether the cluster owns the store.
 #[async_trait]
 pub trait Tenancy: Send + Sync {
     /// Returns `None` if the cluster owns the store.
     ///
     /// # Errors
-    /// [`CustodyError`] when that cannot be told.
+    /// [`CustodyError`] if ownership cannot be determined.
     async fn as_guest(&self) -> Result<Option<Guest>, CustodyError>;
 }
 
@@ -21,9 +21,9 @@ pub trait Tenancy: Send + Sync {
 pub struct Guest {
     /// The generation of its keys.
     pub generation: Option<Generation>,
-    /// Whether these keys are its own. If not, the snapshots that they open are the owner's.
+    /// Whether these keys are its own. If not, the snapshots of that generation are the owner's.
     pub owns_keys: bool,
-    /// Names the owner, and says what to do.
+    /// The error message, which names the owner and the remedy.
     pub refusal: String,
 }
 

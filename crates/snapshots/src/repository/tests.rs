@@ -21,7 +21,7 @@ impl World {
         Self { repository, elsewhere, home }
     }
 
-    /// A snapshot as it is taken into the folder: its header, and this behind it.
+    /// Writes a snapshot with this body to the local directory.
     async fn taken(&self, second: i64, body: &[u8]) -> (Name, Vec<u8>) {
         let intent = IntentId::random(&SeededRandom::new(1)).unwrap();
         let header = Header {

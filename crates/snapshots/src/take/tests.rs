@@ -26,7 +26,7 @@ impl World {
         }
     }
 
-    /// Takes what arrives in these pieces, until the server ends so.
+    /// Takes a snapshot from a server that sends `pieces` and then returns `end`.
     async fn take(
         &self,
         pieces: Vec<Vec<u8>>,
@@ -52,7 +52,7 @@ impl World {
         verified.map(|verified| verified.meta).map_err(|error| error.to_string())
     }
 
-    /// What a server gets to which this snapshot is given back.
+    /// Returns the chunks that a server receives when this snapshot is restored.
     async fn given_back(&self, name: &Name) -> Vec<io::Result<Bytes>> {
         let Header { cluster, generation, .. } = header();
         let cluster = ClusterName::new(&cluster).unwrap();
@@ -104,7 +104,7 @@ async fn what_arrives_is_kept_whole_and_verified() {
     let again = world.take(in_pieces(&archive), Ok(())).await.unwrap_err();
     assert!(matches!(again, TakeError::Exists(_)), "{again}");
     let other = world.verify(&taken.name, "other").await.unwrap_err();
-    assert!(other.contains("is of the cluster \"vault\", not of other"), "{other}");
+    assert!(other.contains("belongs to the cluster \"vault\", not to other"), "{other}");
 }
 
 #[tokio::test]
@@ -113,7 +113,7 @@ async fn nothing_is_kept_of_a_snapshot_that_is_cut_off() {
     let archive = whole(&[7; 50_000]);
     let half = in_pieces(&archive[..archive.len() - 3]);
     let cut = world.take(half.clone(), Ok(())).await.unwrap_err();
-    assert!(cut.to_string().starts_with("what vault-1 gave is cut off"), "{cut}");
+    assert!(cut.to_string().starts_with("the snapshot from vault-1 is truncated"), "{cut}");
     let gone = CallError::NoAnswer("connection reset".to_owned());
     let told = world.take(half, Err(gone)).await.unwrap_err();
     assert!(matches!(told, TakeError::Server { .. }), "its own words count: {told}");
@@ -137,9 +137,9 @@ async fn a_snapshot_that_was_damaged_or_swapped_is_told() {
     let good = std::fs::read(&file).unwrap();
     let last = good.len() - 1;
     for (bytes, said) in [
-        (good[..last].to_vec(), "is cut off or damaged"),
-        ([&good[..last], &[good[last] ^ 1]].concat(), "is cut off or damaged"),
-        (b"{}\n".to_vec(), "is no snapshot of Vaultyard"),
+        (good[..last].to_vec(), "is truncated or damaged"),
+        ([&good[..last], &[good[last] ^ 1]].concat(), "is truncated or damaged"),
+        (b"{}\n".to_vec(), "is not a Vaultyard snapshot"),
     ] {
         std::fs::write(&file, bytes).unwrap();
         let told = world.verify(&taken.name, "vault").await.unwrap_err();
