@@ -1,4 +1,4 @@
-//! Who we are to AWS.
+//! AWS credentials.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,30 +11,29 @@ use vaultyard_model::{Secret, chain};
 
 use crate::service::own_address;
 
-/// For connecting, TLS included.
+/// The timeout for connecting, including the TLS handshake.
 const CONNECTING: Duration = Duration::from_secs(5);
-/// For a whole call. The objects are small; who waits longer asks again.
+/// The timeout for a whole call. Objects are small, so retrying is better than waiting longer.
 const DEADLINE: Duration = Duration::from_secs(15);
 
-/// An account. Its credentials are had, and had anew, by the library.
+/// An AWS identity. The library obtains and refreshes its credentials.
 #[derive(Clone)]
 pub struct Account(AwsCredentialProvider);
 
-/// Why there is no account.
+/// Why the credentials cannot be loaded.
 #[derive(Debug, thiserror::Error)]
-#[error("the credentials of AWS cannot be used: {0}")]
+#[error("cannot use the AWS credentials: {0}")]
 pub struct NoAccount(String);
 
 impl Account {
-    /// The account that the platform gives to this process: `AWS_ACCESS_KEY_ID` with
-    /// `AWS_SECRET_ACCESS_KEY`, web identity (`AWS_WEB_IDENTITY_TOKEN_FILE`), the credentials of a
-    /// container or pod, else the machine's role. Profiles of the command line tool are not read.
+    /// Loads credentials from the environment: `AWS_ACCESS_KEY_ID` with `AWS_SECRET_ACCESS_KEY`, web identity
+    /// (`AWS_WEB_IDENTITY_TOKEN_FILE`), container or pod credentials, or the instance role. AWS CLI profiles are not
+    /// read.
     ///
     /// # Errors
-    /// [`NoAccount`] when only a half of them is there. That the platform has none is found out by
-    /// the first call.
+    /// [`NoAccount`] if the credentials are incomplete. Missing credentials are detected by the first call.
     pub fn ambient(region: &AwsRegion) -> Result<Self, NoAccount> {
-        // The library makes credentials only together with a bucket. Nothing is sent to this one.
+        // The library provides credentials only through a bucket client. No request is sent to this bucket.
         let built = with_sts(AmazonS3Builder::from_env(), region)
             .with_bucket_name("unused")
             .with_region(region.as_str())
@@ -45,7 +44,7 @@ impl Account {
         Ok(Self(store.credentials().clone()))
     }
 
-    /// A key that does not change.
+    /// Uses a static access key.
     pub fn of_key(id: &str, secret: &Secret) -> Option<Self> {
         let secret_key = secret.expose_text()?.to_owned();
         let credential = AwsCredential { key_id: id.to_owned(), secret_key, token: None };
@@ -54,15 +53,15 @@ impl Account {
 
     pub(crate) async fn credential(&self) -> Result<Arc<AwsCredential>, CustodyError> {
         let got = self.0.get_credential().await;
-        // The library does not tell what passes from what lasts.
+        // The library does not distinguish transient from permanent errors.
         got.map_err(|error| {
-            CustodyError::Retryable(format!("no credentials of AWS: {}", chain(&error)))
+            CustodyError::Retryable(format!("cannot get AWS credentials: {}", chain(&error)))
         })
     }
 }
 
-/// Web identities are shown to STS of the region's partition, unless the environment names another one
-/// (`AWS_ENDPOINT_URL_STS`). The library knows one partition alone.
+/// Uses the STS endpoint of the region's partition for web identity, unless `AWS_ENDPOINT_URL_STS` is set. The library
+/// knows only one partition.
 fn with_sts(builder: AmazonS3Builder, region: &AwsRegion) -> AmazonS3Builder {
     let key = AmazonS3ConfigKey::StsEndpoint;
     match builder.get_config_value(&key) {

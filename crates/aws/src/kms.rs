@@ -1,4 +1,4 @@
-//! A key encryption that is a key of AWS KMS.
+//! Key encryption with AWS KMS.
 
 use async_trait::async_trait;
 use aws_lc_rs::digest::{SHA256, digest};
@@ -18,13 +18,12 @@ use crate::service::{AwsResponse, Call, Said, Service};
 use crate::{Account, NoClient};
 
 const NAME: &str = "AWS KMS";
-/// A request with a data key in it fits, so that it is never moved in memory.
+/// Room for a request with a data key, so that the buffer is never reallocated.
 const ROOM: usize = 8 * 1024;
-const NEEDS: &str = "the key must be enabled, the bytes unchanged, and the account needs kms:Encrypt \
-                     and kms:Decrypt on the key";
+const NEEDS: &str = "the key must be enabled, the ciphertext must be unmodified, and the account needs \
+                     kms:Encrypt and kms:Decrypt on the key";
 
-/// A key of AWS KMS. What is authenticated beside a data key stands in logs of AWS, so a digest of it
-/// is given.
+/// An AWS KMS key. AWS logs the encryption context, so only a digest of the associated data is sent.
 pub struct AwsKms {
     service: Service,
     key: AwsKey,
@@ -72,7 +71,7 @@ struct Refusal {
 }
 
 impl AwsKms {
-    /// The key, at the region's own address or at another one.
+    /// Creates a client for the key, at the regional endpoint or at `endpoint`.
     ///
     /// # Errors
     /// [`NoClient`].
@@ -92,7 +91,7 @@ impl AwsKms {
         act: &str,
         request: &Request<'_>,
     ) -> Result<T, CustodyError> {
-        let no_request = || CustodyError::Fatal(format!("{NAME} cannot {act}: no request for it"));
+        let no_request = || CustodyError::Fatal(format!("{NAME} cannot {act}: cannot build the request"));
         let mut body = Zeroizing::new(Vec::with_capacity(ROOM));
         serde_json::to_writer(&mut *body, request).map_err(|_| no_request())?;
         let target = HeaderValue::from_str(&format!("TrentService.{operation}"));
@@ -105,16 +104,16 @@ impl AwsKms {
         if answer.status != 200 {
             return Err(self.refused(act, &answer));
         }
-        // A parser's error can quote what it read, which may be a secret: only the place is told.
+        // A parse error can quote the input, which may be a secret, so report only the position.
         serde_json::from_slice(&answer.body).map_err(|wrong| {
             let (line, column) = (wrong.line(), wrong.column());
-            self.service.odd(act, &format!("the answer is wrong at line {line} column {column}"))
+            self.service.odd(act, &format!("the response is malformed at line {line} column {column}"))
         })
     }
 
     fn refused(&self, act: &str, answer: &AwsResponse) -> CustodyError {
         let Refusal { kind, message } = serde_json::from_slice(&answer.body).unwrap_or_default();
-        // Some answers name the type with its space: com.amazonaws.kms#NotFoundException.
+        // Some responses qualify the type with its namespace: com.amazonaws.kms#NotFoundException.
         let code = kind.rsplit('#').next().unwrap_or_default().to_owned();
         self.service.refused(act, answer.status, Said { code, message }, NEEDS)
     }
@@ -143,11 +142,11 @@ impl KeyEncryption for AwsKms {
         let encrypted: Encrypted = self.ask("Encrypt", &act, &request).await?;
         let bytes = STANDARD
             .decode(&encrypted.ciphertext_blob)
-            .map_err(|_| self.service.odd(&act, "the cipher text is not base64"))?;
+            .map_err(|_| self.service.odd(&act, "the ciphertext is not base64"))?;
         Ok(WrappedKey { key_id: encrypted.key_id, bytes })
     }
 
-    /// The key that encrypted is asked for by its ARN: an alias may name another one since.
+    /// Decrypts with the ARN of the key that encrypted, because an alias may have been changed since.
     async fn unwrap_key(&self, key: &WrappedKey, context: &[u8]) -> Result<Secret, CustodyError> {
         let act = format!("decrypt with {}", key.key_id);
         let request = Request {
@@ -163,6 +162,6 @@ impl KeyEncryption for AwsKms {
         STANDARD
             .decode(&*decrypted.plaintext.0)
             .map(Secret::new)
-            .map_err(|_| self.service.odd(&act, "the plain text is not base64"))
+            .map_err(|_| self.service.odd(&act, "the plaintext is not base64"))
     }
 }

@@ -1,8 +1,7 @@
-//! AWS as a place for keys: a bucket of S3, or of a store that speaks its protocol, as a key store,
-//! and a key of AWS KMS as a key encryption.
+//! AWS backends: S3 or an S3-compatible service as a key and snapshot store, and AWS KMS for key encryption.
 //!
-//! The few calls that this needs are the documented REST calls, sent by one small [`service`].
-//! Credentials and signatures come from a library: see [`Account`].
+//! The small [`service`] module sends the few documented REST calls that they need. A library provides credentials and
+//! signatures: see [`Account`].
 
 mod account;
 mod hidden;

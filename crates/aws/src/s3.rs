@@ -1,4 +1,4 @@
-//! A folder of a bucket of S3, as a key store and as a place for snapshots.
+//! A prefix in an S3 bucket, used as a key store or a snapshot store.
 
 mod snapshots;
 
@@ -21,17 +21,16 @@ use crate::{Account, NoClient};
 
 const BYTES: &str = "application/octet-stream";
 const NAME: &str = "S3";
-/// What stays as it is in the path of an object, by the rules of signatures.
+/// The characters to percent-encode in an object path, according to the signing rules.
 const PATH: &AsciiSet =
     &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'~').remove(b'/');
-/// What the account must be allowed.
+/// The required permissions.
 const NEEDS: &str = "the account needs s3:PutObject, s3:GetObject and s3:DeleteObject on the objects \
                      and s3:ListBucket on the bucket";
-/// Objects are never replaced, so each has one version; the names that S3 gives to versions are no
-/// numbers.
+/// The version reported for every object. Objects are never overwritten, and S3 version IDs are not numbers.
 const VERSION: u64 = 1;
 
-/// A folder of a bucket. An object is created only where none is (`If-None-Match: *`).
+/// A prefix in a bucket. Objects are created only if they do not exist (`If-None-Match: *`).
 pub struct S3 {
     service: Service,
     bucket: Bucket,
@@ -46,7 +45,7 @@ struct Refusal {
 }
 
 impl S3 {
-    /// The folder `prefix` of a bucket, at the region's own address or at another one.
+    /// Creates a client for `prefix` in a bucket, at the regional endpoint or at `endpoint`.
     ///
     /// # Errors
     /// [`NoClient`].
@@ -61,7 +60,7 @@ impl S3 {
         Ok(Self { service, bucket, prefix })
     }
 
-    /// The object's place, and its path at the service.
+    /// Returns the object's `s3://` URL and its request path.
     fn place(&self, name: impl Display) -> (String, String) {
         let place = format!("{}/{}/{name}", self.bucket, self.prefix);
         let path = format!("/{}", utf8_percent_encode(&place, PATH));
@@ -80,7 +79,7 @@ impl S3 {
         self.service.ask(Call { act, method, path, headers, body, piece: 0 }).await
     }
 
-    /// Creates an object in one piece, and only where none is; whether none was.
+    /// Creates an object in one request. Returns `false` if it already exists.
     async fn put(&self, name: impl Display, bytes: &[u8]) -> Result<bool, CustodyError> {
         let (place, path) = self.place(name);
         let act = format!("create {place}");
@@ -94,7 +93,7 @@ impl S3 {
         }
     }
 
-    /// Deletes an object, and does not mind when there is none.
+    /// Deletes an object if it exists.
     async fn delete(&self, name: impl Display) -> Result<(), CustodyError> {
         let (place, path) = self.place(name);
         let act = format!("delete {place}");
@@ -112,16 +111,15 @@ impl S3 {
         self.service.refused(act, answer.status, said, needs)
     }
 
-    /// Makes sure that the bucket is there and that we may see what it holds. Without both, a read of
-    /// an object that is there may be answered as if it were not.
+    /// Checks that the bucket exists and can be listed. Otherwise a 404 does not prove that an object is absent.
     async fn bucket_is_there(&self) -> Result<(), CustodyError> {
-        let act = format!("look into s3://{}", self.bucket);
+        let act = format!("access s3://{}", self.bucket);
         let answer = self.ask(&act, Method::HEAD, &format!("/{}", self.bucket), &[], b"").await?;
         match answer.status {
             200 => Ok(()),
             404 => {
                 let needs =
-                    "the bucket is gone or was never made; it is not the same as an empty one";
+                    "the bucket does not exist, and a missing bucket is not treated as empty";
                 Err(self.refused(&act, &answer, needs))
             }
             _ => Err(self.refused(&act, &answer, NEEDS)),
@@ -133,7 +131,7 @@ fn only_new() -> (HeaderName, HeaderValue) {
     (header::IF_NONE_MATCH, HeaderValue::from_static("*"))
 }
 
-/// A bucket that locks its objects by default takes none without a checksum, signed or not
+/// Returns the checksum header. A bucket with default Object Lock rejects uploads without it, even signed ones
 /// (<https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutObject.html>, `Content-MD5`).
 fn checksum(bytes: &[u8]) -> Result<(HeaderName, HeaderValue), CustodyError> {
     let sum = HeaderValue::try_from(STANDARD.encode(Md5::digest(bytes)));
@@ -160,7 +158,7 @@ impl KeyStore for S3 {
             200 if answer.headers.contains_key(header::ETAG) => {
                 Ok(Some(Object { bytes: answer.body.to_vec(), version: VERSION }))
             }
-            200 => Err(self.service.odd(&act, "the answer has no ETag")),
+            200 => Err(self.service.odd(&act, "the response has no ETag")),
             404 => self.bucket_is_there().await.map(|()| None),
             _ => Err(self.refused(&act, &answer, NEEDS)),
         }

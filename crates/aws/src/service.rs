@@ -1,4 +1,4 @@
-//! One service of AWS, spoken to over HTTPS with signed requests.
+//! An HTTPS client for one AWS service, with request signing.
 
 use std::fmt::Display;
 use std::time::Duration;
@@ -17,45 +17,45 @@ use zeroize::Zeroizing;
 use crate::Account;
 use crate::account::client_options;
 
-/// The largest answer that is read, in bytes. The largest object has 255 shares.
+/// The maximum response size, in bytes. The largest key object holds 255 shares.
 const LARGEST_ANSWER: usize = 1024 * 1024;
-/// For a call with a piece of a large object.
+/// The timeout for a call that transfers a chunk of a large object.
 const DEADLINE_OF_PIECE: Duration = Duration::from_secs(120);
-/// How many bytes of an answer get room at once: no answer with a key in it is moved in memory.
+/// The initial capacity of the response buffer, so that a response with a key is never reallocated.
 const ROOM: usize = 8 * 1024;
 
-/// The HTTP client cannot be made: the platform has no authorities to trust.
+/// The HTTP client cannot be created, because the system has no trusted CAs.
 #[derive(Debug, thiserror::Error)]
-#[error("no HTTPS client: {0}")]
+#[error("cannot create an HTTPS client: {0}")]
 pub struct NoClient(String);
 
 /// A service of one region.
 pub(crate) struct Service {
-    /// What people call it.
+    /// The name used in messages.
     pub(crate) name: &'static str,
-    /// What signatures call it.
+    /// The name used in signatures.
     id: &'static str,
     region: AwsRegion,
     base: String,
     account: Account,
     http: HttpClient,
-    /// For calls with a piece of a large object.
+    /// The client for calls that transfer a chunk of a large object.
     patient: HttpClient,
 }
 
-/// What is asked.
+/// A request.
 pub(crate) struct Call<'a> {
-    /// What for, for messages: `create s3://bucket/object`.
+    /// The action, for messages: `create s3://bucket/object`.
     pub(crate) act: &'a str,
     pub(crate) method: Method,
     pub(crate) path: &'a str,
     pub(crate) headers: &'a [(HeaderName, HeaderValue)],
     pub(crate) body: Zeroizing<Vec<u8>>,
-    /// How much of a large object is read, in bytes.
+    /// The size of the chunk to read from a large object, in bytes.
     pub(crate) piece: usize,
 }
 
-/// What came back.
+/// A response.
 pub(crate) struct AwsResponse {
     pub(crate) status: u16,
     pub(crate) headers: HeaderMap,
@@ -63,7 +63,7 @@ pub(crate) struct AwsResponse {
 }
 
 impl Service {
-    /// The service at the region's own address, or at another one.
+    /// Creates a client for the regional endpoint, or for `other`.
     pub(crate) fn new(
         (name, id): (&'static str, &'static str),
         region: AwsRegion,
@@ -72,7 +72,7 @@ impl Service {
     ) -> Result<Self, NoClient> {
         let base = other.map_or_else(|| own_address(id, &region), Web::to_string);
         let client = |options: ClientOptions| {
-            // `Web` is without TLS on this machine only.
+            // `Web` allows plain HTTP only on the local machine.
             let options = options.with_allow_http(other.is_some_and(|web| !web.tls()));
             let http = ReqwestConnector::default().connect(&options);
             http.map_err(|error| NoClient(chain(&error)))
@@ -82,7 +82,7 @@ impl Service {
         Ok(Self { name, id, region, base, account, http, patient })
     }
 
-    /// Asks.
+    /// Signs and sends a request, and reads the response.
     pub(crate) async fn ask(&self, call: Call<'_>) -> Result<AwsResponse, CustodyError> {
         let Call { act, method, path, headers, body, piece } = call;
         let mut request = Request::builder().method(method).uri(format!("{}{path}", self.base));
@@ -107,15 +107,14 @@ impl Service {
         while let Some(frame) = incoming.frame().await {
             let Ok(data) = frame.map_err(|error| failed(&error))?.into_data() else { continue };
             if body.len() + data.len() > LARGEST_ANSWER.max(piece) {
-                return Err(self.odd(act, "the answer is larger than any that is right"));
+                return Err(self.odd(act, "the response is too large"));
             }
             body.extend_from_slice(&data);
         }
         Ok(AwsResponse { status: parts.status.as_u16(), headers: parts.headers, body })
     }
 
-    /// An answer that is no success, as an error. `said` is what the service says of it, `needs` what
-    /// must be so for it to work.
+    /// Converts a failed response into an error. `needs` states what the call requires.
     pub(crate) fn refused(
         &self,
         act: &str,
@@ -136,10 +135,10 @@ impl Service {
         }
     }
 
-    /// An answer that such a service does not give.
+    /// Returns the error for a response that the real service would not send.
     pub(crate) fn odd(&self, act: &str, why: &str) -> CustodyError {
         let Self { name, base, .. } = self;
-        CustodyError::Fatal(format!("{name} cannot {act}: {why}; find out what answers at {base}"))
+        CustodyError::Fatal(format!("{name} cannot {act}: {why}; check that {base} is the right endpoint"))
     }
 
     fn fatal(&self, act: &str, why: &dyn Display) -> CustodyError {
@@ -147,15 +146,15 @@ impl Service {
     }
 }
 
-/// What a service says of a call that it refuses.
+/// The error code and message of a failed call.
 #[derive(Default)]
 pub(crate) struct Said {
     pub(crate) code: String,
     pub(crate) message: String,
 }
 
-/// Refusals with a status below 500 that pass by themselves: throttling, credentials that are replaced,
-/// what KMS says of a part of itself that is away, and what S3 says when it has begun an answer too early.
+/// Error codes that are transient even with a status below 500: throttling, rotated credentials, unavailable KMS
+/// dependencies, and S3 errors sent after a 200 status.
 const PASSES: &[&str] = &[
     "ConditionalRequestConflict",
     "DependencyTimeoutException",
@@ -171,8 +170,8 @@ const PASSES: &[&str] = &[
     "ThrottlingException",
 ];
 
-/// Where services are, by what the names of their regions begin with: each partition of AWS has a domain of its own
-/// (boto/botocore, botocore/data/partitions.json). All others are at `amazonaws.com`.
+/// The domain of each AWS partition, by region prefix (boto/botocore, botocore/data/partitions.json). All other regions
+/// use `amazonaws.com`.
 const DOMAINS: [(&str, &str); 6] = [
     ("cn-", "amazonaws.com.cn"),
     ("eusc-", "amazonaws.eu"),
@@ -182,7 +181,7 @@ const DOMAINS: [(&str, &str); 6] = [
     ("eu-isoe-", "cloud.adc-e.uk"),
 ];
 
-/// The address of a service of a region.
+/// Returns the regional endpoint of a service.
 pub(crate) fn own_address(service: &str, region: &AwsRegion) -> String {
     let own = DOMAINS.iter().find(|(begins, _)| region.as_str().starts_with(begins));
     let domain = own.map_or("amazonaws.com", |(_, domain)| domain);

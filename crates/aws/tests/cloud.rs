@@ -1,6 +1,6 @@
-//! A bucket and a key of moto, which speaks as S3 and AWS KMS do.
+//! Tests the S3 and KMS backends against moto.
 
-#![allow(clippy::unwrap_used)] // A test may end where it does not find what it expects.
+#![allow(clippy::unwrap_used)] // Tests may panic on unexpected results.
 
 #[path = "cloud/bucket.rs"]
 mod bucket;

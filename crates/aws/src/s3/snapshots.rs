@@ -1,4 +1,4 @@
-//! A bucket as a place for snapshots: sent in parts, read by ranges.
+//! An S3 bucket as a snapshot store, using multipart uploads and range reads.
 //! (<https://docs.aws.amazon.com/AmazonS3/latest/userguide/mpuoverview.html>)
 
 use async_trait::async_trait;
@@ -14,7 +14,7 @@ use zeroize::Zeroizing;
 use super::{NEEDS, S3, checksum, only_new};
 use crate::service::{AwsResponse, Call};
 
-/// A page of what a bucket holds (`ListBucketResult`).
+/// A page of a bucket listing (`ListBucketResult`).
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
 struct Page {
@@ -52,14 +52,14 @@ struct Part {
     tag: String,
 }
 
-/// What an upload is completed with: that it was, or an error in spite of a status that is none.
+/// A successful completion. S3 can also return an error body with status 200, which fails to parse as this.
 #[derive(Deserialize)]
 enum Completed {
     #[serde(rename = "CompleteMultipartUploadResult")]
     Whole {},
 }
 
-/// An object that is being sent in parts.
+/// A multipart upload in progress.
 struct Upload<'a> {
     act: String,
     path: &'a str,
@@ -69,7 +69,7 @@ struct Upload<'a> {
 impl S3 {
     fn xml<T: DeserializeOwned>(&self, act: &str, answer: &AwsResponse) -> Result<T, CustodyError> {
         let read = quick_xml::de::from_reader(&**answer.body);
-        read.map_err(|_| self.service.odd(act, "the answer is not what the protocol says"))
+        read.map_err(|_| self.service.odd(act, "the response is not valid S3 XML"))
     }
 
     async fn begin<'a>(&self, act: String, path: &'a str) -> Result<Upload<'a>, CustodyError> {
@@ -96,7 +96,7 @@ impl S3 {
         let tag = answer.headers.get(header::ETAG).and_then(|tag| tag.to_str().ok());
         match (answer.status, tag) {
             (200, Some(tag)) => Ok(Part { part_number, tag: tag.to_owned() }),
-            (200, None) => Err(self.service.odd(act, "the answer has no ETag")),
+            (200, None) => Err(self.service.odd(act, "the response has no ETag")),
             _ => Err(self.refused(act, &answer, NEEDS)),
         }
     }
@@ -116,7 +116,7 @@ impl S3 {
         Ok(parts)
     }
 
-    /// Makes the parts one object, and only where none is; whether none was.
+    /// Completes a multipart upload. Returns `false` if the object already exists.
     async fn complete(
         &self,
         Upload { act, path, id }: &Upload<'_>,
@@ -125,7 +125,7 @@ impl S3 {
         let body = quick_xml::se::to_string(&Complete { parts });
         let body = body.map_err(|error| CustodyError::Fatal(error.to_string()))?;
         let path = format!("{path}?uploadId={id}");
-        // It takes as long as it takes to make one object of the parts.
+        // Assembling the parts can be slow, so use the long timeout.
         let (headers, body) = ([only_new()], Zeroizing::new(body.into_bytes()));
         let method = Method::POST;
         let call = Call { act, method, path: &path, headers: &headers, body, piece: PIECE };
@@ -139,7 +139,7 @@ impl S3 {
 }
 
 impl S3 {
-    /// Whether an object is there as it was sent, after an answer that did not come.
+    /// Returns whether the object exists with this size. Used after a lost response.
     async fn has(&self, name: &str, bytes: u64) -> bool {
         let listed = self.list().await.unwrap_or_default();
         listed.contains(&Stored { name: name.to_owned(), bytes })
@@ -147,7 +147,7 @@ impl S3 {
 }
 
 fn unread(error: std::io::Error) -> CustodyError {
-    CustodyError::Fatal(format!("what is to be sent: {error}"))
+    CustodyError::Fatal(format!("cannot read the data to upload: {error}"))
 }
 
 #[async_trait]
@@ -171,7 +171,7 @@ impl SnapshotStore for S3 {
             );
             let answer = self.ask(&act, Method::GET, &path, &[], b"").await?;
             if answer.status != 200 {
-                let gone = "the bucket is gone or was never made";
+                let gone = "the bucket does not exist";
                 let needs = if answer.status == 404 { gone } else { NEEDS };
                 return Err(self.refused(&act, &answer, needs));
             }
@@ -206,7 +206,7 @@ impl SnapshotStore for S3 {
             206 => Ok(Some(answer.body.to_vec())),
             404 => self.bucket_is_there().await.map(|()| None),
             416 => Ok(Some(Vec::new())),
-            200 => Err(self.service.odd(&act, "the answer is more than was asked for")),
+            200 => Err(self.service.odd(&act, "the response ignores the requested range")),
             _ => Err(self.refused(&act, &answer, NEEDS)),
         }
     }
@@ -228,9 +228,9 @@ impl SnapshotStore for S3 {
             return Ok(true);
         }
         if !matches!(created, Ok(true)) {
-            // Parts that belong to nothing cost money. When this fails too, a rule of the bucket removes them.
+            // Orphaned parts cost money. If the abort fails too, a lifecycle rule of the bucket has to remove them.
             let path = format!("{}?uploadId={}", upload.path, upload.id);
-            let act = format!("give up to {}", upload.act);
+            let act = format!("abort the upload to {}", upload.act);
             self.ask(&act, Method::DELETE, &path, &[], b"").await.ok();
         }
         created

@@ -7,11 +7,11 @@ use crate::emulator::Emulator;
 #[tokio::test]
 async fn a_bucket_keeps_the_contract_of_a_key_store() {
     let emulator = Emulator::start().await;
-    // What follows proves nothing on an emulator that lets itself be overwritten.
+    // The contract test is meaningful only if the emulator supports conditional writes.
     let url = format!("{}/{BUCKET}/by-hand", emulator.url());
     for (body, status) in [("first", 200), ("second", 412)] {
         let put = emulator.http.put(&url).header("if-none-match", "*").body(body);
-        // Its rule for strangers comes first, so it must see somebody's name.
+        // moto rejects anonymous requests before it checks the condition.
         let signature = "AWS4-HMAC-SHA256 Credential=x/20260101/eu-central-1/s3/aws4_request, \
                          SignedHeaders=host, Signature=x";
         let answer = put.header("authorization", signature).send().await.unwrap();

@@ -7,7 +7,7 @@ use vaultyard_emulators::moto::{BUCKET, Moto, REGION, signature};
 use vaultyard_model::Secret;
 use vaultyard_model::cluster::{AwsKey, AwsRegion, Bucket, Prefix, Web};
 
-/// The emulator. It ends when this is dropped.
+/// The emulator. It is killed on drop.
 pub(crate) struct Emulator {
     server: Moto,
     pub(crate) http: reqwest::Client,
@@ -39,13 +39,13 @@ impl Emulator {
         Web::new(self.url()).unwrap()
     }
 
-    /// A store in this folder of a bucket.
+    /// Returns a store for this prefix in a bucket.
     pub(crate) fn store(&self, bucket: &str, prefix: &str) -> S3 {
         let (bucket, prefix) = (Bucket::new(bucket).unwrap(), Prefix::new(prefix).unwrap());
         S3::new(account(), region(), Some(&self.web()), bucket, prefix).unwrap()
     }
 
-    /// Asks KMS by hand; the answer.
+    /// Calls KMS directly and returns the response.
     pub(crate) async fn kms(&self, operation: &str, body: serde_json::Value) -> serde_json::Value {
         let request = self
             .http
@@ -58,7 +58,7 @@ impl Emulator {
         serde_json::from_slice(&answer.bytes().await.unwrap()).unwrap_or_default()
     }
 
-    /// A new key; its ARN.
+    /// Creates a key and returns its ARN.
     pub(crate) async fn new_key(&self) -> String {
         let made = self.kms("CreateKey", serde_json::json!({})).await;
         made["KeyMetadata"]["Arn"].as_str().unwrap().to_owned()

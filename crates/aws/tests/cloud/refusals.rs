@@ -1,4 +1,4 @@
-//! What the services say when they do not do their work, in their documented forms.
+//! Tests the handling of the services' documented error responses.
 
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -158,7 +158,7 @@ async fn all_pages_of_a_bucket_are_read() {
     assert_eq!(listed, [("a", 1), ("b", 2)]);
 }
 
-/// More than a piece.
+/// An object larger than one chunk.
 struct Large(u64);
 
 #[async_trait]
@@ -175,7 +175,7 @@ impl Pieces for Large {
     }
 }
 
-/// As S3 answers when a bucket locks what is put there.
+/// Rejects uploads without a checksum, like a bucket with Object Lock.
 fn locks(request: &Request<Bytes>) -> Option<Response<Full<Bytes>>> {
     let puts = *request.method() == Method::PUT;
     let sum = request.headers().get("content-md5").is_some();
@@ -195,7 +195,7 @@ async fn a_bucket_that_locks_its_objects_is_given_their_checksums() {
     assert!(created.is_ok(), "{created:?}");
 }
 
-/// S3 may begin its answer with 200 before it knows how it ends.
+/// S3 may send status 200 before it knows the outcome.
 #[tokio::test]
 async fn an_object_of_parts_is_there_when_it_is_seen_and_not_when_its_answer_began_well() {
     for (listed, expected) in [(vec![("a", PIECE as u64 + 1)], true), (vec![("a", 1)], false)] {
