@@ -1,4 +1,4 @@
-//! CRC32C, which Google's services keep beside what they are given.
+//! CRC32C, which Google's services use for integrity checks.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -16,20 +16,20 @@ impl Crc32c {
         growing.so_far()
     }
 
-    /// As Cloud Storage writes it: base64 of the bytes, the most significant first.
+    /// Parses the Cloud Storage encoding: base64 of the big-endian bytes.
     pub(crate) fn from_base64(text: &str) -> Option<Self> {
         let bytes = STANDARD.decode(text).ok()?;
         Some(Self(u32::from_be_bytes(bytes.try_into().ok()?)))
     }
 
-    /// The one among the values of `x-goog-hash`.
+    /// Extracts the CRC32C from an `x-goog-hash` header.
     pub(crate) fn from_header(value: &str) -> Option<Self> {
         let found = value.split(',').find_map(|part| part.trim().strip_prefix("crc32c="));
         found.and_then(Self::from_base64)
     }
 }
 
-/// The checksum of what comes in pieces.
+/// An incremental checksum.
 pub(crate) struct Growing(Digest);
 
 impl Default for Growing {
@@ -43,14 +43,14 @@ impl Growing {
         self.0.update(bytes);
     }
 
-    /// The checksum of all that was added.
+    /// Returns the checksum of all bytes added so far.
     pub(crate) fn so_far(&self) -> Crc32c {
-        // The algorithm has 32 bits; the library has one type for all of them.
+        // The library returns a `u64` for every algorithm, but this one has 32 bits.
         Crc32c(u32::try_from(self.0.finalize()).unwrap_or_default())
     }
 }
 
-/// As Cloud KMS writes it: a 64-bit integer, which JSON carries as a text.
+/// Uses the Cloud KMS encoding: a 64-bit integer as a JSON string.
 impl Serialize for Crc32c {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.collect_str(&self.0)

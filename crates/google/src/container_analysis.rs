@@ -1,4 +1,4 @@
-//! What Google has found out about images in its registries
+//! A client for Container Analysis, which reports vulnerabilities of images in Google's registries
 //! (<https://cloud.google.com/artifact-analysis/docs/investigate-vulnerabilities>).
 
 use http::Method;
@@ -16,11 +16,11 @@ const NEEDS: &str = "the API containeranalysis.googleapis.com must be enabled, a
 /// A page has at most 1000 occurrences, each with a description of some kilobytes.
 const LARGEST_PAGE: usize = 32 << 20;
 
-/// The service.
+/// A Container Analysis client.
 pub struct ContainerAnalysis(Service);
 
 impl ContainerAnalysis {
-    /// At Google or at another address.
+    /// Creates a client for Google's endpoint or for `endpoint`.
     ///
     /// # Errors
     /// [`NoClient`]
@@ -28,17 +28,17 @@ impl ContainerAnalysis {
         Service::new(NAME, ADDRESS, endpoint, account).map(Self)
     }
 
-    /// One page of the vulnerabilities of an image, as JSON (`projects.occurrences.list`): the first, or the one with this token.
+    /// Returns one page of an image's vulnerabilities as JSON (`projects.occurrences.list`). `page` is the page token.
     /// `image` is `HOST/PROJECT/...@sha256:DIGEST`.
     ///
     /// # Errors
-    /// [`CustodyError`], also where the project does not use the service.
+    /// [`CustodyError`], including when the project has not enabled the service.
     pub async fn vulnerabilities(
         &self,
         image: &str,
         page: Option<&str>,
     ) -> Result<Vec<u8>, CustodyError> {
-        let act = format!("say what it knows of {image}");
+        let act = format!("list the vulnerabilities of {image}");
         let filter = format!("kind=\"VULNERABILITY\" AND resourceUrl=\"https://{image}\"");
         let mut path = format!(
             "/v1/projects/{}/occurrences?pageSize=1000&filter={}",
@@ -58,7 +58,7 @@ impl ContainerAnalysis {
     }
 }
 
-/// The project that an image is in: what follows the host. Those of an organisation begin with its domain.
+/// Returns an image's project, which follows the host. Domain-scoped projects start with the organisation's domain.
 fn project(image: &str) -> String {
     let mut parts = image.split('/').skip(1);
     let first = parts.next().unwrap_or_default();

@@ -1,6 +1,6 @@
-//! A zone of Cloud DNS.
+//! A Cloud DNS zone.
 //!
-//! A change is one request: Google carries out all of it or nothing, and refuses it when what is to go is not there exactly so
+//! A change is one atomic request. Google rejects it unless the records to delete match exactly
 //! (<https://cloud.google.com/dns/docs/reference/rest/v1/changes/create>).
 
 mod zones;
@@ -26,24 +26,24 @@ const NAME: &str = "Google Cloud DNS";
 const ADDRESS: &str = "https://dns.googleapis.com";
 const NEEDS: &str = "the account needs the role roles/dns.admin on the zone or its project";
 
-/// Which zone it is.
+/// Selects a managed zone.
 pub struct ZoneChoice {
     /// The project.
     pub project: String,
-    /// The zone by its own name; `None`: the one that holds the host.
+    /// The name of the managed zone. `None` selects the zone that contains the host.
     pub name: Option<String>,
-    /// Who sees it.
+    /// Whether the zone is public or private.
     pub visibility: Visibility,
-    /// A name in it.
+    /// A DNS name that the zone must contain.
     pub below: DnsName,
 }
 
-/// See above.
+/// A client for one Cloud DNS zone.
 pub struct GoogleDns {
     service: Service,
     choice: ZoneChoice,
     zone: Mutex<Option<zones::Zone>>,
-    /// The records after the change with this id.
+    /// The cached records, with the ID of the last change that they include.
     known: Mutex<Option<(String, Arc<[RecordSet]>)>>,
 }
 
@@ -84,7 +84,7 @@ struct Made {
 }
 
 impl GoogleDns {
-    /// The zone, at Google or at another address.
+    /// Creates a client for the zone, at Google's endpoint or at `endpoint`.
     ///
     /// # Errors
     /// [`NoClient`]
@@ -109,7 +109,7 @@ impl GoogleDns {
         self.service.json(act, &answer).map_err(error)
     }
 
-    /// Every set that a question brings, over all its pages.
+    /// Returns the record sets that match a query, from all pages.
     async fn sets(&self, question: &str) -> Result<Vec<RecordSet>, ZoneError> {
         let (zone, act) = (self.zone().await?, "read the records");
         let (mut sets, mut token) = (Vec::new(), String::new());
@@ -126,7 +126,7 @@ impl GoogleDns {
         Ok(sets)
     }
 
-    /// The id of the last change: as long as it is the same, so are the records.
+    /// Returns the ID of the last change. The records are unchanged as long as it stays the same.
     async fn last_change(&self) -> Result<String, ZoneError> {
         let question = "changes?maxResults=1&sortBy=changeSequence&sortOrder=descending";
         let path = format!("{}/{question}", self.zone().await?.path);
@@ -146,7 +146,7 @@ fn error(error: CustodyError) -> ZoneError {
     }
 }
 
-/// A set of a kind that is kept. One with a routing policy has no values of its own, and is somebody else's.
+/// Converts a record set of a supported type. Sets with a routing policy have no values, are not ours, and are skipped.
 fn read(set: &Set) -> Option<RecordSet> {
     let kind = RecordKind::named(&set.kind).filter(|_| !set.rrdatas.is_empty())?;
     let values = set.rrdatas.iter().map(|value| text::read(kind, value)).collect::<Option<_>>()?;
@@ -200,7 +200,7 @@ impl DnsZone for GoogleDns {
         let answer = self.service.ask(act, Method::POST, &path, Some(body)).await.map_err(error)?;
         match answer.status {
             200 => Ok(()),
-            // What is to go is not there so; what is to come is there already.
+            // A record to delete does not match, or a record to add already exists.
             404 | 409 | 412 => Err(ZoneError::Moved(self.said(act, &answer))),
             _ => Err(error(self.service.refused(act, &answer, NEEDS))),
         }
@@ -208,7 +208,7 @@ impl DnsZone for GoogleDns {
 }
 
 impl GoogleDns {
-    /// The set in Google's own spelling: what is to go must be written as it is there.
+    /// Fetches the record set in Google's exact notation, which a deletion must match.
     async fn as_it_is(&self, set: &RecordSet) -> Result<Set, ZoneError> {
         let zone = self.zone().await?;
         let name = encoded(&format!("{}.", set.name));
@@ -216,12 +216,12 @@ impl GoogleDns {
         let Page { rrsets, .. } = self.get("read a record", &path).await?;
         let found = rrsets.into_iter().find(|it| read(it).as_ref() == Some(set));
         let moved =
-            || format!("{} {} is not as it was: somebody else has changed it", set.name, set.kind);
+            || format!("{} {} was changed by another client", set.name, set.kind);
         found.ok_or_else(|| ZoneError::Moved(moved()))
     }
 
     fn said(&self, act: &str, answer: &GoogleResponse) -> String {
-        let needs = "somebody else has changed it by now";
+        let needs = "another client has changed the zone";
         error(self.service.refused(act, answer, needs)).to_string()
     }
 }

@@ -1,9 +1,9 @@
-//! A secret in JSON.
+//! Deserialises secrets from JSON.
 
 use serde::{Deserialize, Deserializer};
 use zeroize::Zeroizing;
 
-/// A text that is wiped when it is dropped.
+/// A string that is zeroised on drop.
 #[derive(Default)]
 pub(crate) struct Hidden(pub(crate) Zeroizing<String>);
 

@@ -1,4 +1,4 @@
-//! A key encryption that is a key of Cloud KMS.
+//! Key encryption with Cloud KMS.
 
 use async_trait::async_trait;
 use base64::Engine;
@@ -17,11 +17,10 @@ use crate::{Account, NoClient};
 
 const NAME: &str = "Google Cloud KMS";
 const ADDRESS: &str = "https://cloudkms.googleapis.com";
-/// A request with a data key in it fits, so that it is never moved in memory.
+/// Room for a request with a data key, so that the buffer is never reallocated.
 const ROOM: usize = 8 * 1024;
 
-/// A key of Cloud KMS. Everything that is sent and received carries checksums, which both sides
-/// verify.
+/// A Cloud KMS key. Requests and responses carry checksums, which both sides verify.
 pub struct GoogleKms {
     service: Service,
     key: GoogleKey,
@@ -67,7 +66,7 @@ struct Decrypted {
 }
 
 impl GoogleKms {
-    /// The key, at Google or at another address.
+    /// Creates a client for the key, at Google's endpoint or at `endpoint`.
     ///
     /// # Errors
     /// [`NoClient`].
@@ -83,20 +82,20 @@ impl GoogleKms {
     ) -> Result<GoogleResponse, CustodyError> {
         let mut bytes = Zeroizing::new(Vec::with_capacity(ROOM));
         serde_json::to_writer(&mut *bytes, request)
-            .map_err(|_| CustodyError::Fatal(format!("{NAME} cannot {act}: no request for it")))?;
+            .map_err(|_| CustodyError::Fatal(format!("{NAME} cannot {act}: cannot build the request")))?;
         let path = format!("/v1/{}:{verb}", self.key);
         let body = Body { kind: "application/json", bytes };
         let answer = self.service.ask(act, Method::POST, &path, Some(body)).await?;
         if answer.status == 200 {
             return Ok(answer);
         }
-        let needs = "the key and the version it was encrypted with must be enabled, the bytes \
-                     unchanged, and the account needs the role \
+        let needs = "the key and the version it was encrypted with must be enabled, the ciphertext \
+                     must be unmodified, and the account needs the role \
                      roles/cloudkms.cryptoKeyEncrypterDecrypter on the key";
         Err(self.service.refused(act, &answer, needs))
     }
 
-    /// Decrypts what any version of the key encrypted.
+    /// Decrypts a ciphertext from any version of the key.
     pub(crate) async fn decrypt(
         &self,
         ciphertext: &[u8],
@@ -114,7 +113,7 @@ impl GoogleKms {
         let plain = STANDARD
             .decode(&*decrypted.plaintext.0)
             .map(Secret::new)
-            .map_err(|_| self.service.odd(&act, "the plain text is not base64"))?;
+            .map_err(|_| self.service.odd(&act, "the plaintext is not base64"))?;
         if Crc32c::of(plain.expose()) != decrypted.plaintext_crc32c {
             return Err(self.service.damaged(&act));
         }
@@ -143,7 +142,7 @@ impl KeyEncryption for GoogleKms {
             && encrypted.verified_additional_authenticated_data_crc32c;
         let bytes = STANDARD
             .decode(&encrypted.ciphertext)
-            .map_err(|_| self.service.odd(&act, "the cipher text is not base64"))?;
+            .map_err(|_| self.service.odd(&act, "the ciphertext is not base64"))?;
         if !verified || Crc32c::of(&bytes) != encrypted.ciphertext_crc32c {
             return Err(self.service.damaged(&act));
         }
@@ -156,8 +155,8 @@ impl KeyEncryption for GoogleKms {
     async fn unwrap_key(&self, key: &WrappedKey, context: &[u8]) -> Result<Secret, CustodyError> {
         if !is_version_of(&self.key, &key.key_id) {
             return Err(CustodyError::Fatal(format!(
-                "it was encrypted under {}, and spec.keys.encryption.googleKms.key names {}; put the \
-                 right one back",
+                "it was encrypted with {}, but spec.keys.encryption.googleKms.key specifies {}; restore \
+                 the previous setting",
                 key.key_id, self.key
             )));
         }

@@ -1,8 +1,8 @@
-//! Google Cloud as a place for keys and names: a bucket of Cloud Storage as a key store, a key of Cloud KMS as a key
-//! encryption, what vault-init left in the one under the other, a zone of Cloud DNS, and what Container Analysis knows of images.
+//! Google Cloud backends: Cloud Storage as a key and snapshot store, Cloud KMS for key encryption, import of keys from
+//! vault-init, Cloud DNS zones, and image vulnerabilities from Container Analysis.
 //!
-//! The calls that this needs are Google's documented REST calls, sent by one small
-//! [`service`] over HTTPS. Credentials come from Google's own library: see [`Account`].
+//! The small [`service`] module sends the documented REST calls over HTTPS. Google's library provides credentials: see
+//! [`Account`].
 
 mod account;
 mod checksum;

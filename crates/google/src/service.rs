@@ -1,4 +1,4 @@
-//! One service of Google Cloud, spoken to over HTTPS.
+//! An HTTPS client for one Google Cloud service.
 
 use std::time::Duration;
 
@@ -13,20 +13,20 @@ use zeroize::Zeroizing;
 
 use crate::Account;
 
-/// For connecting, TLS included.
+/// The timeout for connecting, including the TLS handshake.
 const CONNECTING: Duration = Duration::from_secs(5);
-/// For a whole call. The objects are small; who waits longer asks again.
+/// The timeout for a whole call. Objects are small, so retrying is better than waiting longer.
 const DEADLINE: Duration = Duration::from_secs(15);
-/// For a call with a piece of a large object.
+/// The timeout for a call that transfers a chunk of a large object.
 const DEADLINE_OF_PIECE: Duration = Duration::from_secs(120);
-/// The largest answer that is read, in bytes. The largest object has 255 shares.
+/// The maximum response size, in bytes. The largest key object holds 255 shares.
 const LARGEST_ANSWER: usize = 1024 * 1024;
-/// How many bytes of an answer get room at once: no answer with a key in it is moved in memory.
+/// The initial capacity of the response buffer, so that a response with a key is never reallocated.
 const ROOM: usize = 8 * 1024;
 
-/// The HTTP client cannot be made: the platform has no authorities to trust.
+/// The HTTP client cannot be created, because the system has no trusted CAs.
 #[derive(Debug, thiserror::Error)]
-#[error("no HTTPS client: {0}")]
+#[error("cannot create an HTTPS client: {0}")]
 pub struct NoClient(String);
 
 /// A service at one address.
@@ -37,25 +37,25 @@ pub(crate) struct Service {
     http: reqwest::Client,
 }
 
-/// What is asked.
+/// A request.
 pub(crate) struct Call<'a> {
-    /// What for, for messages: `create gs://bucket/object`.
+    /// The action, for messages: `create gs://bucket/object`.
     pub(crate) act: &'a str,
     pub(crate) method: Method,
     pub(crate) path: &'a str,
     pub(crate) headers: &'a [(HeaderName, String)],
     pub(crate) body: Option<Body>,
-    /// How much of a large object is read, in bytes.
+    /// The size of the chunk to read from a large object, in bytes.
     pub(crate) piece: usize,
 }
 
-/// What is sent.
+/// A request body.
 pub(crate) struct Body {
     pub(crate) kind: &'static str,
     pub(crate) bytes: Zeroizing<Vec<u8>>,
 }
 
-/// What came back.
+/// A response.
 pub(crate) struct GoogleResponse {
     pub(crate) status: u16,
     pub(crate) headers: HeaderMap,
@@ -74,7 +74,7 @@ struct Reason {
 }
 
 impl Service {
-    /// The service `name` at its own address, or at another one.
+    /// Creates a client for the service `name`, at its default endpoint or at `other`.
     pub(crate) fn new(
         name: &'static str,
         own: &str,
@@ -91,7 +91,7 @@ impl Service {
         Ok(Self { name, base, account, http })
     }
 
-    /// Asks for something small. `act` is what for, for messages.
+    /// Sends a request with a small response. `act` describes the action, for messages.
     pub(crate) async fn ask(
         &self,
         act: &str,
@@ -102,7 +102,7 @@ impl Service {
         self.call(Call { act, method, path, headers: &[], body, piece: 0 }).await
     }
 
-    /// Asks.
+    /// Sends a request and reads the response.
     pub(crate) async fn call(&self, call: Call<'_>) -> Result<GoogleResponse, CustodyError> {
         let Call { act, method, path, headers, body, piece } = call;
         let sent = body.as_ref().map_or(0, |body| body.bytes.len());
@@ -126,7 +126,7 @@ impl Service {
         let mut bytes = Zeroizing::new(Vec::with_capacity(ROOM));
         while let Some(chunk) = response.chunk().await.map_err(failed)? {
             if bytes.len() + chunk.len() > LARGEST_ANSWER.max(piece) {
-                return Err(self.odd(act, "the answer is larger than any that is right"));
+                return Err(self.odd(act, "the response is too large"));
             }
             bytes.extend_from_slice(&chunk);
         }
@@ -134,7 +134,7 @@ impl Service {
         Ok(GoogleResponse { status, headers, body: bytes })
     }
 
-    /// An answer that is no success, as an error. `needs` says what must be so for it to work.
+    /// Converts a failed response into an error. `needs` states what the call requires.
     pub(crate) fn refused(&self, act: &str, answer: &GoogleResponse, needs: &str) -> CustodyError {
         let said = match serde_json::from_slice::<Refusal>(&answer.body) {
             Ok(Refusal { error: Reason { message } }) if !message.is_empty() => message,
@@ -147,29 +147,29 @@ impl Service {
         }
     }
 
-    /// An answer that such a service does not give.
+    /// Returns the error for a response that the real service would not send.
     pub(crate) fn odd(&self, act: &str, why: &str) -> CustodyError {
         let Self { name, base, .. } = self;
-        CustodyError::Fatal(format!("{name} cannot {act}: {why}; find out what answers at {base}"))
+        CustodyError::Fatal(format!("{name} cannot {act}: {why}; check that {base} is the right endpoint"))
     }
 
-    /// Bytes that were changed on their way.
+    /// Returns the error for data that was corrupted in transit.
     pub(crate) fn damaged(&self, act: &str) -> CustodyError {
         let text =
-            format!("{} cannot {act}: a checksum is wrong, bytes changed on the way", self.name);
+            format!("{} cannot {act}: checksum mismatch, the data was corrupted in transit", self.name);
         CustodyError::Retryable(text)
     }
 
-    /// The answer as JSON.
+    /// Parses the response as JSON.
     pub(crate) fn json<T: DeserializeOwned>(
         &self,
         act: &str,
         answer: &GoogleResponse,
     ) -> Result<T, CustodyError> {
-        // A parser's error can quote what it read, which may be a secret: only the place is told.
+        // A parse error can quote the input, which may be a secret, so report only the position.
         serde_json::from_slice(&answer.body).map_err(|wrong| {
             let (line, column) = (wrong.line(), wrong.column());
-            self.odd(act, &format!("the answer is wrong at line {line} column {column}"))
+            self.odd(act, &format!("the response is malformed at line {line} column {column}"))
         })
     }
 }

@@ -1,4 +1,4 @@
-//! A folder of a bucket of Cloud Storage, as a key store and as a place for snapshots.
+//! A prefix in a Cloud Storage bucket, used as a key store or a snapshot store.
 
 mod snapshots;
 
@@ -21,19 +21,19 @@ const NAME: &str = "Google Cloud Storage";
 const ADDRESS: &str = "https://storage.googleapis.com";
 /// The name of an object is one segment of a path.
 const SEGMENT: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'~');
-/// What the account must be allowed.
+/// The required permissions.
 const NEEDS: &str = "the account needs the role roles/storage.objectUser on the bucket \
                      (storage.objects.create, get, list and delete)";
 
-/// A folder of a bucket. An object is created only where none is (`ifGenerationMatch=0`), and its
-/// version is the generation that the service gives it.
+/// A prefix in a bucket. Objects are created only if they do not exist (`ifGenerationMatch=0`). An object's version is
+/// its generation.
 pub struct GoogleStorage {
     service: Service,
     bucket: Bucket,
     prefix: Prefix,
 }
 
-/// What the service knows of an object.
+/// An object's metadata.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct Described {
@@ -53,7 +53,7 @@ struct Item {
 }
 
 impl GoogleStorage {
-    /// The folder `prefix` of a bucket, at Google or at another address.
+    /// Creates a client for `prefix` in a bucket, at Google's endpoint or at `endpoint`.
     ///
     /// # Errors
     /// [`NoClient`].
@@ -70,7 +70,7 @@ impl GoogleStorage {
         format!("{}/{name}", self.prefix)
     }
 
-    /// The path at which an object is created, with this kind of upload; only where none is.
+    /// Returns the request path that creates an object with this upload type, without overwriting.
     fn creation_path(&self, kind: &str, place: &str) -> String {
         let (bucket, place) = (&self.bucket, utf8_percent_encode(place, SEGMENT));
         format!(
@@ -82,7 +82,7 @@ impl GoogleStorage {
         format!("/storage/v1/b/{}/o/{}", self.bucket, utf8_percent_encode(place, SEGMENT))
     }
 
-    /// An object anywhere in the bucket.
+    /// Reads an object by its full name, ignoring the prefix.
     pub(crate) async fn read_place(&self, place: &str) -> Result<Option<Object>, CustodyError> {
         let act = format!("read gs://{}/{place}", self.bucket);
         let path = self.object_path(place) + "?alt=media";
@@ -98,18 +98,18 @@ impl GoogleStorage {
         let header = |name| answer.headers.get(name).and_then(|value| value.to_str().ok());
         let generation = header("x-goog-generation").and_then(|text| text.parse().ok());
         let version =
-            generation.ok_or_else(|| self.service.odd(act, "the answer has no generation"))?;
+            generation.ok_or_else(|| self.service.odd(act, "the response has no generation"))?;
         let sums = answer.headers.get_all("x-goog-hash").iter();
         let sum = sums.filter_map(|value| Crc32c::from_header(value.to_str().ok()?)).next();
-        let sum = sum.ok_or_else(|| self.service.odd(act, "the answer has no checksum"))?;
+        let sum = sum.ok_or_else(|| self.service.odd(act, "the response has no checksum"))?;
         if sum != Crc32c::of(&answer.body) {
             return Err(self.service.damaged(act));
         }
         Ok(Object { bytes: answer.body.to_vec(), version })
     }
 
-    /// Makes sure that there is no such object. A bucket that is gone, or one that we may not see,
-    /// answers a read as one without the object does, and must never be taken for it.
+    /// Confirms that an object does not exist. A missing or inaccessible bucket also returns 404 for a read, and must
+    /// never be mistaken for an absent object.
     async fn absent(&self, place: &str) -> Result<(), CustodyError> {
         let act = format!("list gs://{}/{place}", self.bucket);
         let path = format!(
@@ -132,11 +132,11 @@ impl GoogleStorage {
     }
 
     fn cannot_list(&self, act: &str, answer: &GoogleResponse) -> CustodyError {
-        let gone = "the bucket is gone or was never made; it is not the same as an empty one";
+        let gone = "the bucket does not exist, and a missing bucket is not treated as empty";
         self.service.refused(act, answer, if answer.status == 404 { gone } else { NEEDS })
     }
 
-    /// Deletes an object, and does not mind when there is none.
+    /// Deletes an object if it exists.
     async fn delete_place(&self, place: &str) -> Result<(), CustodyError> {
         let act = format!("delete gs://{}/{place}", self.bucket);
         let path = self.object_path(place);
@@ -148,7 +148,7 @@ impl GoogleStorage {
         }
     }
 
-    /// Holds what the service says of a new object against what it was sent; its generation.
+    /// Verifies the checksum of a new object and returns its generation.
     fn created(
         &self,
         act: &str,
@@ -158,16 +158,16 @@ impl GoogleStorage {
         let described: Described = self.service.json(act, answer)?;
         if Crc32c::from_base64(&described.crc32c) != Some(sent) {
             return Err(CustodyError::Fatal(format!(
-                "{NAME} did {act}, and holds other bytes than it was sent; nobody overwrites it, so \
-                 delete this object after a look at it"
+                "{NAME} accepted the request to {act}, but stored different bytes than were sent; \
+                 Vaultyard never overwrites objects, so inspect this one and delete it"
             )));
         }
         let generation = described.generation.parse();
-        generation.map_err(|_| self.service.odd(act, "the answer has no generation"))
+        generation.map_err(|_| self.service.odd(act, "the response has no generation"))
     }
 
-    /// An answer that refuses to create an object, as an error, unless the object is there: who may not delete it is
-    /// told that, before its condition is looked at
+    /// Converts a failed create into an error, unless the object exists. An account without the delete permission gets
+    /// 403 for an existing object, before the precondition is checked
     /// (<https://cloud.google.com/storage/docs/access-control/iam-json>, `objects.insert`).
     async fn unless_there(
         &self,
@@ -179,15 +179,15 @@ impl GoogleStorage {
         if answer.status != 403 {
             return refused;
         }
-        let look = format!("look at gs://{}/{place}", self.bucket);
+        let look = format!("read the metadata of gs://{}/{place}", self.bucket);
         let path = self.object_path(place) + "?fields=generation";
         let seen = self.service.ask(&look, Method::GET, &path, None).await?;
         if seen.status == 200 { Ok(()) } else { refused }
     }
 
-    /// Two that create an object at one time: the service tells one of them to come again.
+    /// Returns the retryable error for two concurrent creates of one object.
     fn conflict(act: &str) -> CustodyError {
-        CustodyError::Retryable(format!("{NAME} cannot {act}: a conflict"))
+        CustodyError::Retryable(format!("{NAME} cannot {act}: conflict with a concurrent request"))
     }
 }
 

@@ -1,5 +1,5 @@
-//! The keys that vault-init left: the server's answer to `sys/init` and the root token, each encrypted
-//! by a key of Cloud KMS and written as base64 into an object at the top of a bucket.
+//! Reads the keys stored by vault-init: the `sys/init` response and the root token. Each is encrypted with Cloud KMS
+//! and stored as base64 in an object at the root of a bucket.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -13,9 +13,9 @@ use crate::{GoogleKms, GoogleStorage};
 const KEYS: &str = "unseal-keys.json.enc";
 const ROOT_TOKEN: &str = "root-token.enc";
 
-/// What is taken over, and from where.
+/// The source of an import.
 pub struct Takeover<'a> {
-    /// The bucket. Its folder does not matter.
+    /// The bucket. Its prefix is ignored.
     pub storage: &'a GoogleStorage,
     /// The key that vault-init used.
     pub kms: &'a GoogleKms,
@@ -25,38 +25,38 @@ pub struct Takeover<'a> {
 pub struct LeftKeys {
     /// The shares, base64.
     pub shares: Vec<Secret>,
-    /// The first root token. It may have been revoked since.
+    /// The initial root token. It may have been revoked since.
     pub root_token: Secret,
 }
 
-/// Why nothing can be taken over.
+/// Why the keys cannot be imported.
 #[derive(Debug, thiserror::Error)]
 pub enum TakeoverError {
-    /// One of the two services does not do its part.
+    /// Cloud Storage or Cloud KMS failed.
     #[error(transparent)]
     Custody(#[from] CustodyError),
     /// One of the two objects is missing.
-    #[error("there is {there} and no {missing} in the bucket; bring the other one back first")]
+    #[error("the bucket contains {there} but not {missing}; restore the missing object first")]
     Half {
-        /// The object that is there.
+        /// The object that exists.
         there: &'static str,
-        /// The one that is not.
+        /// The missing object.
         missing: &'static str,
     },
-    /// An object is not what vault-init writes.
-    #[error("{object} is not what vault-init writes: {what}")]
+    /// An object is not in vault-init's format.
+    #[error("{object} is not in vault-init's format: {what}")]
     Other {
         /// The object.
         object: &'static str,
-        /// What is wrong with it.
+        /// The problem.
         what: &'static str,
     },
     /// The two objects belong to different clusters.
-    #[error("{KEYS} and {ROOT_TOKEN} hold different root tokens; find out which of them is old")]
+    #[error("{KEYS} and {ROOT_TOKEN} hold different root tokens; find out which one is outdated")]
     Different,
 }
 
-/// The answer to `sys/init`, whose shares vault-init sent back as they stand in `keys_base64`.
+/// The `sys/init` response. vault-init unseals with the shares in `keys_base64`, unchanged.
 #[derive(Deserialize)]
 struct Initialised {
     keys_base64: Vec<Hidden>,
@@ -64,7 +64,7 @@ struct Initialised {
 }
 
 impl Takeover<'_> {
-    /// The keys; `None` when vault-init left none.
+    /// Reads and decrypts the keys. Returns `None` if neither object exists.
     ///
     /// # Errors
     /// [`TakeoverError`].
@@ -82,10 +82,10 @@ impl Takeover<'_> {
         };
         let other = |what| TakeoverError::Other { object: KEYS, what };
         let answer: Initialised = serde_json::from_slice(keys.expose())
-            .map_err(|_| other("it does not hold an answer to sys/init"))?;
+            .map_err(|_| other("it does not contain a sys/init response"))?;
         let shares: Vec<Secret> = answer.keys_base64.into_iter().map(secret).collect();
         if shares.is_empty() {
-            return Err(other("it holds no shares, only those of a seal that opens itself"));
+            return Err(other("it contains no unseal keys, only auto-unseal recovery keys"));
         }
         let root_token = secret(answer.root_token);
         if !root_token.same_as(&token) {

@@ -1,6 +1,6 @@
-//! A bucket on fake-gcs-server, and services that speak as Cloud KMS and Cloud DNS are documented to.
+//! Tests the backends against fake-gcs-server, and against fakes of the documented Cloud KMS and Cloud DNS APIs.
 
-#![allow(clippy::unwrap_used)] // A test may end where it does not find what it expects.
+#![allow(clippy::unwrap_used)] // Tests may panic on unexpected results.
 
 #[path = "cloud/bucket.rs"]
 mod bucket;

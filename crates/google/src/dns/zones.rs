@@ -1,4 +1,4 @@
-//! Which zone of a project holds a name.
+//! Finds the managed zone of a project that contains a DNS name.
 
 use std::sync::PoisonError;
 
@@ -9,12 +9,12 @@ use vaultyard_model::{Address, DnsName};
 
 use super::{GoogleDns, encoded};
 
-/// The zone that was found.
+/// The selected zone.
 #[derive(Clone)]
 pub(super) struct Zone {
-    /// The beginning of the path of all that belongs to it.
+    /// The path prefix of the zone's API resources.
     pub(super) path: String,
-    /// Who answers for it; a private one is answered for by the resolvers of its networks alone.
+    /// The authoritative name servers. Empty for a private zone, which only its networks' resolvers serve.
     pub(super) name_servers: Vec<Address>,
 }
 
@@ -38,7 +38,7 @@ struct Managed {
 }
 
 impl GoogleDns {
-    /// The zone, which is looked for once.
+    /// Returns the zone, looking it up on first use.
     pub(super) async fn zone(&self) -> Result<Zone, ZoneError> {
         let known = self.zone.lock().unwrap_or_else(PoisonError::into_inner).clone();
         if let Some(zone) = known {
@@ -69,14 +69,14 @@ impl GoogleDns {
         Ok(zone)
     }
 
-    /// The nearest zone above the name, as resolvers go; of several of one name, which only private ones can be, the one
-    /// whose own name comes first.
+    /// Selects the closest enclosing zone, as resolvers do. Private zones can share a DNS name; the first by zone name
+    /// wins.
     fn choose(&self, mut all: Vec<Managed>) -> Result<Managed, ZoneError> {
         let super::ZoneChoice { project, name, visibility, below } = &self.choice;
         let holds = |zone: &Managed| {
             DnsName::new(zone.dns_name.trim_end_matches('.')).is_ok_and(|it| below.is_in(&it))
         };
-        // Where it says nothing, a zone is public.
+        // A zone without a visibility is public.
         let seen =
             |zone: &Managed| (zone.visibility == "private") == (*visibility == Visibility::Private);
         all.retain(|zone| {
@@ -88,7 +88,7 @@ impl GoogleDns {
         let none = || {
             let which = name.as_ref().map(|name| format!(" {name}")).unwrap_or_default();
             ZoneError::Fatal(format!(
-                "the project {project} has no {visibility} zone{which} that holds {below}: make one, or look at \
+                "the project {project} has no {visibility} zone{which} that contains {below}: create one, or check \
                  spec.dns.provider.googleCloudDns"
             ))
         };

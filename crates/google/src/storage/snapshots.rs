@@ -1,4 +1,4 @@
-//! A bucket as a place for snapshots: sent by resumable uploads, read by ranges.
+//! A Cloud Storage bucket as a snapshot store, using resumable uploads and range reads.
 //! (<https://cloud.google.com/storage/docs/performing-resumable-uploads>)
 
 use async_trait::async_trait;
@@ -13,13 +13,13 @@ use super::{BYTES, GoogleStorage, NEEDS, SEGMENT};
 use crate::checksum::Growing;
 use crate::service::{Body, Call, GoogleResponse};
 
-/// What a resumable upload is answered with that goes on.
+/// The status of a resumable upload that expects more data.
 const GO_ON: u16 = 308;
 
-/// Of each object no more than is read here, so that a page is no large answer.
+/// Requests only the needed fields, to keep pages small.
 const LISTED: &str = "delimiter=%2F&fields=items(name,size),nextPageToken&maxResults=500";
 
-/// A page of what a bucket holds.
+/// A page of a bucket listing.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct Page {
@@ -31,12 +31,12 @@ struct Page {
 #[derive(Deserialize)]
 struct Item {
     name: String,
-    /// A number as a text, as all that may need 64 bits.
+    /// A string, like all 64-bit integers in this API.
     size: String,
 }
 
 impl GoogleStorage {
-    /// Begins a resumable upload: the path that pieces are sent to; `None` when the object is there.
+    /// Starts a resumable upload and returns the path for its chunks, or `None` if the object already exists.
     async fn begin(&self, act: &str, place: &str) -> Result<Option<String>, CustodyError> {
         let path = self.creation_path("resumable", place);
         let body = Body { kind: "application/json", bytes: Zeroizing::new(b"{}".to_vec()) };
@@ -49,12 +49,12 @@ impl GoogleStorage {
         }
         let location = answer.headers.get(header::LOCATION).and_then(|text| text.to_str().ok());
         let location = location.and_then(|text| text.parse::<Uri>().ok());
-        // Asked at the address that is known: nobody else is shown a token.
+        // Use only the path, so that the token is never sent to another host.
         let path = location.and_then(|uri| Some(uri.path_and_query()?.to_string()));
-        path.map(Some).ok_or_else(|| self.service.odd(act, "the answer has no place for an upload"))
+        path.map(Some).ok_or_else(|| self.service.odd(act, "the response has no upload location"))
     }
 
-    /// What was sent of an upload so far must be kept; else it is begun anew.
+    /// Checks that all bytes sent so far were persisted. Otherwise the upload must start again.
     fn demand_persisted(
         &self,
         act: &str,
@@ -66,7 +66,7 @@ impl GoogleStorage {
         if last.is_some_and(|last| last + 1 == sent) {
             return Ok(());
         }
-        Err(CustodyError::Retryable(format!("{act}: only a part of what was sent has arrived")))
+        Err(CustodyError::Retryable(format!("cannot {act}: only part of the uploaded data was stored")))
     }
 
     async fn send(
@@ -79,7 +79,7 @@ impl GoogleStorage {
         let to = (from + bytes.len() as u64).saturating_sub(1);
         let range = [(header::CONTENT_RANGE, format!("bytes {from}-{to}/{whole}"))];
         let body = Some(Body { kind: BYTES, bytes: Zeroizing::new(bytes) });
-        // With the last piece the service makes one object of all, which takes time.
+        // The last chunk finalises the object, which can be slow.
         let method = Method::PUT;
         self.service.call(Call { act, method, path, headers: &range, body, piece: PIECE }).await
     }
@@ -108,7 +108,7 @@ impl SnapshotStore for GoogleStorage {
             let page: Page = self.service.json(&act, &answer)?;
             for Item { name, size } in page.items {
                 let bytes = size.parse();
-                let bytes = bytes.map_err(|_| self.service.odd(&act, "a size is no number"))?;
+                let bytes = bytes.map_err(|_| self.service.odd(&act, "an object size is not a number"))?;
                 if let Some(name) = name.strip_prefix(&folder) {
                     all.push(Stored { name: name.to_owned(), bytes });
                 }
@@ -138,7 +138,7 @@ impl SnapshotStore for GoogleStorage {
             206 => Ok(Some(answer.body.to_vec())),
             404 => self.absent(&place).await.map(|()| None),
             416 => Ok(Some(Vec::new())),
-            200 => Err(self.service.odd(&act, "the answer is more than was asked for")),
+            200 => Err(self.service.odd(&act, "the response ignores the requested range")),
             _ => Err(self.service.refused(&act, &answer, NEEDS)),
         }
     }
@@ -148,7 +148,7 @@ impl SnapshotStore for GoogleStorage {
         let act = format!("create gs://{}/{place}", self.bucket);
         let Some(path) = self.begin(&act, &place).await? else { return Ok(false) };
         let (whole, mut from, mut sum) = (pieces.length(), 0, Growing::default());
-        let unread = |error| CustodyError::Fatal(format!("what is to be sent: {error}"));
+        let unread = |error| CustodyError::Fatal(format!("cannot read the data to upload: {error}"));
         while let Some(piece) = pieces.next().await.map_err(unread)? {
             sum.add(&piece);
             let sent = piece.len() as u64;
@@ -162,7 +162,7 @@ impl SnapshotStore for GoogleStorage {
                 409 => return Err(Self::conflict(&act)),
                 412 => return Ok(false),
                 200..=399 => {
-                    return Err(self.service.odd(&act, "it is done too early or too late"));
+                    return Err(self.service.odd(&act, "the upload did not complete with its last chunk"));
                 }
                 _ => return self.unless_there(&place, &act, &answer).await.map(|()| false),
             }

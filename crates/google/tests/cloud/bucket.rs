@@ -15,7 +15,7 @@ use crate::emulator::Emulator;
 #[tokio::test]
 async fn a_bucket_keeps_the_contract_of_a_key_store() {
     let emulator = Emulator::start().await;
-    // What follows proves nothing on an emulator that lets itself be overwritten.
+    // The contract test is meaningful only if the emulator supports conditional writes.
     assert_eq!(emulator.upload("by-hand", b"first", "&ifGenerationMatch=0").await, 200);
     assert_eq!(emulator.upload("by-hand", b"second", "&ifGenerationMatch=0").await, 412);
     contract::key_store(&emulator.store(BUCKET, "clusters/vault")).await;
@@ -61,7 +61,7 @@ async fn a_store_that_does_not_answer_may_do_so_later() {
     assert!(store.create(&ObjectName::Keys(1), b"{}").await.unwrap_err().is_retryable());
 }
 
-/// A store at a service that answers so.
+/// Returns a store that uses the service at this address.
 fn store_at(at: &Web) -> GoogleStorage {
     let (bucket, prefix) = (Bucket::new(BUCKET).unwrap(), Prefix::new("vault").unwrap());
     GoogleStorage::new(Account::anonymous(), Some(at), bucket, prefix).unwrap()
@@ -79,7 +79,7 @@ async fn what_passes_is_retryable_and_what_lasts_is_fatal() {
     }
 }
 
-/// Whoever may create and not delete is told so of an object that is there, and not that it is.
+/// An account that may create but not delete gets 403 for an existing object, not 412.
 #[tokio::test]
 async fn an_object_that_may_not_be_deleted_exists_when_it_can_be_seen() {
     for there in [true, false] {
@@ -159,7 +159,7 @@ async fn something_else_at_the_address_is_not_taken_for_a_store() {
         store.create(&ObjectName::Keys(1), b"{}").await.map(drop),
     ] {
         let Err(CustodyError::Fatal(text)) = failed else { panic!("{failed:?}") };
-        assert!(text.contains("find out what answers at http://127.0.0.1"), "{text}");
+        assert!(text.contains("check that http://127.0.0.1"), "{text}");
     }
 }
 

@@ -1,4 +1,4 @@
-//! What the tests ask of the emulators: by hand, and as Vaultyard does.
+//! Helpers that access the emulators directly and through Vaultyard's clients.
 
 use std::net::Ipv4Addr;
 
@@ -7,7 +7,7 @@ use vaultyard_emulators::google_kms::{FakeKms, KEY};
 use vaultyard_google::{Account, GoogleKms, GoogleStorage};
 use vaultyard_model::cluster::{Bucket, GoogleKey, Prefix, Web};
 
-/// fake-gcs-server. It ends when this is dropped.
+/// fake-gcs-server. It is killed on drop.
 pub(crate) struct Emulator {
     server: Storage,
     http: reqwest::Client,
@@ -20,7 +20,7 @@ impl Emulator {
         Self { server, http: reqwest::Client::new() }
     }
 
-    /// Puts an object there by hand; the answer's status.
+    /// Uploads an object directly and returns the response status.
     pub(crate) async fn upload(&self, name: &str, bytes: &[u8], condition: &str) -> u16 {
         let url = format!(
             "{}/upload/storage/v1/b/{BUCKET}/o?uploadType=media&name={name}{condition}",
@@ -29,7 +29,7 @@ impl Emulator {
         self.http.post(url).body(bytes.to_vec()).send().await.unwrap().status().as_u16()
     }
 
-    /// A store in this folder of a bucket.
+    /// Returns a store for this prefix in a bucket.
     pub(crate) fn store(&self, bucket: &str, prefix: &str) -> GoogleStorage {
         let at = Web::new(&self.server.url).unwrap();
         let (bucket, prefix) = (Bucket::new(bucket).unwrap(), Prefix::new(prefix).unwrap());
@@ -37,12 +37,12 @@ impl Emulator {
     }
 }
 
-/// The key of a fake, as nobody.
+/// Returns an anonymous client for the fake's key.
 pub(crate) fn key(kms: &FakeKms) -> GoogleKms {
     key_for(kms, Account::anonymous())
 }
 
-/// The key of a fake, as an account.
+/// Returns a client for the fake's key that uses `account`.
 pub(crate) fn key_for(kms: &FakeKms, account: Account) -> GoogleKms {
     let (key, at) = (GoogleKey::new(KEY).unwrap(), Web::new(kms.url()).unwrap());
     GoogleKms::new(account, Some(&at), key).unwrap()

@@ -98,7 +98,7 @@ async fn the_account_of_the_platform_is_shown_and_its_token_kept() {
     assert_eq!(asked.load(Ordering::SeqCst), 1, "a token serves for more than one call");
 
     let Err(CustodyError::Fatal(text)) = key(&kms).unwrap_key(&wrapped, b"c").await else {
-        panic!("nobody may not use the key")
+        panic!("an anonymous client must not be able to use the key")
     };
     assert!(text.contains("cryptoKeyEncrypterDecrypter"), "{text}");
 }

@@ -1,4 +1,4 @@
-//! Cloud DNS, as far as it is documented.
+//! Tests against a fake of the documented Cloud DNS API.
 
 use vaultyard_emulators::google_dns::FakeCloudDns;
 use vaultyard_google::{Account, GoogleDns, ZoneChoice};
@@ -44,5 +44,5 @@ async fn the_nearest_zone_is_taken_and_only_public_ones_can_be_asked() {
     assert_eq!(servers, Ok(Some(Vec::new())));
     let none = zone(&service, "vault.example.org", Visibility::Public).records().await;
     let Err(ZoneError::Fatal(why)) = none else { panic!("{none:?}") };
-    assert!(why.contains("the project p has no public zone that holds vault.example.org"), "{why}");
+    assert!(why.contains("the project p has no public zone that contains vault.example.org"), "{why}");
 }

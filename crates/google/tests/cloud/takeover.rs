@@ -10,7 +10,7 @@ fn answer_to_init(token: &str) -> String {
         .to_string()
 }
 
-/// What vault-init leaves: base64 of what Cloud KMS encrypted, at the top of the bucket.
+/// Writes an object as vault-init does: base64 of a Cloud KMS ciphertext, at the root of the bucket.
 async fn leave(emulator: &Emulator, kms: &FakeKms, object: &str, text: &str) {
     let encrypted = kms.encrypted(text).await;
     assert_eq!(emulator.upload(object, encrypted.as_bytes(), "").await, 200);

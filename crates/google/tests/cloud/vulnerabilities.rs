@@ -1,4 +1,4 @@
-//! Container Analysis, as far as it is documented.
+//! Tests against a fake of the documented Container Analysis API.
 
 use serde_json::{Value, json};
 use vaultyard_emulators::google_container_analysis;
