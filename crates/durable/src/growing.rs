@@ -1,5 +1,5 @@
-//! Files that grow by what others write into them: renamed when they are too large, then opened anew
-//! by who writes. No line is lost, since he writes to the renamed file until he has opened the new one.
+//! Rotates log files that another process writes. A file that is too large is renamed, and the writer then reopens the
+//! path. No line is lost, because the writer keeps using the renamed file until then.
 
 use std::fs::File;
 use std::io::{self, Read};
@@ -7,24 +7,24 @@ use std::path::{Path, PathBuf};
 
 use crate::{absent, remove};
 
-/// When a file is set aside, and how many are kept.
+/// When to rotate a file, and how many rotated files to keep.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Limit {
-    /// Larger files are set aside, in bytes.
+    /// The size above which a file is rotated, in bytes.
     pub bytes: u64,
-    /// How many are kept beside the present one.
+    /// The number of rotated files to keep.
     pub keep: u32,
 }
 
-/// What is kept of a server's audit file.
+/// The rotation limits for a server's audit log.
 pub const AUDIT: Limit = Limit { bytes: 64 << 20, keep: 3 };
 
-/// Sets the file aside when it is too large: `audit.log` is `audit.log.1` then, that is `audit.log.2`
-/// and so on, and the oldest is lost. Says whether who writes must be told to open it anew: also when
-/// he was not told the last time, and still writes to the file that was set aside.
+/// Rotates the file if it is too large: `audit.log` becomes `audit.log.1`, which becomes `audit.log.2` and so on, and
+/// the oldest is dropped. Returns whether the writer must reopen the file, which is also the case if it has not done so
+/// since the last rotation.
 ///
 /// # Errors
-/// The file system's; the writer goes on with the file that he has.
+/// An I/O error. The writer keeps using its current file.
 pub fn set_aside(path: &Path, limit: Limit) -> io::Result<bool> {
     match length(path)? {
         Some(length) if length > limit.bytes => {}
@@ -38,10 +38,10 @@ pub fn set_aside(path: &Path, limit: Limit) -> io::Result<bool> {
     Ok(true)
 }
 
-/// What was written last: the file that was set aside last, and then the present one, which may have only just begun.
+/// Returns a reader over the last rotated file followed by the current one, which may be nearly empty.
 ///
 /// # Errors
-/// The file system's. A file that is not there counts as empty.
+/// An I/O error. A missing file counts as empty.
 pub fn recent(path: &Path) -> io::Result<impl Read + use<>> {
     let open = |path: &Path| -> io::Result<Box<dyn Read>> {
         Ok(match absent(File::open(path))? {
@@ -52,7 +52,7 @@ pub fn recent(path: &Path) -> io::Result<impl Read + use<>> {
     Ok(open(&beside(path, 1))?.chain(open(path)?))
 }
 
-/// How long a file is, in bytes; `None` when there is none.
+/// Returns the size of a file in bytes, or `None` if it does not exist.
 fn length(path: &Path) -> io::Result<Option<u64>> {
     Ok(absent(std::fs::metadata(path))?.map(|file| file.len()))
 }
@@ -94,7 +94,7 @@ mod tests {
         assert!(!set_aside(&path, LIMIT).unwrap());
         fs::write(&path, "aaaa").unwrap();
         assert!(set_aside(&path, LIMIT).unwrap());
-        assert!(set_aside(&path, LIMIT).unwrap(), "nobody has opened a new one");
+        assert!(set_aside(&path, LIMIT).unwrap(), "the writer has not reopened it");
         assert_eq!(fs::read_to_string(beside(&path, 1)).unwrap(), "aaaa");
     }
 }

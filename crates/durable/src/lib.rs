@@ -1,10 +1,8 @@
-//! Small files that survive a kill and a loss of power: each is written as a whole or not at all,
-//! and when a call returns, what it did is on the disk.
+//! Atomic, durable writes of small files. They survive a kill or a power loss, and are on disk when the call returns.
 //!
-//! A file is written under a temporary name beside its place, brought to the disk, and given its
-//! name; then the folder is brought to the disk too, without which the name could be lost again.
-//! A process that is killed before the name is given leaves the temporary file, which
-//! [`is_temporary_of`] knows.
+//! A file is written under a temporary name in the same directory, synced and renamed. The directory is then synced
+//! too, so that the new name is not lost. A process killed before the rename leaves the temporary file behind, which
+//! [`is_temporary_of`] recognises.
 
 use std::fs::{self, DirBuilder, File, Permissions};
 use std::io::{self, ErrorKind, Write};
@@ -18,19 +16,19 @@ mod unnamed;
 
 pub use unnamed::Unnamed;
 
-/// The mode of secrets and everything beside them: for the owner alone.
+/// The owner-only mode for secrets and related files.
 pub const PRIVATE: u32 = 0o600;
-/// The mode of what everybody may read who may look into the folder: certificates.
+/// The mode for files that are not secret, such as certificates.
 pub const PUBLIC: u32 = 0o644;
 
-/// The end of a temporary file's name.
+/// The suffix of temporary files.
 const TEMPORARY: &str = ".new";
 
-/// Makes a folder that only its owner can enter, with those above it, when it is not there. Each is
-/// on the disk before the next one is made: a file is no safer than the way to it.
+/// Creates a directory and any missing parents with mode 0700. Each is synced before the next is created, because a
+/// file is only as durable as its path.
 ///
 /// # Errors
-/// The file system's.
+/// An I/O error.
 pub fn make_private_folder(path: &Path) -> io::Result<()> {
     if path.is_dir() {
         return Ok(());
@@ -45,26 +43,25 @@ pub fn make_private_folder(path: &Path) -> io::Result<()> {
     }
 }
 
-/// Creates a file ([`PRIVATE`]) where none is. `false` when there is one already; it is left as it
-/// is.
+/// Creates a file with mode [`PRIVATE`]. Returns `false`, leaving the file unchanged, if it already exists.
 ///
 /// # Errors
-/// The file system's.
+/// An I/O error.
 pub fn create(path: &Path, bytes: &[u8]) -> io::Result<bool> {
     let mut file = Unnamed::beside(path)?;
     file.write_all(bytes)?;
     file.create()
 }
 
-/// Writes a file with this mode, in place of the one that is there.
+/// Atomically creates or replaces a file with this mode.
 ///
 /// # Errors
-/// The file system's; the old file is then as it was.
+/// An I/O error. The old file is unchanged.
 pub fn replace(path: &Path, bytes: &[u8], mode: u32) -> io::Result<()> {
     replace_together(&[(path, bytes, mode)])
 }
 
-/// The same, unless the file holds these bytes already: then a full disk is in nobody's way.
+/// Like [`replace`], but skips the write if the file already has this content, so that it works on a full disk.
 ///
 /// # Errors
 /// As [`replace`].
@@ -75,11 +72,11 @@ pub fn keep(path: &Path, bytes: &[u8], mode: u32) -> io::Result<()> {
     }
 }
 
-/// Writes files of one folder that belong together, each with its mode. All are complete before the
-/// first gets its name, so that a reader sees old beside new only between the renames.
+/// Replaces related files in one directory, each with its own mode. All are written before the first rename, so a
+/// reader sees a mix of old and new files only between the renames.
 ///
 /// # Errors
-/// The file system's. When one of them cannot be written, all are as they were.
+/// An I/O error. If one file cannot be written, all are unchanged.
 pub fn replace_together(files: &[(&Path, &[u8], u32)]) -> io::Result<()> {
     let staged = files.iter().map(|(path, bytes, mode)| stage(path, bytes, *mode));
     let staged = staged.collect::<io::Result<Vec<_>>>()?;
@@ -89,19 +86,19 @@ pub fn replace_together(files: &[(&Path, &[u8], u32)]) -> io::Result<()> {
     files.first().map_or(Ok(()), |(path, ..)| sync_folder_of(path))
 }
 
-/// Gives a complete file another name in place of whatever has it.
+/// Durably renames a complete file, replacing any file at `to`.
 ///
 /// # Errors
-/// The file system's.
+/// An I/O error.
 pub fn rename(from: &Path, to: &Path) -> io::Result<()> {
     fs::rename(from, to)?;
     sync_folder_of(to)
 }
 
-/// Removes a file; nothing happens when there is none.
+/// Removes a file if it exists.
 ///
 /// # Errors
-/// The file system's.
+/// An I/O error.
 pub fn remove(path: &Path) -> io::Result<()> {
     match absent(fs::remove_file(path))? {
         Some(()) => sync_folder_of(path),
@@ -109,31 +106,31 @@ pub fn remove(path: &Path) -> io::Result<()> {
     }
 }
 
-/// Reads a file; `None` when there is none.
+/// Reads a file. Returns `None` if it does not exist.
 ///
 /// # Errors
-/// The file system's.
+/// An I/O error.
 pub fn read(path: &Path) -> io::Result<Option<Vec<u8>>> {
     absent(fs::read(path))
 }
 
-/// Reads a file; `None` when there is none. A folder that is not there is an error: it was made
-/// before, so what it held is lost, not absent.
+/// Reads a file. Returns `None` if it does not exist, but fails if its directory is missing: the directory was created
+/// earlier, so its contents were lost.
 ///
 /// # Errors
-/// The file system's.
+/// An I/O error.
 pub fn read_from_standing_folder(path: &Path) -> io::Result<Option<Vec<u8>>> {
     let found = read(path)?;
     match path.parent() {
         Some(folder) if found.is_none() && !folder.is_dir() => Err(io::Error::new(
             ErrorKind::NotFound,
-            format!("the folder {} is gone", folder.display()),
+            format!("the directory {} does not exist", folder.display()),
         )),
         _ => Ok(found),
     }
 }
 
-/// Turns "there is no such file" into `None`.
+/// Maps a `NotFound` error to `None`.
 ///
 /// # Errors
 /// Every other error.
@@ -145,14 +142,13 @@ pub fn absent<T>(result: io::Result<T>) -> io::Result<Option<T>> {
     }
 }
 
-/// Whether `name` is that of a temporary file which a killed writer of a file whose name begins
-/// with `of` may have left.
+/// Returns whether `name` is a temporary file for a target whose name starts with `of`.
 pub fn is_temporary_of(of: &str, name: &str) -> bool {
     let inner = name.strip_prefix('.').and_then(|rest| rest.strip_suffix(TEMPORARY));
     inner.is_some_and(|inner| inner.starts_with(of))
 }
 
-/// A complete file on the disk that does not have its name yet. Dropped, it is removed.
+/// Writes and syncs a temporary file, which is removed on drop.
 fn stage(path: &Path, bytes: &[u8], mode: u32) -> io::Result<NamedTempFile> {
     let mut file = temporary(path, mode)?;
     file.write_all(bytes)?;
@@ -160,14 +156,14 @@ fn stage(path: &Path, bytes: &[u8], mode: u32) -> io::Result<NamedTempFile> {
     Ok(file)
 }
 
-/// An empty file beside the place of another one.
+/// Creates an empty temporary file in the directory of `path`.
 fn temporary(path: &Path, mode: u32) -> io::Result<NamedTempFile> {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     let file = tempfile::Builder::new()
         .prefix(&format!(".{name}."))
         .suffix(TEMPORARY)
         .tempfile_in(folder_of(path))?;
-    // Not left to the umask, which may take from it.
+    // Set the mode explicitly, because the umask may clear bits.
     file.as_file().set_permissions(Permissions::from_mode(mode))?;
     Ok(file)
 }

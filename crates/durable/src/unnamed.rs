@@ -1,4 +1,4 @@
-//! A file that is written piece by piece, however large it becomes.
+//! Atomic creation of files that are written incrementally, of any size.
 
 use std::io::{self, ErrorKind, Write};
 use std::path::{Path, PathBuf};
@@ -7,7 +7,7 @@ use tempfile::NamedTempFile;
 
 use crate::{PRIVATE, sync_folder_of, temporary};
 
-/// A file ([`PRIVATE`]) that gets its name when it is complete. Dropped before, it is removed.
+/// A file with mode [`PRIVATE`] that gets its name when it is complete. It is removed if it is dropped earlier.
 #[derive(Debug)]
 pub struct Unnamed {
     file: NamedTempFile,
@@ -15,19 +15,18 @@ pub struct Unnamed {
 }
 
 impl Unnamed {
-    /// An empty one, in the folder of the name that it will have.
+    /// Creates an empty file in the directory of its final `path`.
     ///
     /// # Errors
-    /// The file system's.
+    /// An I/O error.
     pub fn beside(path: &Path) -> io::Result<Self> {
         Ok(Self { file: temporary(path, PRIVATE)?, path: path.to_owned() })
     }
 
-    /// Brings it to the disk and gives it its name, where nothing has that. `false` when something
-    /// does, which is left as it is.
+    /// Syncs the file and gives it its name. Returns `false`, leaving the other file unchanged, if the name is taken.
     ///
     /// # Errors
-    /// The file system's.
+    /// An I/O error.
     pub fn create(self) -> io::Result<bool> {
         self.file.as_file().sync_all()?;
         match self.file.persist_noclobber(&self.path) {
