@@ -1,93 +1,93 @@
-//! What is asked at the control socket of one machine, and answered there.
+//! Requests and responses of a local cluster's control socket.
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-/// Where a document is brought that is to be followed.
+/// The endpoint that applies a new document.
 pub const CHANGE: &str = "/v1/change";
-/// The query that goes with it where no snapshot is wanted before another version.
+/// The query for that endpoint that skips the snapshot before a version change.
 pub const WITHOUT_SNAPSHOT: &str = "without-snapshot";
 
-/// The servers that a document changes, each with `version` or `configuration`, in which it is replaced, or with
-/// `added` or `removed`.
+/// The servers that a document changes, each with the kind of change: `version` or `configuration` (the server is
+/// replaced), `added` or `removed`.
 pub type ChangedServers = BTreeMap<String, String>;
 
-/// Why a document is not followed.
+/// The reason why a document is refused.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Refusal {
-    /// The exit code of the command that brought it.
+    /// The exit code for the command that sent the document.
     pub code: u8,
-    /// What is wrong.
+    /// The error message.
     pub message: String,
-    /// What to do.
+    /// A hint for the user.
     pub hint: Option<String>,
 }
 
-/// Where it is asked which program answers, and by a POST that the one which lies in its place takes over.
+/// The endpoint that describes the running binary. A POST switches to the binary that is now at its path.
 pub const PROGRAM: &str = "/v1/program";
 
-/// Where a step is asked for by which another certificate authority takes the place of the one that is there. The program that
-/// lies in its place takes over then, so that everything in it believes whom it should.
+/// The endpoint that performs a step of a CA rotation. The process then re-executes itself, so that all its components
+/// trust the right CAs.
 pub const AUTHORITY: &str = "/v1/authority";
 
-/// A program that runs a cluster.
+/// The Vaultyard instance that runs a cluster.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Program {
     /// Its version.
     pub version: String,
-    /// When it began. Another one has begun at another time, in the same process too.
+    /// The start time. It distinguishes instances even when they share a process ID.
     pub began: String,
 }
 
-/// Where it is asked how requests were held, in the last so many milliseconds of the query.
+/// The endpoint that reports held requests. The query is the time window in milliseconds.
 pub const WAITS: &str = "/v1/waits";
 
-/// How requests were held.
+/// Statistics about the requests that a proxy held.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Waits {
-    /// How many since the proxy began.
+    /// The number of held requests since the proxy started.
     pub held: u64,
-    /// The longest of the time that was asked about.
+    /// The longest hold within the requested window.
     pub longest_seconds: f64,
 }
 
-/// A name that the DNS server answers for.
+/// A DNS record.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Record {
     /// Its name.
     pub name: String,
-    /// For how many seconds it may be kept.
+    /// The TTL in seconds.
     pub ttl: u32,
-    /// Of which kind.
+    /// The record type.
     #[serde(rename = "type")]
     pub kind: String,
-    /// What it says.
+    /// The record's value.
     pub value: String,
-    /// How it is at a DNS provider; of what Vaultyard answers itself there is nothing to tell.
+    /// The record's state at a DNS provider; `None` if Vaultyard serves it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub published: Option<Published>,
 }
 
-/// A record in somebody else's zone.
+/// The state of a record in an external zone.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Published {
-    /// Who keeps it, as its ownership record says.
+    /// The owner, according to the ownership record.
     pub owner: Option<String>,
-    /// What each server answers.
+    /// The answer of each name server.
     pub servers: Vec<Answered>,
-    /// Why it is not as it should be.
+    /// Why the record is not in the desired state.
     pub error: Option<String>,
 }
 
-/// What a server answers.
+/// The answer of one name server.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Answered {
-    /// Which.
+    /// The name server.
     pub server: String,
     /// The values.
     pub values: Vec<String>,
-    /// Why they are not known.
+    /// The error, if the query failed.
     pub error: Option<String>,
 }

@@ -1,4 +1,4 @@
-//! Records of zones, as `vaultyard dns plan` reads and prints them.
+//! DNS records, as `vaultyard dns plan` reads and prints them.
 
 use serde::{Deserialize, Serialize};
 
@@ -11,41 +11,41 @@ pub struct DnsRecord {
     /// `A`, `AAAA`, `CNAME` or `TXT`.
     #[serde(rename = "type")]
     pub kind: String,
-    /// What they say.
+    /// The values.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub targets: Vec<String>,
-    /// For how many seconds they may be remembered; none: whatever they say.
+    /// The TTL in seconds; `None` accepts any TTL.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ttl: Option<u32>,
-    /// What asks for them, such as `ingress/vault/vault`.
+    /// The resource that requests the records, such as `ingress/vault/vault`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub resource: Option<String>,
 }
 
-/// What is to become of a zone.
+/// The planned changes to a zone.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct DnsPlan {
-    /// Records that come.
+    /// Records to create.
     pub create: Vec<DnsRecord>,
-    /// Records that change, as they are afterwards.
+    /// Records to update, with their new values.
     pub update: Vec<DnsRecord>,
-    /// Records that go.
+    /// Records to delete.
     pub delete: Vec<DnsRecord>,
-    /// Records that are left as they are.
+    /// Records whose changes are withheld.
     pub withheld: Vec<WithheldRecord>,
 }
 
-/// A record that is left as it is.
+/// A record whose change is withheld.
 #[derive(Debug, Serialize)]
 pub struct WithheldRecord {
-    /// Which.
+    /// The record.
     pub record: DnsRecord,
-    /// Why.
+    /// Why the change is withheld.
     pub reason: String,
 }
 
-/// The record that says whose another one is.
+/// The TXT record that identifies the owner of another record.
 #[derive(Debug, Serialize)]
 pub struct OwnershipRecord {
     /// Its name.

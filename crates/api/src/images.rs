@@ -1,4 +1,4 @@
-//! What `vaultyard images` prints.
+//! The JSON output of `vaultyard images`.
 
 use jiff::Timestamp;
 use serde::Serialize;
@@ -7,15 +7,15 @@ use serde::Serialize;
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct MirroredImage {
-    /// Where it is now, by digest.
+    /// The reference of the copy, by digest.
     pub image: String,
-    /// For which machines.
+    /// The copied platforms.
     pub platforms: Vec<String>,
-    /// Signatures, attestations and SBOMs that went with it, by digest.
+    /// The digests of the signatures, attestations and SBOMs that were copied with it.
     pub companions: Vec<String>,
     /// How many bytes were sent.
     pub sent_bytes: u64,
-    /// How many were there already.
+    /// How many bytes the target already had.
     pub present_bytes: u64,
 }
 
@@ -23,10 +23,10 @@ pub struct MirroredImage {
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ListedAdvisories {
-    /// Whose they are.
+    /// The advisory source.
     pub source: String,
-    /// How many.
+    /// The number of advisories.
     pub count: usize,
-    /// Of when they are.
+    /// When they were last updated.
     pub updated: Timestamp,
 }

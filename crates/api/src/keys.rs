@@ -1,53 +1,53 @@
-//! `vaultyard keys verify --output json`, and what a pod says that made a root token.
+//! The output of `vaultyard keys verify --output json`, and of a pod that generates a root token.
 
 use serde::{Deserialize, Serialize};
 
-/// What was found of the keys.
+/// The result of verifying the keys.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct VerifiedKeys {
-    /// Which attempt to initialise made them.
+    /// The initialisation attempt that generated the keys.
     pub attempt: u32,
     /// The intent of that attempt.
     pub intent: String,
-    /// When they were made.
+    /// When they were generated.
     pub created: String,
-    /// How many there are.
+    /// The number of shares.
     pub shares: u8,
-    /// How many of them are enough.
+    /// The key threshold.
     pub threshold: u8,
-    /// Whether they are recovery keys, which unseal nothing.
+    /// Whether they are recovery keys, which cannot unseal a server.
     pub recovery: bool,
-    /// Which rekey made them, if one did.
+    /// The number of the rekey that generated them, if any.
     pub rekey: Option<u32>,
-    /// Where they are kept.
+    /// The key store.
     pub store: String,
-    /// What encrypts them.
+    /// The key encryption.
     pub encryption: String,
-    /// Whether who copies the disk has both the keys and what opens them.
+    /// Whether the key-encryption key is stored with the data, so that a copy of the disk can be decrypted.
     pub key_beside_data: bool,
-    /// Which server they unsealed last.
+    /// The last time that they unsealed a server.
     pub last_unsealed: Option<LastUnsealed>,
-    /// What is wrong with them.
+    /// The problems found.
     pub faults: Vec<String>,
-    /// The snapshot that they were proven with, if that was asked for.
+    /// The snapshot used for the restore test, if one was requested.
     pub proven_by: Option<String>,
 }
 
-/// See [`VerifiedKeys`].
+/// The last use of the keys; see [`VerifiedKeys`].
 #[derive(Serialize)]
 pub struct LastUnsealed {
     /// The server.
     pub server: String,
-    /// When.
+    /// When it was unsealed.
     pub at: String,
 }
 
-/// A root token that was made in a pod.
+/// A root token that was generated in a pod.
 #[derive(Serialize, Deserialize)]
 pub struct MadeRootToken {
     /// The token.
     pub token: String,
-    /// Finds it without being it.
+    /// The token's accessor.
     pub accessor: String,
 }

@@ -1,4 +1,4 @@
-//! The JSON that programs read, typed once for all who write or read it. It is changed only by adding.
+//! Types for Vaultyard's machine-readable JSON, shared by all producers and consumers. Changes must be additive.
 
 mod control;
 mod dns;

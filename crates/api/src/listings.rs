@@ -1,4 +1,4 @@
-//! What `vaultyard certificates` and `vaultyard binaries` list, with `--output json`.
+//! The output of `vaultyard certificates` and `vaultyard binaries` with `--output json`.
 
 use serde::Serialize;
 
@@ -6,27 +6,27 @@ use serde::Serialize;
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ListedCertificate {
-    /// Who has it.
+    /// The component that holds it.
     pub holder: String,
-    /// Whom it names.
+    /// Its subject.
     pub subject: String,
-    /// Who issued it.
+    /// Its issuer.
     pub issuer: String,
     /// Its serial number.
     pub serial: String,
-    /// Until when it is valid.
+    /// Its expiry time.
     pub not_after: String,
-    /// The same in days from now.
+    /// The number of days until it expires.
     pub days_left: i64,
     /// The names and addresses that it is valid for.
     pub sans: Vec<String>,
-    /// Whether a handshake showed this very certificate; none for those that nobody serves.
+    /// Whether a handshake returned this certificate; `None` if it is not a serving certificate.
     pub served: Option<bool>,
-    /// Why no handshake showed one.
+    /// The error, if the handshake failed.
     pub error: Option<String>,
 }
 
-/// A version of a server's program.
+/// One version of a server binary.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ListedBinary {
@@ -36,8 +36,8 @@ pub struct ListedBinary {
     pub version: String,
     /// Whether it can be fetched.
     pub fetchable: bool,
-    /// Where it lies, if it is here.
+    /// Its path, if it has been fetched.
     pub path: Option<String>,
-    /// Whether it is as it was fetched.
+    /// Whether it is unmodified since it was fetched.
     pub intact: Option<bool>,
 }

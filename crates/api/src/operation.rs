@@ -1,65 +1,65 @@
-//! What a person has the unsealers do once: asked for in an annotation of the `VaultCluster`, and told of
-//! in its status.
+//! One-off operations that the unsealers run for a user. An operation is requested in an annotation of the
+//! `VaultCluster`, and reported in its status.
 
 use jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-/// The annotation.
+/// The annotation that holds the request.
 pub const ASKED: &str = "vaultyard.dev/operation";
-/// The field of the status.
+/// The status field that holds the progress.
 pub const FIELD: &str = "operation";
-/// The field of the status with the snapshots that there are.
+/// The status field that lists the snapshots.
 pub const SNAPSHOTS: &str = "snapshots";
 
-/// What was asked longer ago is not begun any more: nobody waits for it. It may stand in an object that was
-/// brought back from a backup.
+/// The age after which a request is ignored, because no client is waiting for it. An old request may come from an
+/// object that was restored from a backup.
 pub const WAITED_FOR: SignedDuration = SignedDuration::from_mins(10);
 
-/// What can be asked for.
+/// A kind of operation.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "do", rename_all = "kebab-case")]
 pub enum Work {
-    /// Take a snapshot of the server that leads.
+    /// Take a snapshot from the leader.
     TakeSnapshot,
-    /// Decrypt one and hold it against its checksums.
+    /// Decrypt a snapshot and verify its checksums.
     VerifySnapshot {
-        /// Which.
+        /// The snapshot's name.
         name: String,
     },
-    /// Restore one into a temporary server.
+    /// Restore a snapshot into a temporary server.
     ProveSnapshot {
-        /// Which.
+        /// The snapshot's name.
         name: String,
     },
-    /// Put one in place of all data.
+    /// Replace all data with a snapshot.
     RestoreSnapshot {
-        /// Which.
+        /// The snapshot's name.
         name: String,
     },
-    /// Make a cluster without data of one that is another cluster's, and whose keys are in the store.
+    /// Restore another cluster's snapshot into an empty cluster. Its keys must be in the key store.
     ImportSnapshot {
-        /// Which.
+        /// The snapshot's name.
         name: String,
     },
-    /// Remove one.
+    /// Delete a snapshot.
     DeleteSnapshot {
-        /// Which.
+        /// The snapshot's name.
         name: String,
     },
-    /// Make new shares.
+    /// Generate new key shares.
     Rekey {
-        /// How many, if not as many as there are.
+        /// The number of shares; `None` keeps the current number.
         shares: Option<u8>,
-        /// How many of them are enough, if not as many as now.
+        /// The key threshold; `None` keeps the current one.
         threshold: Option<u8>,
     },
-    /// Keep the shares once more, encrypted by what the document names.
+    /// Re-encrypt the shares with the document's encryption.
     Rewrap,
 }
 
 impl Work {
-    /// Whether a protected environment does it only during an approved maintenance: it takes away what was there.
+    /// Returns whether this is destructive, so that a protected environment requires an approved maintenance.
     pub fn needs_approval(&self) -> bool {
         matches!(
             self,
@@ -67,7 +67,7 @@ impl Work {
         )
     }
 
-    /// The snapshot that it needs.
+    /// Returns the snapshot that the operation uses.
     pub fn snapshot(&self) -> Option<&str> {
         match self {
             Self::VerifySnapshot { name }
@@ -80,73 +80,73 @@ impl Work {
     }
 }
 
-/// A question.
+/// A request for an operation.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Operation {
-    /// When it was asked, which tells it from others.
+    /// The time of the request, which also identifies it.
     pub asked: Timestamp,
-    /// For what.
+    /// The requested operation.
     #[serde(flatten)]
     pub work: Work,
 }
 
-/// How far one is.
+/// The progress of an operation.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Progress {
-    /// Which.
+    /// The time of the request, which identifies it.
     pub asked: Timestamp,
-    /// How far.
+    /// The phase.
     pub phase: Phase,
-    /// The server whose unsealer does it.
+    /// The server whose unsealer runs it.
     pub server: String,
-    /// What went wrong.
+    /// The error message.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub message: Option<String>,
-    /// What came of it.
+    /// The result.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub result: Option<Value>,
 }
 
-/// How far it can be.
+/// The phase of an operation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Phase {
-    /// Somebody does it.
+    /// An unsealer is running it.
     Running,
-    /// It was not done, or not to its end.
+    /// It did not start, or did not complete.
     Failed,
     /// It is done.
     Succeeded,
 }
 
 impl Progress {
-    /// Whether it is newer than what stands in the status.
+    /// Returns whether this should replace the progress in the status.
     pub fn is_news_after(&self, written: Option<&Self>) -> bool {
         let Some(written) = written else { return true };
         let over = self.phase != Phase::Running && written.phase == Phase::Running;
-        // Who is written as the one that does it stays that one, until it is said to be gone.
+        // The recorded server keeps the operation until another one reports it as failed.
         let by_whom = self.server == written.server || self.phase == Phase::Failed;
         self.asked > written.asked || self.asked == written.asked && over && by_whom
     }
 
-    /// Whether somebody may still be at it.
+    /// Returns whether the operation may still be running.
     pub fn is_under_way(&self, now: Timestamp) -> bool {
         self.phase == Phase::Running && now.duration_since(self.asked) <= WAITED_FOR
     }
 }
 
-/// What is asked for, in this `VaultCluster`. A question that is not understood is none.
+/// Returns the request in a `VaultCluster`. A request that cannot be parsed is ignored.
 pub fn asked(object: &Value) -> Option<Operation> {
     let text = object["metadata"]["annotations"][ASKED].as_str()?;
     serde_json::from_str(text).ok()
 }
 
-/// How far the last one is, as its status says.
+/// Returns the progress of the last operation, from the status.
 pub fn written(object: &Value) -> Option<Progress> {
     serde_json::from_value(object["status"][FIELD].clone()).ok()
 }
 
-/// What the status is given. Fields of the one before do not stay.
+/// Returns the status patch for `progress`. It clears the fields of the previous operation.
 pub fn status(progress: &Progress) -> Value {
     let Progress { asked, phase, server, message, result } = progress;
     json!({FIELD: {
@@ -176,7 +176,7 @@ mod tests {
         assert!(!running.is_news_after(Some(&running)));
         assert!(!running.is_news_after(Some(&done)));
         assert!(!progress(5, Phase::Failed, "vault-2").is_news_after(Some(&done)));
-        // Of two that have begun, the one that was written first does it.
+        // If two unsealers start it, the one that was recorded first runs it.
         let other = progress(5, Phase::Running, "vault-2");
         assert!(!other.is_news_after(Some(&running)));
         assert!(!progress(5, Phase::Succeeded, "vault-2").is_news_after(Some(&running)));

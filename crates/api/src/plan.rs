@@ -3,73 +3,73 @@
 use serde::Serialize;
 use serde_json::Value;
 
-/// What would change on one machine.
+/// The plan for a local cluster.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct LocalPlan {
-    /// From which version to which, if it changes.
+    /// The version change, if any.
     pub version: Option<VersionMove>,
-    /// Whether servers get another configuration.
+    /// Whether the server configuration changes.
     pub configuration: bool,
     /// Whether servers are replaced.
     pub replaces: bool,
-    /// In which order; null where none is replaced, or none runs.
+    /// The replacement order; null if no server is replaced or none is running.
     pub order: Option<Vec<String>>,
-    /// How long it takes as a rule.
+    /// The typical duration.
     pub expected_seconds: Option<u64>,
-    /// How many there are to be.
+    /// The desired number of servers.
     pub servers: u8,
-    /// How many there are now.
+    /// The current number of servers.
     pub servers_before: u8,
-    /// How far what was declared before is, when it is not done.
+    /// The progress of an earlier change that is not complete.
     pub under_way: Option<String>,
-    /// What else a person should know: a release that mends known vulnerabilities.
+    /// Notes for the user, such as a release that fixes known vulnerabilities.
     pub notes: Vec<String>,
 }
 
 /// A change of version.
 #[derive(Serialize)]
 pub struct VersionMove {
-    /// From this one.
+    /// The current version.
     pub from: String,
-    /// To this one.
+    /// The new version.
     pub to: String,
-    /// Whether the old version could lead again.
+    /// Whether the old version could become the leader again.
     pub reversible: bool,
 }
 
-/// Everything that would change, in the order in which it would.
+/// The plan for a cluster on Kubernetes, in the order in which it would be applied.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct KubernetesPlan {
     /// The cluster's name.
     pub cluster: String,
-    /// Where it serves.
+    /// The cluster's namespace.
     pub namespace: String,
-    /// What would change.
+    /// The changed objects.
     pub changes: Vec<Change>,
-    /// How many objects are as they should be.
+    /// The number of unchanged objects.
     pub unchanged: usize,
-    /// What else comes of it.
+    /// The side effects of the changes.
     pub consequences: Vec<Consequence>,
-    /// What is not as it should be, and lets it begin all the same.
+    /// Warnings that do not block the change.
     pub notes: Vec<String>,
-    /// How far the servers have followed what was declared before, when they do not follow all of it.
+    /// The progress of an earlier change that is not complete.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub under_way: Option<String>,
 }
 
-/// What would become of one object.
+/// The planned change to one object.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Change {
-    /// What would be done.
+    /// The action.
     pub action: Action,
     /// `apiVersion`.
     pub api_version: String,
     /// `kind`.
     pub kind: String,
-    /// None for what stands in no namespace.
+    /// The namespace; `None` for a cluster-scoped object.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub namespace: Option<String>,
     /// Its name.
@@ -77,47 +77,47 @@ pub struct Change {
     /// The fields that would change.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub fields: Vec<Field>,
-    /// Why, or why it is not known.
+    /// The reason for the action, or why it is unknown.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
 }
 
-/// What would be done to an object.
+/// An action on an object.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Action {
-    /// There is none.
+    /// The object does not exist yet.
     Create,
-    /// Fields of it change.
+    /// Some of its fields change.
     Update,
-    /// The document does not ask for it any more.
+    /// The document no longer requires it.
     Delete,
-    /// Nobody would tell.
+    /// The API server refused the dry run.
     Unknown,
 }
 
-/// A field that would change. Null stands for one that is not there.
+/// A field that would change. Null means that the field is absent.
 #[derive(Serialize)]
 pub struct Field {
-    /// Where: `.spec.replicas`.
+    /// The field's path, such as `.spec.replicas`.
     pub path: String,
-    /// Its value now.
+    /// The current value.
     pub before: Value,
-    /// Its value then.
+    /// The new value.
     pub after: Value,
 }
 
-/// What comes of changed objects.
+/// A side effect of the changes.
 #[derive(Debug, PartialEq, Eq, Serialize)]
 pub struct Consequence {
-    /// Of what.
+    /// The subject, such as `servers`.
     pub of: String,
-    /// What it is, as a sentence.
+    /// The description.
     pub what: String,
 }
 
 impl Change {
-    /// The same for this reason.
+    /// Sets the reason.
     #[must_use]
     pub fn because(self, reason: impl ToString) -> Self {
         Self { reason: Some(reason.to_string()), ..self }
@@ -125,17 +125,17 @@ impl Change {
 }
 
 impl KubernetesPlan {
-    /// Whether nothing would be done.
+    /// Returns whether there is nothing to do.
     pub fn is_empty(&self) -> bool {
         self.changes.is_empty() && self.under_way.is_none()
     }
 
-    /// Whether servers get another version.
+    /// Returns whether the server version changes.
     pub fn changes_version(&self) -> bool {
         self.consequences.iter().any(|consequence| consequence.of == "snapshot")
     }
 
-    /// How many objects would be changed so.
+    /// Counts the changes with this action.
     pub fn count(&self, action: Action) -> usize {
         self.changes.iter().filter(|change| change.action == action).count()
     }

@@ -15,11 +15,11 @@ pub struct ListedPlugin {
     pub name: String,
     /// Its version.
     pub version: String,
-    /// The checksum of its program.
+    /// The checksum of its binary.
     pub sha256sum: String,
-    /// Whether the document names it.
+    /// Whether the document declares it.
     pub declared: bool,
-    /// Whether the catalog has it; `None` for a seal, which no catalog has.
+    /// Whether it is in the catalog; `None` for a seal plugin, which is never registered.
     pub registered: Option<bool>,
     /// The servers that were started with it.
     pub servers: Vec<String>,
@@ -28,7 +28,7 @@ pub struct ListedPlugin {
 }
 
 impl ListedPlugin {
-    /// All that are declared or registered. `servers` has the files that each server was started with.
+    /// Lists all declared or registered plugins. `servers` has the files that each server was started with.
     pub fn all(
         declared: &[Plugin],
         seen: &Seen,

@@ -1,5 +1,5 @@
-//! What an unsealer tells of its server: `/report`, as JSON. The cluster controller makes the status
-//! of the cluster from the reports of all servers.
+//! The JSON report that an unsealer serves at `/report`. The cluster controller builds the cluster's status from the
+//! reports of all servers.
 
 use std::time::Duration;
 
@@ -19,58 +19,58 @@ mod keepers_told;
 
 pub use keepers_told::KeepersTold;
 
-/// The snapshot that was taken when a change of version asked for one.
+/// The snapshot that was taken for a version change.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AskedSnapshot {
-    /// The question.
+    /// The request that it was taken for.
     pub asked: String,
     /// The name of the snapshot.
     pub name: String,
-    /// When it was begun.
+    /// When it was started.
     pub taken: Timestamp,
 }
 
-/// What one unsealer tells.
+/// The report of one unsealer.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Report {
     /// Its server.
     pub server: String,
-    /// Since when the server's process runs; `None` while none does.
+    /// The start time of the server process; `None` if it is not running.
     pub since: Option<Timestamp>,
-    /// What the server says of itself.
+    /// The server's health, as it reports it.
     pub health: Result<HealthTold, String>,
-    /// What it says of raft.
+    /// The server's Raft state.
     pub raft: Option<RaftTold>,
-    /// Whether its leader has reached it since it was unsealed. Unsealers of before do not tell.
+    /// Whether the leader has contacted it since it was unsealed. Older unsealers omit this.
     #[serde(default = "told_by_nobody")]
     pub reached: bool,
-    /// Room on its volume, in bytes.
+    /// The free space on its volume, in bytes.
     pub free_bytes: Option<u64>,
     /// The last restart by the unsealer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub restart: Option<RestartTold>,
     /// The certificate that it serves.
     pub certificate: Option<CertificateTold>,
-    /// The keepers beside it, each a field of its own.
+    /// The status of the unsealer's reconcilers, one field each.
     #[serde(flatten)]
     pub keepers: KeepersTold,
-    /// The snapshot that was asked for last, once it is taken.
+    /// The most recently requested snapshot, once it is taken.
     #[serde(default)]
     pub snapshot: Option<AskedSnapshot>,
-    /// How far the last operation is that it has begun.
+    /// The progress of the last operation that this unsealer started.
     #[serde(default)]
     pub operation: Option<Progress>,
-    /// The snapshots on its server's volume; unsealers of before do not tell.
+    /// The snapshots on the server's volume. Older unsealers omit this.
     #[serde(default)]
     pub kept_snapshots: Option<Vec<Listed>>,
-    /// What is known of a root token that lives.
+    /// A description of an unrevoked root token, if any.
     pub root_token: Option<String>,
-    /// Whether who copies the disk has both the keys and what opens them.
+    /// Whether the key-encryption key is stored with the data, so that a copy of the disk can be decrypted.
     pub key_beside_data: bool,
-    /// The raft configuration, as the leader tells it.
+    /// The Raft configuration, as the leader reports it.
     pub peers: Option<Vec<PeerTold>>,
-    /// The read through the leader.
+    /// The result of the probe read through the leader.
     pub probe: ProbeTold,
 }
 
@@ -126,29 +126,29 @@ pub struct PeerTold {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum ProbeTold {
-    /// Nobody leads, or it is not known who.
+    /// There is no known leader.
     NotTried,
     /// The secret was read.
     Read {
         /// How long that took.
         micros: u64,
     },
-    /// The leader answered something else.
+    /// The leader returned an unexpected response.
     Answered {
-        /// What.
+        /// The error.
         error: String,
         /// Set for a server error. It is a field and not a variant, so that older controllers can
         /// read the report.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         failing: Option<FailingTold>,
     },
-    /// The leader does not answer.
+    /// The leader does not respond.
     Silent {
-        /// Who that is.
+        /// The leader's name.
         leader: String,
-        /// For how long.
+        /// How long it has not responded.
         lasted_micros: u64,
-        /// How often it was asked.
+        /// The number of failed attempts.
         times: u32,
     },
 }
@@ -171,25 +171,25 @@ pub struct RestartTold {
     pub at: Timestamp,
 }
 
-/// What an unsealer has to tell, as its loops publish it.
+/// The inputs of a report, as the unsealer's loops publish them.
 pub struct Sources<'a> {
     /// Its server.
     pub server: &'a ServerName,
-    /// What was last seen.
+    /// The last observation.
     pub observed: &'a Observed,
-    /// What the keepers beside it report.
+    /// The reports of the unsealer's reconcilers.
     pub keepers: &'a Reports,
-    /// See [`Report`], as all that follow.
+    /// The most recently requested snapshot; see [`Report`].
     pub snapshot: Option<AskedSnapshot>,
-    /// How far an operation is.
+    /// The progress of the last operation.
     pub operation: Option<Progress>,
     /// The snapshots on its server's volume.
     pub kept_snapshots: Option<Vec<Listed>>,
     /// The certificate that was seen in a handshake.
     pub served: Option<&'a CertificateStatus>,
-    /// What is known of a root token that lives.
+    /// A description of an unrevoked root token, if any.
     pub root_token: Option<String>,
-    /// Whether who copies the disk has both the keys and what opens them.
+    /// Whether the key-encryption key is stored with the data, so that a copy of the disk can be decrypted.
     pub key_beside_data: bool,
 }
 
@@ -197,7 +197,7 @@ impl From<Sources<'_>> for Report {
     fn from(sources: Sources<'_>) -> Self {
         let Sources { server, observed, served, root_token, .. } = sources;
         let seen = observed.servers.get(server);
-        let not_seen = || Err("it has not been looked at yet".to_owned());
+        let not_seen = || Err("it has not been checked yet".to_owned());
         Self {
             server: server.to_string(),
             since: seen.and_then(|seen| match &seen.process {
@@ -228,7 +228,7 @@ impl From<Sources<'_>> for Report {
 }
 
 impl Report {
-    /// What was seen of the server; its process is in another pod.
+    /// Returns the observation of the server, whose process is in another pod.
     pub fn seen(&self) -> ServerSeen {
         let health = self.health.as_ref().map(Into::into).map_err(Clone::clone);
         ServerSeen {
@@ -242,7 +242,7 @@ impl Report {
         }
     }
 
-    /// The raft configuration, without strangers.
+    /// Returns the Raft configuration, without peers that are not servers of this cluster.
     pub fn peers(&self, cluster: &ClusterName) -> Option<Vec<Peer>> {
         let peer = |told: &PeerTold| {
             let server = cluster.server_named(&told.server)?;
@@ -251,7 +251,7 @@ impl Report {
         Some(self.peers.as_ref()?.iter().filter_map(peer).collect())
     }
 
-    /// The read through the leader.
+    /// Returns the result of the probe read through the leader.
     pub fn probe(&self, cluster: &ClusterName) -> Probe {
         match &self.probe {
             ProbeTold::NotTried => Probe::NotTried,
@@ -274,7 +274,7 @@ impl Report {
         }
     }
 
-    /// The certificate that the server shows.
+    /// Returns the certificate that the server presents.
     pub fn served(&self) -> Option<CertificateStatus> {
         let CertificateTold { serial, not_after } = self.certificate.clone()?;
         Some(CertificateStatus { serial, not_after })

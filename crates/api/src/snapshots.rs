@@ -3,73 +3,73 @@
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-/// A snapshot, for programs.
+/// An entry in the list of snapshots.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Listed {
     /// Its name.
     pub name: String,
-    /// How long it is.
+    /// Its size in bytes.
     pub bytes: u64,
-    /// What is wrong with it, when it does not even say what it is.
+    /// The error, if its header cannot be read.
     pub fault: Option<String>,
     /// When it was taken.
     pub taken: Option<String>,
-    /// Which server it is of.
+    /// The server that it was taken from.
     pub server: Option<String>,
-    /// Which version.
+    /// That server's version.
     pub version: Option<String>,
-    /// Whether nobody asked for it.
+    /// Whether it was taken on a schedule rather than on request.
     #[serde(default)]
     pub scheduled: bool,
     /// When it was last restored into a temporary server.
     pub proven: Option<String>,
-    /// The bucket that it lies in; nothing of one in the folder.
+    /// The bucket that stores it; `None` if it is in a directory.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub bucket: Option<String>,
 }
 
 impl Listed {
-    /// When it was taken, if it says so.
+    /// Returns when it was taken, if that is known.
     pub fn taken_at(&self) -> Option<Timestamp> {
         self.taken.as_ref()?.parse().ok()
     }
 }
 
-/// What was found of one that was verified, for programs.
+/// The result of verifying a snapshot.
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Found {
     /// Its name.
     pub name: String,
-    /// Which cluster.
+    /// The cluster's name.
     pub cluster: String,
     /// When it was taken.
     pub taken: String,
-    /// Which server it is of.
+    /// The server that it was taken from.
     pub server: String,
-    /// Which version.
+    /// That server's version.
     pub version: String,
-    /// Up to which index of raft.
+    /// The last Raft index that it contains.
     pub index: u64,
-    /// In which term.
+    /// The Raft term of that index.
     pub term: u64,
-    /// Which attempt to initialise made its keys.
+    /// The initialisation attempt that generated its keys.
     pub attempt: u32,
     /// The intent of that attempt.
     pub intent: String,
-    /// Which rekey made the keys, if one did.
+    /// The number of the rekey that generated the keys, if any.
     pub rekey: Option<u32>,
-    /// What was seen when it was restored into a temporary server, if that was asked for.
+    /// The result of the restore test, if one was requested.
     pub restored: Option<Restored>,
 }
 
-/// See [`Found`].
+/// The result of a restore test; see [`Found`].
 #[derive(Serialize, Deserialize)]
 pub struct Restored {
     /// How long it took.
     pub seconds: f64,
-    /// How many secret engines there were.
+    /// The number of secrets engines.
     pub mounts: usize,
     /// The version of the server that it was restored into.
     pub version: String,

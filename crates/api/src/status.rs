@@ -9,7 +9,7 @@ use vaultyard_plan::proposal::Expected;
 use crate::control::Record;
 use crate::snapshots::Listed;
 
-/// How a cluster is; see `vaultyard_model::status::Status`.
+/// The status of a cluster; see `vaultyard_model::status::Status`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Status {
@@ -17,23 +17,23 @@ pub struct Status {
     pub name: String,
     /// `local` or `kubernetes`.
     pub target: String,
-    /// In one word.
+    /// The phase, such as `Ready`.
     pub phase: String,
-    /// Why.
+    /// The reason for the phase.
     pub reason: String,
-    /// Where it is reached.
+    /// The address for clients.
     pub address: String,
     /// The servers, by ordinal.
     pub servers: Vec<Server>,
-    /// What works for them.
+    /// The controllers.
     pub controllers: Vec<Controller>,
-    /// What holds and what does not.
+    /// The conditions.
     pub conditions: Vec<Condition>,
-    /// The snapshots there are, when that is known. Whoever keeps them adds them: the command here, on
-    /// Kubernetes a part of the status of its own.
+    /// The snapshots, if known. For a local cluster the command adds them; on Kubernetes they are a separately written
+    /// part of the status.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub snapshots: Option<Vec<Listed>>,
-    /// The names that are published at a DNS provider; on Kubernetes alone, elsewhere the program is asked for them.
+    /// The records published at a DNS provider. Kubernetes only: a local cluster reports them on its control socket.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub names: Vec<Record>,
 }
@@ -46,9 +46,9 @@ pub struct Server {
     pub name: String,
     /// Its zone, when that is known.
     pub zone: Option<String>,
-    /// Where it is reached.
+    /// Its API address.
     pub address: String,
-    /// What it runs.
+    /// Its version.
     pub version: Option<String>,
     /// Whether it is initialised.
     pub initialized: Option<bool>,
@@ -56,90 +56,90 @@ pub struct Server {
     pub sealed: Option<bool>,
     /// `leader`, `standby` or `none`.
     pub role: String,
-    /// Whether it votes.
+    /// Whether it is a Raft voter.
     pub voter: Option<bool>,
     /// The highest raft index that it has applied.
     pub applied_index: Option<u64>,
-    /// What it serves.
+    /// The certificate that it serves.
     pub certificate: Option<Certificate>,
     /// Its image, on Kubernetes.
     pub image: Option<String>,
-    /// How its process last ended.
+    /// The last termination of its process.
     pub last_end: Option<LastEnd>,
-    /// Why it is not as it should be; empty when it is.
+    /// Why it is unhealthy; empty if it is healthy.
     pub why: Vec<String>,
 }
 
-/// The certificate that a server shows.
+/// The certificate that a server presents.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Certificate {
     /// Its serial number, hexadecimal.
     pub serial: String,
-    /// The end of its validity.
+    /// Its expiry time.
     pub not_after: String,
 }
 
-/// How a server's process last ended, by itself or because of how it lived.
+/// The last termination of a server process, which either exited or was stopped for being unhealthy.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct LastEnd {
-    /// When.
+    /// When it terminated.
     pub at: String,
-    /// In words.
+    /// The reason.
     pub reason: String,
 }
 
-/// A loop that works for the cluster.
+/// A control loop of the cluster.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Controller {
     /// Its name.
     pub name: String,
-    /// Whether its last round succeeded.
+    /// Whether its last reconciliation succeeded.
     pub ready: bool,
-    /// When one last succeeded.
+    /// The time of its last success.
     pub last_success: Option<String>,
-    /// What it last failed with, when that is later.
+    /// Its last error, if that is more recent than the last success.
     pub last_error: Option<String>,
 }
 
 impl Status {
-    /// How far what was declared is, when the servers do not follow all of it yet.
+    /// Returns the `RolledOut` condition if a rollout is in progress.
     pub fn under_way(&self) -> Option<&Condition> {
         let rolled_out = self.conditions.iter().find(|condition| condition.kind == "RolledOut");
         rolled_out.filter(|condition| condition.status != "True")
     }
 
-    /// Why a declared plugin does not run, when waiting will not help.
+    /// Returns why a declared plugin has failed permanently.
     pub fn failed_plugin(&self) -> Option<&str> {
         let found =
             self.conditions.iter().find(|it| it.kind == "PluginsRunning" && it.reason == "Failed");
         found.map(|condition| condition.message.as_str())
     }
 
-    /// In which order its servers are replaced, each of which takes so long.
+    /// Estimates the order and duration of a rollout in which every server takes `each`.
     pub fn expected(&self, each: Duration) -> Expected {
         let servers = self.servers.iter().map(|it| (it.name.as_str(), it.role == "leader"));
         Expected::of(servers, each)
     }
 
-    /// Whether the servers follow it only when a person says so once more.
+    /// Returns whether the rollout is frozen until a user resumes it.
     pub fn is_frozen(&self) -> bool {
         self.under_way().is_some_and(|condition| condition.reason == "Frozen")
     }
 }
 
-/// A condition, as Kubernetes has them.
+/// A Kubernetes-style condition.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Condition {
-    /// Of which kind.
+    /// The condition type.
     #[serde(rename = "type")]
     pub kind: String,
     /// `True` or `False`.
     pub status: String,
-    /// Why.
+    /// A machine-readable reason.
     pub reason: String,
-    /// In a sentence.
+    /// A human-readable message.
     pub message: String,
 }
 

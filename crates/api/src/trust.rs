@@ -1,17 +1,17 @@
-//! What proxies and unsealers tell about certificate authorities, by their fingerprints. It is asked before one is replaced.
+//! The fingerprints of the CAs that a proxy or an unsealer uses. A CA rotation checks them before each step.
 
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-/// Where it is asked.
+/// The endpoint that reports them.
 pub const TRUST: &str = "/trust";
 
-/// Whom a part of a cluster believes, and who vouches for it.
+/// The CAs that a component trusts, and those that issued its certificates.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct Trust {
-    /// Roots, and authorities of clients where clients are asked for a certificate.
+    /// The trusted roots, and the client CAs if the component requests client certificates.
     pub believes: BTreeSet<String>,
-    /// Who issued the certificates that it shows.
+    /// The issuers of the certificates that it presents.
     pub shows: BTreeSet<String>,
 }

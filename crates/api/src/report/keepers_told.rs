@@ -1,4 +1,4 @@
-//! What an unsealer tells of the keepers beside its server: a field of the report for each, by its name there.
+//! The status of an unsealer's reconcilers. Each is a field of the report, keyed by its reported name.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use serde_json::Value;
 use vaultyard_model::port::keeper::{Report, Waiting};
 use vaultyard_plan::keepers::{ALL, Reports, Row};
 
-/// The keepers, by the names in reports.
+/// The status of each reconciler, by its reported name.
 #[derive(Debug, Clone, Default, PartialEq, Serialize)]
 #[serde(transparent)]
 pub struct KeepersTold(BTreeMap<String, KeeperTold>);
@@ -26,13 +26,13 @@ struct KeeperTold {
 }
 
 impl KeepersTold {
-    /// What is told of this one. Unsealers of another version may tell nothing of it: then it has not begun.
+    /// Returns a reconciler's status. One that an unsealer of another version omits counts as not started.
     pub fn of(&self, row: &Row) -> Report {
         self.0.get(row.reported_as).map(Report::from).unwrap_or_default()
     }
 }
 
-/// Fields that are no keeper are those of a later version, and say nothing here.
+/// Ignores fields that are not a reconciler's status, which a newer version may add.
 impl<'de> Deserialize<'de> for KeepersTold {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let all = BTreeMap::<String, Value>::deserialize(deserializer)?.into_iter();
@@ -81,7 +81,7 @@ mod tests {
 
     use super::*;
 
-    /// As unsealers of 6dde5c0 told it.
+    /// Uses the format of unsealers at commit 6dde5c0.
     #[test]
     fn what_another_version_tells_is_read_as_far_as_it_is_known() {
         let keeper = |waiting: Option<&str>| json!({"lastSuccess": null, "waiting": waiting, "stuck": false, "begun": true});
