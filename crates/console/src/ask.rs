@@ -1,10 +1,10 @@
-//! Asks a person before something that cannot be undone.
+//! Confirmation prompts for irreversible actions.
 
 use std::io::{IsTerminal, Write};
 
 use vaultyard_runtime::failure::{Failure, Kind, cannot};
 
-/// Goes on only when the person gives `name`: by `--yes NAME`, or typed `times` times.
+/// Succeeds only if the user gives `name`, either with `--yes NAME` or by typing it `times` times.
 pub fn confirm(what: &str, name: &str, given: Option<&str>, times: u32) -> Result<(), Failure> {
     if let Some(given) = given {
         return if given == name { Ok(()) } else { Err(wrong(name, given)) };
@@ -15,8 +15,8 @@ pub fn confirm(what: &str, name: &str, given: Option<&str>, times: u32) -> Resul
     }
     eprintln!("{what}");
     for time in 1..=times {
-        let again = if time == 1 { "" } else { " once more" };
-        let given = typed(&format!("Type the cluster's name{again} to go on: "))?;
+        let again = if time == 1 { "" } else { " again" };
+        let given = typed(&format!("Type the cluster's name{again} to continue: "))?;
         if given != name {
             return Err(wrong(name, &given));
         }
@@ -24,24 +24,24 @@ pub fn confirm(what: &str, name: &str, given: Option<&str>, times: u32) -> Resul
     Ok(())
 }
 
-/// Goes on only when the person types `yes`.
+/// Succeeds only if the user types `yes`.
 pub fn approve(question: &str) -> Result<(), Failure> {
     if !std::io::stdin().is_terminal() {
         return Err(Failure::text(Kind::Refused, "not confirmed; nothing was changed")
             .hint("confirm on a terminal, or with --yes"));
     }
-    match typed(&format!("{question} Only \"yes\" goes on: "))?.as_str() {
+    match typed(&format!("{question} Type \"yes\" to continue: "))?.as_str() {
         "yes" => Ok(()),
         _ => Err(Failure::text(Kind::Refused, "not confirmed; nothing was changed")),
     }
 }
 
-/// Goes on only when the person also wants no snapshot before another version.
+/// Asks the user to confirm a version change without a snapshot.
 pub fn approve_without_snapshot() -> Result<(), Failure> {
-    approve("Without a snapshot the present data cannot be restored. Continue anyway?")
+    approve("Without a snapshot, the current data cannot be restored. Continue anyway?")
 }
 
-/// What the person types after the question.
+/// Prints the question and returns the user's answer.
 fn typed(question: &str) -> Result<String, Failure> {
     eprint!("{question}");
     std::io::stderr().flush().map_err(cannot("write to", "the terminal"))?;

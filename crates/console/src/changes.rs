@@ -1,4 +1,4 @@
-//! What changed from one status to the next. Pure: the watch and `up` both tell it.
+//! Computes the changes between two statuses, without I/O. Both `status --watch` and `up` report them.
 
 use std::fmt;
 
@@ -6,96 +6,96 @@ use vaultyard_api::{Server, Status};
 
 use crate::status::state;
 
-/// Something that was otherwise at the look before.
+/// A difference from the previous status.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Change {
-    /// `up` does not answer any more.
+    /// `up` stopped responding.
     Gone,
-    /// `up` answers again.
+    /// `up` is responding again.
     Back,
     /// The phase of the cluster.
     Phase(String),
-    /// Another server leads, or none does.
+    /// The leader changed, or there is none.
     Leader {
-        /// Who leads now.
+        /// The new leader.
         now: Option<String>,
-        /// Who led.
+        /// The previous leader.
         before: Option<String>,
     },
-    /// A server stands that did not before.
+    /// A server was added.
     Added {
-        /// Which.
+        /// The server's name.
         server: String,
     },
-    /// A server does not stand any more.
+    /// A server was removed.
     Removed {
-        /// Which.
+        /// The server's name.
         server: String,
     },
-    /// A server's process ended without having been asked to.
+    /// A server's process exited unexpectedly.
     Ended {
-        /// Which.
+        /// The server's name.
         server: String,
-        /// Why.
+        /// The reason.
         reason: String,
     },
-    /// A server came to be in another state.
+    /// A server changed its state.
     State {
-        /// Which.
+        /// The server's name.
         server: String,
-        /// In one word.
+        /// The new state.
         now: &'static str,
-        /// What it was before.
+        /// The previous state.
         before: &'static str,
     },
     /// A server runs another version.
     Version {
-        /// Which.
+        /// The server's name.
         server: String,
         /// The version.
         now: String,
     },
     /// A server got or lost its vote.
     Vote {
-        /// Which.
+        /// The server's name.
         server: String,
         /// Whether it votes now.
         votes: bool,
     },
     /// A server serves another certificate.
     Certificate {
-        /// Which.
+        /// The server's name.
         server: String,
     },
-    /// A controller began to fail, or works again.
+    /// A controller started failing, or recovered.
     Controller {
-        /// Which.
+        /// The controller's name.
         name: String,
-        /// Why it fails; `None`: it works.
+        /// The error; `None` if it recovered.
         error: Option<String>,
     },
     /// A condition appeared or changed.
     Condition {
-        /// Which.
+        /// The condition type.
         kind: String,
-        /// Whether it holds.
+        /// Whether its status is `True`.
         holds: bool,
     },
 }
 
-/// What a change means to a person.
+/// Whether a change is good or bad news.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Tone {
-    /// Things are better than before.
+    /// An improvement.
     Good,
-    /// Something is missing that was there.
+    /// A degradation.
     Bad,
     /// Neither.
     Plain,
 }
 
 impl Change {
-    /// What it means to a person.
+    /// Classifies the change as good, bad or neutral.
     pub fn tone(&self) -> Tone {
         let good = match self {
             Self::Back => true,
@@ -129,37 +129,36 @@ impl Change {
 impl fmt::Display for Change {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Gone => f.write_str("`up` does not answer any more"),
-            Self::Back => f.write_str("`up` answers again"),
+            Self::Gone => f.write_str("`up` stopped responding"),
+            Self::Back => f.write_str("`up` is responding again"),
             Self::Phase(phase) => write!(f, "the cluster is {phase}"),
             Self::Leader { now: Some(now), before: Some(before) } => {
-                write!(f, "{now} leads, after {before}")
+                write!(f, "{now} is the leader (was {before})")
             }
-            Self::Leader { now: Some(now), before: None } => write!(f, "{now} leads"),
+            Self::Leader { now: Some(now), before: None } => write!(f, "{now} is the leader"),
             Self::Leader { now: None, before: Some(before) } => {
-                write!(f, "nobody leads, after {before}")
+                write!(f, "no leader (was {before})")
             }
-            Self::Leader { now: None, before: None } => f.write_str("nobody leads"),
+            Self::Leader { now: None, before: None } => f.write_str("no leader"),
             Self::Added { server } => write!(f, "{server} is added"),
             Self::Removed { server } => write!(f, "{server} is removed"),
-            Self::Ended { server, reason } => write!(f, "the process of {server} ended ({reason})"),
-            Self::State { server, now: "silent", .. } => write!(f, "{server} does not answer"),
-            Self::State { server, now, before: "silent" } => write!(f, "{server} answers: {now}"),
+            Self::Ended { server, reason } => write!(f, "the process of {server} exited ({reason})"),
+            Self::State { server, now: "silent", .. } => write!(f, "{server} is not responding"),
+            Self::State { server, now, before: "silent" } => write!(f, "{server} is responding: {now}"),
             Self::State { server, now, before } => write!(f, "{server}: {before} → {now}"),
             Self::Version { server, now } => write!(f, "{server} runs version {now}"),
-            Self::Vote { server, votes: true } => write!(f, "{server} votes"),
-            Self::Vote { server, votes: false } => write!(f, "{server} is no voter any more"),
+            Self::Vote { server, votes: true } => write!(f, "{server} is a voter"),
+            Self::Vote { server, votes: false } => write!(f, "{server} is no longer a voter"),
             Self::Certificate { server } => write!(f, "{server} serves a new certificate"),
             Self::Controller { name, error: Some(error) } => write!(f, "{name}: {error}"),
-            Self::Controller { name, error: None } => write!(f, "{name} works"),
-            Self::Condition { kind, holds: true } => write!(f, "{kind} holds"),
-            Self::Condition { kind, holds: false } => write!(f, "{kind} does not hold"),
+            Self::Controller { name, error: None } => write!(f, "{name} is ready"),
+            Self::Condition { kind, holds: true } => write!(f, "{kind} is true"),
+            Self::Condition { kind, holds: false } => write!(f, "{kind} is false"),
         }
     }
 }
 
-/// Everything that a person should hear of, in the order of the status: causes first, what they
-/// mean for the cluster last.
+/// Returns the changes worth reporting: causes first, and their effect on the cluster last.
 pub fn between(before: &Status, after: &Status) -> Vec<Change> {
     let mut all = Vec::new();
     for server in &after.servers {
@@ -186,12 +185,12 @@ fn of_name<'a>(status: &'a Status, name: &str) -> Option<&'a Server> {
     status.servers.iter().find(|server| server.name == name)
 }
 
-/// The server that leads.
+/// Returns the leader's name.
 pub fn leader(status: &Status) -> Option<&str> {
     status.servers.iter().find(|server| leads(server)).map(|server| server.name.as_str())
 }
 
-/// Whether this server leads.
+/// Returns whether this server is the leader.
 pub fn leads(server: &Server) -> bool {
     server.role == "leader"
 }
@@ -206,7 +205,7 @@ fn of_server(before: &Server, after: &Server) -> Vec<Change> {
     if was != is {
         all.push(Change::State { server: server(), now: is, before: was });
     }
-    // What a server that does not answer runs or whether it votes is not known, and no change.
+    // The version and vote of an unresponsive server are unknown, which is not a change.
     if let Some(now) = news(before.version.as_ref(), after.version.as_ref()) {
         all.push(Change::Version { server: server(), now: now.clone() });
     }
@@ -220,7 +219,7 @@ fn of_server(before: &Server, after: &Server) -> Vec<Change> {
     all
 }
 
-/// The later of two known values that differ.
+/// Returns the new value if both values are known and differ.
 fn news<'a, T: PartialEq>(before: Option<&T>, after: Option<&'a T>) -> Option<&'a T> {
     after.filter(|after| before.is_some_and(|before| before != *after))
 }
@@ -241,7 +240,7 @@ fn of_controllers(before: &Status, after: &Status) -> Vec<Change> {
         .collect()
 }
 
-/// `Ready` is left out: the phase tells it.
+/// Returns the changed conditions, except `Ready`, which the phase covers.
 fn of_conditions(before: &Status, after: &Status) -> Vec<Change> {
     let find = |status: &Status, kind: &str| {
         status.conditions.iter().find(|it| it.kind == kind).map(|it| it.status == "True")

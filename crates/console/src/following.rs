@@ -1,4 +1,4 @@
-//! A rollout as it is told to whoever waits for it, from one status to the next.
+//! Reports the progress of a rollout from successive statuses.
 
 mod crashes;
 
@@ -12,10 +12,10 @@ pub use self::crashes::Crashes;
 use crate::changes::{Change, between};
 use crate::timeline::Timeline;
 
-/// So long after it was asked for a rollout must have begun. Until then what is told may be of before.
+/// The time within which a requested rollout must start. Until then, a status may predate the request.
 const BEGIN: Duration = Duration::from_secs(10);
 
-/// What was seen of it so far.
+/// The observed progress of a rollout.
 pub struct Following<'a> {
     progress: &'a Progress,
     asked: Instant,
@@ -26,14 +26,13 @@ pub struct Following<'a> {
 }
 
 impl<'a> Following<'a> {
-    /// Of a rollout that is asked for now; `before` is how the cluster was.
+    /// Starts following a rollout that has just been requested. `before` is the previous status.
     pub fn new(progress: &'a Progress, before: Option<Status>) -> Self {
         let (asked, timeline) = (Instant::now(), Timeline::default());
         Self { progress, asked, before, begun: false, timeline, crashes: Crashes::default() }
     }
 
-    /// Takes the next status and tells what happened to servers. Whether it is over, as far as can be
-    /// told by now.
+    /// Records the next status and reports changes to the servers. Returns whether the rollout appears to be complete.
     ///
     /// # Errors
     /// A [`Failure`] when the rollout is frozen, or a server fails at every start.
@@ -43,17 +42,17 @@ impl<'a> Following<'a> {
         let (under_way, frozen) = (now.under_way(), now.is_frozen());
         if let Some(condition) = under_way.filter(|_| frozen && (self.begun || late)) {
             return Err(Failure::text(Kind::Failed, &condition.message)
-                .hint("`vaultyard why` and `vaultyard logs` show more"));
+                .hint("run `vaultyard why` and `vaultyard logs` for details"));
         }
         self.begun |= under_way.is_some() && !frozen;
         let over = under_way.is_none() && (self.begun || late);
         if let Some(why) = now.failed_plugin().filter(|_| over) {
             return Err(Failure::text(Kind::Failed, why).hint(
-                "`vaultyard plugins` shows what runs; declare a version that works, or run `vaultyard rollback`",
+                "run `vaultyard plugins` to see what is running; declare a working version, or run `vaultyard rollback`",
             ));
         }
         if self.begun {
-            // The first server may have gone between the last look before it began and this one.
+            // The first server may have stopped between the last status before the rollout and this one.
             let at = self.asked.elapsed();
             self.before.iter().chain([&now]).for_each(|status| self.timeline.note(status, at));
             let changes = self.before.as_ref().map(|before| between(before, &now));
@@ -69,13 +68,13 @@ impl<'a> Following<'a> {
         self.before.as_ref().map_or("", |status| &status.reason)
     }
 
-    /// When each server went, and for how long; empty when none did.
+    /// Returns when and for how long each server was down.
     pub fn timeline(&self) -> &Timeline {
         &self.timeline
     }
 }
 
-/// Whether it is news of the servers: what else changes meanwhile only follows from it.
+/// Returns whether the change concerns a server. Other changes during a rollout are only consequences.
 fn is_of_a_server(change: &Change) -> bool {
     matches!(
         change,

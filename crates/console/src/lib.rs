@@ -1,4 +1,4 @@
-//! What people see on a terminal: tables, progress, confirmations, a rollout as it happens, and `status --watch`.
+//! Terminal output: tables, progress, confirmations, rollout progress, and `status --watch`.
 
 pub mod ask;
 pub mod changes;
@@ -19,10 +19,10 @@ use comfy_table::{Table, presets};
 pub use progress::progress;
 pub use screen::show;
 
-/// Between two looks at a cluster that is watched.
+/// The poll interval for a watched cluster.
 pub const PAUSE: Duration = Duration::from_millis(250);
 
-/// A table as `kubectl get` prints it: capital headings, no lines.
+/// Formats a table like `kubectl get`: uppercase headings and no borders.
 pub fn table(headings: &[&str], rows: Vec<Vec<String>>) -> String {
     let mut table = Table::new();
     table.load_style(presets::NOTHING).set_header(headings);
@@ -34,7 +34,7 @@ pub fn table(headings: &[&str], rows: Vec<Vec<String>>) -> String {
     table.lines().map(|line| line.trim_end().to_owned() + "\n").collect()
 }
 
-/// A missing value in a table.
+/// Formats a value for a table, or `-` if it is missing.
 pub fn or_dash<T: ToString>(value: Option<T>) -> String {
     value.map_or_else(|| "-".to_owned(), |value| value.to_string())
 }

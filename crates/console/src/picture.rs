@@ -1,4 +1,4 @@
-//! The picture of a cluster: from what was seen to what stands on the screen. Pure.
+//! Renders the live view of a cluster from the watch state, without I/O.
 
 mod around;
 mod server;
@@ -16,20 +16,20 @@ use vaultyard_api::Status;
 use self::servers::Servers;
 use super::seen::WatchState;
 
-/// From this width on, controllers and changes stand side by side.
+/// The minimum width for showing controllers and changes side by side.
 const WIDE: u16 = 70;
-/// More columns than this would only tear apart what belongs together.
+/// The maximum width. A wider layout would separate related items.
 const WIDEST: u16 = 124;
-/// How many lines of changes are worth more than a roomier form of the servers.
+/// The number of lines reserved for changes before the servers get a larger layout.
 const CHANGES: u16 = 3;
 
 /// The whole screen.
 pub(super) struct Picture<'a> {
-    /// What was seen.
+    /// The watch state.
     pub(super) seen: &'a WatchState,
-    /// The present time.
+    /// The current time.
     pub(super) now: Timestamp,
-    /// How it looks.
+    /// The display style.
     pub(super) style: Style,
 }
 
@@ -43,21 +43,21 @@ impl Widget for Picture<'_> {
         let below = rows.left;
         self.cluster(status, rows, buffer);
         if self.seen.silence.is_some() {
-            // It is what was, not what is.
+            // The status is stale.
             buffer.set_style(below, Modifier::DIM);
         }
     }
 }
 
 impl Picture<'_> {
-    /// Everything below the header.
+    /// Renders everything below the header.
     fn cluster(&self, status: &Status, mut rows: Rows, buffer: &mut Buffer) {
         let width = rows.width();
         let notes = around::notes(status, width, self.style);
         let others = 1 + height(&notes) + self.bottom_least(status, width);
         let room = rows.left.height.saturating_sub(others);
         let servers = Servers::fitting(status, self.now, self.style, width, room);
-        // What room is left over goes between the parts, from the top.
+        // Spare rows become gaps between the parts, starting at the top.
         let spare = room.saturating_sub(servers.height());
         let gap = |before: u16| u16::from(spare > before);
 
@@ -86,7 +86,7 @@ impl Picture<'_> {
         }
     }
 
-    /// Controllers and changes, in what room is left.
+    /// Renders the controllers and changes in the remaining space.
     fn bottom(&self, status: &Status, mut rows: Rows, buffer: &mut Buffer) {
         let width = rows.width();
         let changes = |width| around::changes(self.seen, self.now, width, self.style);
@@ -109,18 +109,18 @@ impl Picture<'_> {
     }
 }
 
-/// The columns of the left one of two parts.
+/// Returns the width of the left pane.
 fn left_part(width: u16) -> u16 {
     width * 2 / 5
 }
 
-/// Hands an area out from the top. What does not fit is left out.
+/// Allocates the rows of an area from the top. Content that does not fit is omitted.
 struct Rows {
     left: Rect,
 }
 
 impl Rows {
-    /// The area, with a margin where there is width for one.
+    /// Wraps an area, with a margin if it is wide enough.
     fn within(area: Rect) -> Self {
         let margin = u16::from(area.width >= 60);
         let width = (area.width - 2 * margin).min(WIDEST);
@@ -131,7 +131,7 @@ impl Rows {
         self.left.width
     }
 
-    /// The next rows, or fewer.
+    /// Takes the next `height` rows, or as many as remain.
     fn cut(&mut self, height: u16) -> Rect {
         let height = height.min(self.left.height);
         let cut = Rect { height, ..self.left };
@@ -170,10 +170,10 @@ fn height(lines: &[Line<'_>]) -> u16 {
     u16::try_from(lines.len()).unwrap_or(u16::MAX)
 }
 
-/// How things look. Without colours every difference still shows in words or weight.
+/// The display style. Without colours, every state is still distinguishable by its text or weight.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Style {
-    /// Whether colours are welcome.
+    /// Whether colours are enabled.
     pub(super) colours: bool,
 }
 

@@ -1,5 +1,5 @@
-//! Progress that a person can read, on standard error: one line for each step that is done, and
-//! on a terminal a moving line that says what is waited for and for how long.
+//! Progress output on standard error: one line per completed step and, on a terminal, a spinner with the current step
+//! and its elapsed time.
 
 use std::time::Duration;
 
@@ -7,10 +7,10 @@ use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use vaultyard_runtime::progress::{Progress, Show};
 use vaultyard_runtime::system;
 
-/// How often the moving line moves.
+/// The spinner's tick interval.
 const TICK: Duration = Duration::from_millis(100);
 
-/// Where the progress of a command is shown; nowhere when only failures are to be told.
+/// Returns the progress reporter for a command. It prints nothing if `quiet` is set.
 pub fn progress(quiet: bool) -> Progress {
     match (quiet, system::fancy_terminal()) {
         (true, _) => Progress::quiet(),
@@ -38,13 +38,13 @@ impl Show for Lines {
     fn resume(&self) {}
 }
 
-/// Lines, and a moving one.
+/// A line for each step, and a spinner.
 struct Moving(ProgressBar);
 
 impl Moving {
     fn begin() -> Self {
         let bar = ProgressBar::with_draw_target(None, ProgressDrawTarget::hidden());
-        // The template is a constant; were it wrong, the default look would serve.
+        // The template is a constant. If it were invalid, the default style would do.
         if let Ok(style) = ProgressStyle::with_template("  {spinner} {wide_msg} {elapsed}") {
             bar.set_style(style);
         }

@@ -1,4 +1,4 @@
-//! The terminal: asks, listens to keys and signals, draws, and leaves the terminal as it was.
+//! The event loop of the live view: polls the status, handles keys and signals, draws, and restores the terminal.
 
 use std::process::ExitCode;
 
@@ -16,7 +16,7 @@ use super::PAUSE;
 use super::picture::{Picture, Style};
 use super::seen::WatchState;
 
-/// Shows the picture until the person leaves; `status` asks the cluster.
+/// Shows the live view until the user quits. `status` fetches the cluster's status.
 ///
 /// # Errors
 /// The terminal cannot be used.
@@ -40,8 +40,7 @@ where
             Some(answer) = looks.next() => {
                 seen.note(SystemClock.now(), answer.map_err(|error| error.message().to_owned()));
             }
-            // Anything but a key, for example another size, only means to draw anew. A terminal
-            // that has no keys any more ends with a signal.
+            // Any other event, such as a resize, only causes a redraw. A closed terminal sends a signal.
             Some(Ok(event)) = keys.next() => {
                 if let Some(code) = event.as_key_press_event().and_then(leaves) {
                     return Ok(code);
@@ -52,8 +51,7 @@ where
     }
 }
 
-/// The status, asked for again and again. A stream holds on to a question that is under way, so
-/// that keys do not make it start anew.
+/// Polls the status. A stream keeps the request in flight, so that key presses do not restart it.
 fn looks<F>(status: impl Fn() -> F) -> impl Stream<Item = Result<Status, Failure>>
 where
     F: Future<Output = Result<Status, Failure>>,
@@ -66,7 +64,7 @@ where
     })
 }
 
-/// Whether this key means to leave, and with which exit code.
+/// Returns the exit code if this key quits.
 fn leaves(key: KeyEvent) -> Option<ExitCode> {
     let control = key.modifiers.contains(KeyModifiers::CONTROL);
     match key.code {
@@ -80,7 +78,7 @@ fn interrupted() -> ExitCode {
     ExitCode::from(Kind::Interrupted as u8)
 }
 
-/// The alternate screen, in raw mode. Dropping it, on whichever way, gives the terminal back.
+/// The alternate screen, in raw mode. Dropping it restores the terminal.
 struct Screen {
     terminal: DefaultTerminal,
 }
@@ -90,7 +88,7 @@ impl Screen {
         match ratatui::try_init() {
             Ok(terminal) => Ok(Self { terminal }),
             Err(error) => {
-                // It may have come half way.
+                // The terminal may be partly initialised.
                 ratatui::restore();
                 Err(error)
             }

@@ -1,4 +1,4 @@
-//! What the watch has seen so far. Pure.
+//! The state of `status --watch`. It does no I/O.
 
 use std::collections::VecDeque;
 
@@ -7,22 +7,22 @@ use vaultyard_api::Status;
 
 use crate::changes::{Change, between};
 
-/// More than the tallest terminal shows.
+/// The number of changes to keep: more than the tallest terminal shows.
 const KEPT: usize = 200;
 
-/// Everything that the picture is made of.
+/// The data that the live view is rendered from.
 pub(super) struct WatchState {
     /// When the watch began.
     pub(super) since: Timestamp,
-    /// The last status there was.
+    /// The last status received.
     pub(super) status: Option<Status>,
-    /// Since when, and why, there is no newer one.
+    /// Since when, and why, requests have been failing.
     pub(super) silence: Option<Silence>,
-    /// What changed, the newest first.
+    /// The changes, newest first.
     pub(super) changes: VecDeque<(Timestamp, Change)>,
 }
 
-/// Nobody answers the questions.
+/// A period in which status requests fail.
 pub(super) struct Silence {
     /// When that began.
     pub(super) since: Timestamp,
@@ -31,12 +31,12 @@ pub(super) struct Silence {
 }
 
 impl WatchState {
-    /// The watch begins now.
+    /// Returns the initial state.
     pub(super) fn nothing(since: Timestamp) -> Self {
         Self { since, status: None, silence: None, changes: VecDeque::new() }
     }
 
-    /// Takes in the answer of one look.
+    /// Records the result of one poll.
     pub(super) fn note(&mut self, now: Timestamp, answer: Result<Status, String>) {
         match answer {
             Ok(status) => self.answered(now, status),

@@ -8,13 +8,13 @@ use vaultyard_model::duration::Short;
 
 use super::{or_dash, table};
 
-/// The whole of `vaultyard status`.
+/// Formats the output of `vaultyard status`.
 pub fn show(status: &Status, now: Timestamp) -> String {
     let mut text = format!(
         "{} ({}): {}\n{}\n\nAddress  {}\n",
         status.name, status.target, status.phase, status.reason, status.address
     );
-    // Who hears what keeps it from production hears of its keys, too.
+    // `ProductionReady` already mentions the keys.
     let whole = status.conditions.iter().any(|condition| condition.kind == "ProductionReady");
     let said = |condition: &&Condition| !(whole && condition.kind == "KeyBesideData");
     for condition in status.conditions.iter().filter(said).filter(|condition| is_news(condition)) {
@@ -35,13 +35,13 @@ pub fn show(status: &Status, now: Timestamp) -> String {
         text.push('\n');
     }
     for controller in troubled {
-        let error = controller.last_error.as_deref().unwrap_or("has not begun yet");
+        let error = controller.last_error.as_deref().unwrap_or("has not started yet");
         text.push_str(&format!("{}: {error}\n", controller.name));
     }
     text
 }
 
-/// How old the data is that could be had back, and that is known to come back.
+/// Describes the age of the newest snapshot, and of the newest that passed a restore test.
 fn snapshots(all: &[Listed], now: Timestamp) -> String {
     let Some(newest) = all.iter().filter_map(Listed::taken_at).max() else {
         return "none".to_owned();
@@ -49,12 +49,12 @@ fn snapshots(all: &[Listed], now: Timestamp) -> String {
     let proven = all.iter().filter(|it| it.proven.is_some()).filter_map(Listed::taken_at).max();
     let newest = format!("{} old", age(newest, now));
     match proven {
-        None => format!("{newest}; none is proven"),
-        Some(proven) => format!("{newest}; the newest that is proven {} old", age(proven, now)),
+        None => format!("{newest}; none is restore-tested"),
+        Some(proven) => format!("{newest}; the newest restore-tested one is {} old", age(proven, now)),
     }
 }
 
-/// How long ago something was, in whole seconds.
+/// Formats the time since `at`, in whole seconds.
 pub fn age(at: Timestamp, now: Timestamp) -> String {
     let passed = Duration::try_from(now.duration_since(at)).unwrap_or_default();
     match passed.as_secs() {
@@ -63,7 +63,7 @@ pub fn age(at: Timestamp, now: Timestamp) -> String {
     }
 }
 
-/// A condition that a person should read: a warning that holds, or a good thing that does not.
+/// Returns whether a condition needs attention: a warning that is true, or any other condition that is false.
 fn is_news(condition: &Condition) -> bool {
     let holds = condition.status == "True";
     match condition.kind.as_str() {
@@ -104,7 +104,7 @@ fn servers(servers: &[Server], now: Timestamp) -> String {
     table(&headings, servers.iter().map(row).collect())
 }
 
-/// The state of a server in one word.
+/// Returns the state of a server in one word.
 pub fn state(server: &Server) -> &'static str {
     match (server.initialized, server.sealed) {
         (None, _) | (_, None) => "silent",
@@ -114,7 +114,7 @@ pub fn state(server: &Server) -> &'static str {
     }
 }
 
-/// How long until a moment, or that it is past.
+/// Formats the time until `moment`, or "expired".
 pub fn left(moment: &str, now: Timestamp) -> String {
     let Ok(moment) = moment.parse::<Timestamp>() else { return moment.to_owned() };
     match Duration::try_from(moment.duration_since(now)) {
@@ -123,19 +123,19 @@ pub fn left(moment: &str, now: Timestamp) -> String {
     }
 }
 
-/// The reasons why a server, or every server, is not as it should be.
+/// Formats the reasons why one server, or every server, is unhealthy.
 pub fn why(status: &Status, only: Option<&str>) -> String {
     let mut text = String::new();
     for server in status.servers.iter().filter(|it| only.is_none_or(|only| only == it.name)) {
         if server.why.is_empty() {
-            text.push_str(&format!("{}: as it should be ({})\n", server.name, server.role));
+            text.push_str(&format!("{}: healthy ({})\n", server.name, server.role));
         }
         for reason in &server.why {
             text.push_str(&format!("{}: {reason}\n", server.name));
         }
         if let Some(end) = &server.last_end {
             text.push_str(&format!(
-                "{}: its process last ended at {} ({})\n",
+                "{}: its process last exited at {} ({})\n",
                 server.name, end.at, end.reason
             ));
         }
@@ -170,8 +170,8 @@ mod tests {
         let (old, new) = ("2026-11-30T10:00:00Z", "2026-11-30T11:48:00Z");
         assert_eq!(snapshots(&[], now), "none");
         let unproven = snapshots(&[kept(new, false), kept(old, false)], now);
-        assert_eq!(unproven, "12m0s old; none is proven");
+        assert_eq!(unproven, "12m0s old; none is restore-tested");
         let proven = snapshots(&[kept(old, true), kept(new, false)], now);
-        assert_eq!(proven, "12m0s old; the newest that is proven 2h0m old");
+        assert_eq!(proven, "12m0s old; the newest restore-tested one is 2h0m old");
     }
 }

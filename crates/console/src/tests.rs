@@ -1,4 +1,4 @@
-//! The picture against files, and the list of changes against pairs of statuses.
+//! Golden tests for the live view, and tests for the changes between two statuses.
 
 use std::path::Path;
 
@@ -86,7 +86,7 @@ fn sealed(mut status: Status, index: usize) -> Status {
     status
 }
 
-/// The leader's process ended, and nobody has taken over.
+/// The leader's process exited, and there is no new leader.
 fn leaderless(mut status: Status) -> Status {
     let gone = &mut status.servers[0];
     gone.version = None;
@@ -106,7 +106,7 @@ fn leaderless(mut status: Status) -> Status {
     status
 }
 
-/// What a watch has seen that got these answers, one a second up to now.
+/// Returns the watch state after these responses, one per second up to now.
 fn seen(answers: Vec<Result<Status, String>>) -> WatchState {
     let first = i64::try_from(answers.len()).unwrap();
     let mut seen = WatchState::nothing(before(first));
@@ -123,13 +123,13 @@ fn drawn(seen: &WatchState, width: u16, height: u16) -> Terminal<TestBackend> {
     terminal
 }
 
-/// The picture as lines of text.
+/// Renders the live view as text.
 fn text(seen: &WatchState, width: u16, height: u16) -> String {
     let view = drawn(seen, width, height).backend().to_string();
     view.lines().map(|line| line.trim_matches('"').trim_end().to_owned() + "\n").collect()
 }
 
-/// Compares with the file under `golden/`; writes it anew when `UPDATE_GOLDEN` is set.
+/// Compares with the file under `golden/`. Regenerates it if `UPDATE_GOLDEN` is set.
 fn golden(name: &str, text: &str) {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/golden");
     let path = folder.join(name);
@@ -225,15 +225,15 @@ fn a_leader_that_ends_is_told_in_order() {
     assert_eq!(
         texts(&ready(3, 3), &leaderless(ready(3, 3))),
         [
-            "vault-0 does not answer",
-            "nobody leads, after vault-0",
+            "vault-0 is not responding",
+            "no leader (was vault-0)",
             "proxy: it knows no leader",
             "the cluster is Degraded"
         ]
     );
     assert_eq!(
         texts(&leaderless(ready(3, 3)), &ready(3, 3)),
-        ["vault-0 answers: unsealed", "vault-0 leads", "proxy works", "the cluster is Ready"]
+        ["vault-0 is responding: unsealed", "vault-0 is the leader", "proxy is ready", "the cluster is Ready"]
     );
 }
 
@@ -275,7 +275,7 @@ fn certificate_vote_and_version_are_told_only_when_both_are_known() {
         texts,
         [
             "vault-1 runs version 2.7.3",
-            "vault-1 is no voter any more",
+            "vault-1 is no longer a voter",
             "vault-1 serves a new certificate"
         ]
     );
@@ -297,16 +297,16 @@ fn conditions_are_told_when_they_come_change_and_go() {
     assert_eq!(
         texts,
         [
-            "RootTokenRevoked does not hold",
-            "GeneratedRootToken holds",
-            "KeyBesideData does not hold"
+            "RootTokenRevoked is false",
+            "GeneratedRootToken is true",
+            "KeyBesideData is false"
         ]
     );
 }
 
 #[test]
 fn the_absence_of_up_is_told_once_and_so_is_its_return() {
-    let silent = || Err("nobody there".to_owned());
+    let silent = || Err("connection refused".to_owned());
     let seen = seen(vec![Ok(ready(3, 3)), silent(), silent(), Ok(ready(3, 3)), silent()]);
     let changes: Vec<_> = seen.changes.iter().map(|(_, change)| change.clone()).collect();
     assert_eq!(changes, [Change::Gone, Change::Back, Change::Gone]);

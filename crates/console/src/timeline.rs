@@ -1,4 +1,4 @@
-//! Which server was away when, in a rollout.
+//! Records the downtime of each server during a rollout.
 
 use std::collections::BTreeMap;
 use std::fmt::{self, Display};
@@ -6,26 +6,25 @@ use std::time::Duration;
 
 use vaultyard_api::Status;
 
-/// When each server went and came back.
+/// When each server went down, and for how long.
 #[derive(Default)]
 pub struct Timeline {
     servers: BTreeMap<String, Absences>,
 }
 
-/// The absences of one server, in the time since all began.
+/// The downtime of one server. Times are relative to the start of the rollout.
 #[derive(Default)]
 struct Absences {
-    /// Whether it was there at all. One that is only about to come is not away.
+    /// Whether it has ever served. A server that is still joining is not down.
     came: bool,
-    /// Since when it is away now.
+    /// The start of the current downtime.
     since: Option<Duration>,
-    /// When the longest of those before began, and how long it was. One that is replaced is away for longer
-    /// than one that was late with an answer.
+    /// The start and length of the longest completed downtime. A replacement takes longer than a late response.
     longest: Option<(Duration, Duration)>,
 }
 
 impl Timeline {
-    /// Notes what is seen now, `at` this time since all began.
+    /// Records a status observed `at` this time since the start.
     pub fn note(&mut self, status: &Status, at: Duration) {
         for server in &status.servers {
             let absences = self.servers.entry(server.name.clone()).or_default();
@@ -60,7 +59,7 @@ impl Display for Timeline {
         }
         rows.sort_by_key(|(from, _)| *from);
         let rows = rows.into_iter().map(|(_, row)| row).collect();
-        writeln!(f, "{}", crate::table(&["SERVER", "WENT AFTER", "WAS AWAY FOR"], rows))
+        writeln!(f, "{}", crate::table(&["SERVER", "STOPPED AT", "DOWNTIME"], rows))
     }
 }
 
@@ -126,7 +125,7 @@ pub(crate) mod tests {
             timeline.note(&status(look), Duration::from_millis(500 * at));
         }
         let expected = "\
-SERVER   WENT AFTER  WAS AWAY FOR
+SERVER   STOPPED AT  DOWNTIME
 vault-1  0.5 s       1.0 s
 vault-0  1.5 s       1.0 s
 

@@ -11,12 +11,12 @@ use vaultyard_runtime::failure::{Failure, Kind};
 const STARTS: usize = 3;
 const SPREAD: Duration = Duration::from_secs(25);
 
-/// The failed starts of each server since it last answered.
+/// The failed starts of each server since it last responded.
 #[derive(Default)]
 pub struct Crashes(BTreeMap<String, Vec<Crash>>);
 
 struct Crash {
-    /// When the status says that it happened.
+    /// The time of the crash, according to the status.
     at: String,
     /// When it was first seen here.
     seen: Duration,

@@ -1,4 +1,4 @@
-//! What stands around the servers: header, the clients' way, notes, controllers, changes, footer.
+//! The parts of the live view around the servers: header, request path, notes, controllers, changes and footer.
 
 use jiff::Timestamp;
 use ratatui::style::Modifier;
@@ -12,7 +12,7 @@ use crate::changes::{Change, Tone, leader};
 use crate::seen::WatchState;
 use crate::status::age;
 
-/// The cluster's name, its phase, and the sentence that explains it.
+/// Renders the cluster's name, its phase, and the reason for the phase.
 pub(super) fn header(picture: &Picture<'_>, width: u16) -> Vec<Line<'static>> {
     let Picture { seen, now, style } = picture;
     let columns = usize::from(width);
@@ -20,12 +20,12 @@ pub(super) fn header(picture: &Picture<'_>, width: u16) -> Vec<Line<'static>> {
     let (phase, look, reason) = match (&seen.silence, &seen.status) {
         (Some(silence), _) => {
             let reason = format!("{}; waiting since {}", silence.why, clock(silence.since));
-            ("no answer", style.bad(), reason)
+            ("no response", style.bad(), reason)
         }
         (None, Some(status)) => {
             (status.phase.as_str(), of_phase(&status.phase, *style), status.reason.clone())
         }
-        (None, None) => ("asking", style.warn(), String::new()),
+        (None, None) => ("connecting", style.warn(), String::new()),
     };
     let target = seen.status.as_ref().map_or("", |status| status.target.as_str());
     let right = format!("{target}  {} UTC", clock(*now));
@@ -51,13 +51,13 @@ fn of_phase(phase: &str, style: Style) -> ratatui::style::Style {
     }
 }
 
-/// From the clients over the proxy to the leader.
+/// Renders the request path from the clients through the proxy to the leader.
 pub(super) fn way(status: &Status, columns: u16, style: Style) -> Line<'static> {
     let end = match leader(status) {
         Some(leader) => {
             Span::styled(format!("{LEADER} {leader}"), style.good().add_modifier(Modifier::BOLD))
         }
-        None => Span::styled("nobody leads", style.bad()),
+        None => Span::styled("no leader", style.bad()),
     };
     let host = status.address.trim_start_matches("https://");
     let forms = [
@@ -74,7 +74,7 @@ pub(super) fn way(status: &Status, columns: u16, style: Style) -> Line<'static> 
     Line::from_iter([Span::raw(begin.clone()), Span::raw(*arrow), end])
 }
 
-/// What holds and what does not, apart from `Ready`, which the phase tells.
+/// Renders the conditions, except `Ready`, which the phase covers.
 pub(super) fn notes(status: &Status, width: u16, style: Style) -> Vec<Line<'static>> {
     let columns = usize::from(width).saturating_sub(2);
     let told = status.conditions.iter().filter(|condition| condition.kind != "Ready");
@@ -97,7 +97,7 @@ fn note(condition: &Condition, columns: usize, most: usize, style: Style) -> Vec
         .collect()
 }
 
-/// A line for each controller, and two at most for the error of one that fails.
+/// Renders one line per controller, and up to two more for its error.
 pub(super) fn controllers(
     status: &Status,
     now: Timestamp,
@@ -114,7 +114,7 @@ pub(super) fn controllers(
     lines
 }
 
-/// The controllers that work one behind the other, and a line for each that does not.
+/// Renders the ready controllers side by side, and each failing one on its own line.
 pub(super) fn controllers_together(
     status: &Status,
     now: Timestamp,
@@ -155,7 +155,7 @@ fn of_controller(controller: &Controller, style: Style) -> Span<'static> {
 
 fn last_success(controller: &Controller, now: Timestamp) -> String {
     match succeeded(controller) {
-        Some(at) => format!("well {} ago", age(at, now)),
+        Some(at) => format!("ok {} ago", age(at, now)),
         None if controller.ready => String::new(),
         None => "not ready".to_owned(),
     }
@@ -171,12 +171,12 @@ fn error(controller: &Controller, columns: usize, style: Style) -> Vec<Line<'sta
     lines.map(|line| Line::styled(format!("  {line}"), style.warn())).collect()
 }
 
-/// Above the changes.
+/// Returns the title of the list of changes.
 pub(super) fn changes_title(seen: &WatchState) -> String {
     format!("changes since {} UTC", clock(seen.since))
 }
 
-/// What changed, the newest first.
+/// Renders the changes, newest first.
 pub(super) fn changes(
     seen: &WatchState,
     now: Timestamp,
@@ -199,17 +199,17 @@ pub(super) fn changes(
     seen.changes.iter().map(line).collect()
 }
 
-/// The keys.
+/// Renders the key bindings.
 pub(super) fn footer() -> Line<'static> {
     Line::from_iter([
         Span::styled("q", Modifier::BOLD),
         Span::raw(" or "),
         Span::styled("Ctrl-C", Modifier::BOLD),
-        Span::styled(" leave; the cluster goes on", Modifier::DIM),
+        Span::styled(" to quit; the cluster keeps running", Modifier::DIM),
     ])
 }
 
-/// The time of day, UTC: the one in which servers write their logs.
+/// Formats the time of day in UTC, like the server logs.
 fn clock(at: Timestamp) -> String {
     at.strftime("%H:%M:%S").to_string()
 }

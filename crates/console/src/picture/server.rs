@@ -1,4 +1,4 @@
-//! What is told about one server.
+//! Renders one server.
 
 use jiff::Timestamp;
 use ratatui::style::Modifier;
@@ -11,24 +11,24 @@ use crate::or_dash;
 use crate::picture::Style;
 use crate::status::{left, state};
 
-/// The mark of the leader; it needs no colour.
+/// The leader's marker, which is visible without colours.
 pub(super) const LEADER: &str = "★";
 
-/// From so many columns on, words are written out.
+/// The minimum width for unabbreviated labels.
 const ROOMY: usize = 28;
 
-/// A server, with what it is compared with.
+/// A server and the context needed to render it.
 #[derive(Clone, Copy)]
 pub(super) struct Told<'a> {
     pub(super) server: &'a Server,
-    /// What the leader has applied.
+    /// The leader's applied index.
     pub(super) leader_applied: Option<u64>,
     pub(super) now: Timestamp,
     pub(super) style: Style,
 }
 
 impl Told<'_> {
-    /// Its name, marked when it leads.
+    /// Renders its name, with a marker if it is the leader.
     pub(super) fn name(&self) -> Span<'static> {
         let mark = if leads(self.server) { LEADER } else { " " };
         let name = Span::raw(format!("{mark} {}", self.server.name));
@@ -39,7 +39,7 @@ impl Told<'_> {
         }
     }
 
-    /// The six lines of a roomy card.
+    /// Renders the six lines of a full card.
     pub(super) fn six_lines(&self, columns: usize) -> Vec<Line<'static>> {
         let applied = Span::raw(format!("applied {}", or_dash(self.server.applied_index)));
         let mut lines = vec![
@@ -52,7 +52,7 @@ impl Told<'_> {
         lines
     }
 
-    /// The three lines of a tight card.
+    /// Renders the three lines of a compact card.
     pub(super) fn three_lines(&self, columns: usize) -> Vec<Line<'static>> {
         let certificate = Span::raw(self.certificate());
         let middle = format!("{} {}", self.version().content, self.vote().content);
@@ -65,7 +65,7 @@ impl Told<'_> {
         ]
     }
 
-    /// Above a wide list.
+    /// Returns the headings of a wide list.
     pub(super) fn headings() -> Vec<Span<'static>> {
         let headings = [
             "  server",
@@ -81,7 +81,7 @@ impl Told<'_> {
         headings.map(|heading| Span::styled(heading, Modifier::DIM)).into()
     }
 
-    /// One row of a wide list.
+    /// Renders one row of a wide list.
     pub(super) fn row(&self) -> Vec<Span<'static>> {
         vec![
             self.name(),
@@ -96,12 +96,12 @@ impl Told<'_> {
         ]
     }
 
-    /// The beginning of a narrow list's entry.
+    /// Renders the first line of an entry in a narrow list.
     pub(super) fn short_row(&self) -> Vec<Span<'static>> {
         vec![self.name(), Span::raw(or_dash(self.server.zone.as_ref())), self.role(), self.state()]
     }
 
-    /// The rest of a narrow list's entry.
+    /// Renders the second line of an entry in a narrow list.
     pub(super) fn detail(&self, columns: usize) -> Line<'static> {
         let text = format!(
             "  {} #{} {} {} {}",
@@ -114,7 +114,7 @@ impl Told<'_> {
         Line::styled(clip(&text, columns), Modifier::DIM)
     }
 
-    /// The first reason why it is not as it should be, in at most so many lines.
+    /// Renders the first reason why it is unhealthy, in at most `most` lines.
     pub(super) fn why(&self, columns: usize, most: usize) -> Vec<Line<'static>> {
         let first = self.server.why.first().map_or("", String::as_str);
         let lines = wrap(first, columns, most).into_iter();
@@ -150,11 +150,11 @@ impl Told<'_> {
 
     fn lag(&self) -> Span<'static> {
         match (self.leader_applied, self.server.applied_index) {
-            _ if leads(self.server) => Span::raw("leads"),
+            _ if leads(self.server) => Span::raw("leader"),
             (Some(leader), Some(own)) if own < leader => {
                 Span::styled(format!("{} behind", leader - own), self.style.warn())
             }
-            (Some(_), Some(_)) => Span::raw("level"),
+            (Some(_), Some(_)) => Span::raw("no lag"),
             _ => Span::raw("-"),
         }
     }
@@ -172,7 +172,7 @@ impl Told<'_> {
         Span::raw(format!("{label} {}", self.certificate()))
     }
 
-    /// How long it is valid.
+    /// Returns the time until its certificate expires.
     fn certificate(&self) -> String {
         or_dash(self.server.certificate.as_ref().map(|it| left(&it.not_after, self.now)))
     }

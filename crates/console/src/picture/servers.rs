@@ -1,4 +1,4 @@
-//! The servers, in the roomiest form that fits: zones as columns of cards, or a list.
+//! Renders the servers in the largest layout that fits: a column of cards per zone, or a list.
 
 use jiff::Timestamp;
 use ratatui::buffer::Buffer;
@@ -13,14 +13,14 @@ use super::text::aligned;
 use super::{Rows, Style, height};
 use crate::changes::leads;
 
-/// A card of fewer columns says nothing.
+/// The minimum width of a card.
 const CARD_WIDTH: u16 = 24;
-/// A card of more columns is mostly empty.
+/// The maximum width of a card.
 const WIDEST_CARD: u16 = 40;
-/// A list of fewer columns breaks each server into two lines.
+/// The minimum width of a list with one line per server.
 const LIST_WIDTH: u16 = 74;
 
-/// The servers in one form.
+/// A layout of the servers.
 pub(super) enum Servers<'a> {
     /// Zones as columns, a card for each server.
     Cards { zones: Vec<Zone<'a>>, card: Card },
@@ -34,17 +34,17 @@ pub(super) struct Zone<'a> {
     servers: Vec<Told<'a>>,
 }
 
-/// How much a card tells.
+/// The level of detail of a card.
 #[derive(Clone, Copy)]
 pub(super) enum Card {
     /// Everything.
     Roomy,
-    /// Without the address; the reason takes the place of the index.
+    /// Omits the address, and shows the reason in place of the index.
     Tight,
 }
 
 impl Card {
-    /// With its frame.
+    /// Returns the height, including the border.
     fn height(self) -> u16 {
         match self {
             Self::Roomy => 8,
@@ -61,7 +61,7 @@ impl Card {
 }
 
 impl<'a> Servers<'a> {
-    /// The roomiest form that is no higher than `room`, or else the lowest.
+    /// Returns the largest layout that fits in `room` rows, or else the smallest.
     pub(super) fn fitting(
         status: &'a Status,
         now: Timestamp,
@@ -86,7 +86,7 @@ impl<'a> Servers<'a> {
         lists.find(|list| list.height() <= room).unwrap_or_else(|| Self::List(barest(&told)))
     }
 
-    /// The rows that it takes.
+    /// Returns the height in rows.
     pub(super) fn height(&self) -> u16 {
         match self {
             Self::Cards { zones, card } => {
@@ -136,7 +136,7 @@ impl Zone<'_> {
     }
 }
 
-/// The zones, in the order of their first servers.
+/// Groups the servers by zone, in order of first appearance.
 fn by_zone<'a>(all: &[Told<'a>]) -> Vec<Zone<'a>> {
     let mut zones: Vec<Zone<'a>> = Vec::new();
     for told in all {
@@ -149,7 +149,7 @@ fn by_zone<'a>(all: &[Told<'a>]) -> Vec<Zone<'a>> {
     zones
 }
 
-/// Each server in one or two lines, and so many for the reason why it is not as it should be.
+/// Renders each server in one or two lines, plus up to `reasons` lines for why it is unhealthy.
 fn list(all: &[Told<'_>], width: u16, reasons: usize) -> Vec<Line<'static>> {
     let wide = width >= LIST_WIDTH;
     let columns = usize::from(width);
@@ -173,7 +173,7 @@ fn list(all: &[Told<'_>], width: u16, reasons: usize) -> Vec<Line<'static>> {
     lines
 }
 
-/// Each server in one line.
+/// Renders each server in one line.
 fn barest(all: &[Told<'_>]) -> Vec<Line<'static>> {
     aligned(all.iter().map(Told::short_row).collect())
 }

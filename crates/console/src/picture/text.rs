@@ -1,13 +1,13 @@
-//! Text in a given number of columns.
+//! Fits text into a given number of columns.
 
 use ratatui::text::{Line, Span};
 
-/// The columns that a text takes.
+/// Returns the display width of a text.
 pub(super) fn width(text: &str) -> usize {
     Span::raw(text).width()
 }
 
-/// The text, its end replaced by `…` where it is wider.
+/// Truncates a text with `…` if it is too wide.
 pub(super) fn clip(text: &str, columns: usize) -> String {
     if width(text) <= columns {
         return text.to_owned();
@@ -26,7 +26,7 @@ pub(super) fn clip(text: &str, columns: usize) -> String {
     clipped
 }
 
-/// The text in lines, broken between words; what is more than `most` lines is cut with `…`.
+/// Wraps a text at word boundaries, and truncates it with `…` after `most` lines.
 pub(super) fn wrap(text: &str, columns: usize, most: usize) -> Vec<String> {
     let mut lines: Vec<String> = Vec::new();
     for word in text.split_whitespace() {
@@ -49,7 +49,7 @@ pub(super) fn wrap(text: &str, columns: usize, most: usize) -> Vec<String> {
     lines
 }
 
-/// Two texts at both ends of a line. Where there is not room for both, the left one is cut.
+/// Aligns two texts to the two ends of a line. If they do not fit, truncates the left one.
 pub(super) fn apart(left: Span<'static>, right: Span<'static>, columns: usize) -> Line<'static> {
     let room = columns.saturating_sub(right.width() + 1);
     let left = Span::styled(clip(&left.content, room), left.style);
@@ -57,7 +57,7 @@ pub(super) fn apart(left: Span<'static>, right: Span<'static>, columns: usize) -
     Line::from_iter([left, Span::raw(" ".repeat(between)), right])
 }
 
-/// Rows of cells, each column as wide as its widest cell, two columns apart.
+/// Aligns rows of cells into columns, with a gap of two spaces.
 pub(super) fn aligned(rows: Vec<Vec<Span<'static>>>) -> Vec<Line<'static>> {
     let columns = rows.iter().map(Vec::len).max().unwrap_or(0);
     let widest: Vec<usize> = (0..columns)
