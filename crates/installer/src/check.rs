@@ -1,5 +1,5 @@
-//! Whether `up` could begin: what can be known before anything is written. [`Facts`](facts::Facts) are looked at
-//! (I/O), [`findings`] say what is in the way (pure).
+//! Preflight checks for `up`, which run before anything is written. [`Facts`](facts::Facts) are collected with I/O, and
+//! [`findings`] derives the problems from them.
 
 pub mod facts;
 pub mod finding;
@@ -10,14 +10,14 @@ mod rights;
 use vaultyard_model::Cluster;
 use vaultyard_render::kubernetes::Object;
 
-/// Everything that will stand there.
+/// The desired state.
 pub struct Wanted<'a> {
     /// The cluster.
     pub cluster: &'a Cluster,
-    /// What a person's `up` writes.
+    /// The objects that `up` writes.
     pub installation: &'a [Object],
-    /// What the cluster controller then writes.
+    /// The objects that the cluster controller writes.
     pub workload: &'a [Object],
-    /// Whether objects of others are taken over.
+    /// Whether to adopt objects that have another owner.
     pub adopt: bool,
 }

@@ -1,5 +1,5 @@
-//! Whoever deletes the definition of `VaultCluster` deletes all that are declared with it. Their servers go on, and each is declared
-//! again as it was last followed.
+//! Recreates the `VaultCluster` objects that were deleted with their CRD. Their servers keep running, and each object
+//! is restored from the document that was last in effect.
 
 use serde_json::{Value, json};
 use vaultyard_controllers::declared::STOPPED;
@@ -16,16 +16,16 @@ use vaultyard_target_kubernetes::{Api, Reference};
 
 use crate::install::MANAGER;
 
-/// Declares all clusters of which a document is left, but for the one that these objects are of.
+/// Recreates every cluster whose document still exists, except the one in `own`.
 pub(crate) async fn others(api: &Api, own: &[Object], progress: &Progress) -> Result<(), Failure> {
     let ours = format!("{MANAGED_BY}={VAULTYARD}");
     let maps = match api.list(CONFIG_MAP, None, &[("labelSelector", &ours)]).await {
         Ok(maps) => maps,
         Err(error) => {
-            // Who may not look at other namespaces has made no cluster there.
+            // A user who may not read other namespaces has not created clusters there.
             progress.say(format!(
-                "clusters in other namespaces were not looked for: {error}; if there are some, \
-                 `vaultyard up` with the document of each declares it again"
+                "cannot search other namespaces for clusters: {error}; if there are any, \
+                 run `vaultyard up` with each one's document to recreate its VaultCluster"
             ));
             return Ok(());
         }
@@ -48,15 +48,15 @@ pub(crate) async fn others(api: &Api, own: &[Object], progress: &Progress) -> Re
         let options =
             Options { manager: MANAGER, force: false, dry_run: false, owner: Owner::Anybody };
         match api.apply(&cluster, &document, options).await {
-            Ok(_) => progress.done(format!("{cluster} is declared again, as it was last followed")),
-            // Its namespace may be going; what is brought up here goes on.
-            Err(error) => progress.say(format!("{cluster} is not declared again: {error}")),
+            Ok(_) => progress.done(format!("recreated {cluster} from its last document")),
+            // Its namespace may be terminating. That must not fail this `up`.
+            Err(error) => progress.say(format!("cannot recreate {cluster}: {error}")),
         }
     }
     Ok(())
 }
 
-/// The cluster whose document this is.
+/// Returns the cluster and document stored in a ConfigMap, if any.
 fn left(map: &Value) -> Option<(Names, Value)> {
     let metadata = &map["metadata"];
     let cluster = ClusterName::new(metadata["labels"][INSTANCE].as_str()?).ok()?;

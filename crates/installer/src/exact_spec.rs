@@ -9,7 +9,7 @@ use vaultyard_runtime::failure::{Failure, failed};
 use vaultyard_target_kubernetes::apply::{Applied, Options};
 use vaultyard_target_kubernetes::{Api, Reference};
 
-/// The API server has stored another spec than was applied.
+/// The API server stored a different spec from the one applied.
 #[derive(Debug, thiserror::Error)]
 #[error(
     "cannot apply {object}: afterwards it differs from the document in {}; find the admission \

@@ -1,4 +1,4 @@
-//! A port of this machine that leads to the proxies of a cluster, through the API server.
+//! Forwards a local port to the proxies of a cluster, through the API server.
 
 use std::net::{Ipv4Addr, SocketAddr};
 
@@ -15,7 +15,7 @@ use vaultyard_target_kubernetes::kind::POD;
 use vaultyard_target_kubernetes::port_forward::PodConnection;
 use vaultyard_target_kubernetes::{Api, ApiError, Reason, Reference};
 
-/// The port, and where it leads.
+/// A local port and the cluster that it forwards to.
 pub struct Forward {
     listener: TcpListener,
     address: SocketAddr,
@@ -23,29 +23,29 @@ pub struct Forward {
 }
 
 impl Forward {
-    /// A free port. That a proxy is reached is seen before anybody is told of it.
+    /// Checks that a proxy is reachable, then listens on a free port.
     pub async fn open(to: (Api, Names)) -> Result<Self, Failure> {
         drop(connect(&to).await?);
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))
             .await
-            .map_err(cannot("listen at", "127.0.0.1"))?;
-        let address = listener.local_addr().map_err(cannot("listen at", "127.0.0.1"))?;
+            .map_err(cannot("listen on", "127.0.0.1"))?;
+            let address = listener.local_addr().map_err(cannot("listen on", "127.0.0.1"))?;
         Ok(Self { listener, address, to })
     }
 
-    /// Where it listens.
+    /// Returns the local address.
     pub fn address(&self) -> SocketAddr {
         self.address
     }
 
-    /// Carries every connection to a proxy, until it is dropped.
+    /// Forwards every connection to a proxy, until the future is dropped.
     pub async fn run(&self) -> Failure {
         let mut carried = JoinSet::new();
         loop {
             tokio::select! {
                 accepted = self.listener.accept() => match accepted {
                     Ok((near, _)) => drop(carried.spawn(carry(near, self.to.clone()))),
-                    Err(error) => return cannot("take connections at", "127.0.0.1")(error),
+                    Err(error) => return cannot("accept connections on", "127.0.0.1")(error),
                 },
                 Some(_) = carried.join_next() => {}
             }
@@ -56,7 +56,7 @@ impl Forward {
 async fn carry(mut near: TcpStream, to: (Api, Names)) {
     match connect(&to).await {
         Ok(mut far) => {
-            // What ends a connection is seen by whoever speaks over it.
+            // The client sees connection errors itself.
             let carried = async {
                 near.set_nodelay(true)?;
                 copy_bidirectional(&mut near, &mut far).await
@@ -67,7 +67,7 @@ async fn carry(mut near: TcpStream, to: (Api, Names)) {
     }
 }
 
-/// Why no proxy takes a connection.
+/// An error connecting to a proxy.
 #[derive(Debug, thiserror::Error)]
 pub enum ForwardError {
     /// No proxy pod is ready.
@@ -80,7 +80,7 @@ pub enum ForwardError {
     },
     /// RBAC refuses port forwarding.
     #[error(
-        "you may not connect to the proxies: that takes the rights to get and to create \
+        "cannot connect to the proxies: you need the permissions get and create on \
          pods/portforward in the namespace {namespace}"
     )]
     Forbidden {
@@ -89,7 +89,7 @@ pub enum ForwardError {
     },
 }
 
-/// A connection to the first proxy that takes one.
+/// Connects to the first proxy that accepts.
 async fn connect((api, names): &(Api, Names)) -> Result<PodConnection, Failure> {
     let mut last = None;
     for pod in ready_proxies(api, names).await? {
@@ -103,7 +103,7 @@ async fn connect((api, names): &(Api, Names)) -> Result<PodConnection, Failure> 
     Err(last.map_or_else(none, |error| may_not(error, names)))
 }
 
-/// The API server checks one right after the other, and names only the first that is missing.
+/// Names both permissions in the error, because the API server reports only the first missing one.
 fn may_not(error: ApiError, names: &Names) -> Failure {
     match &error.reason {
         Reason::Forbidden { .. } => {
@@ -113,7 +113,7 @@ fn may_not(error: ApiError, names: &Names) -> Failure {
     }
 }
 
-/// The proxies that take connections.
+/// Returns the ready proxy pods.
 pub async fn ready_proxies(api: &Api, names: &Names) -> Result<Vec<Reference>, Failure> {
     let labels = selector(names, Component::Proxy);
     let labels: Vec<_> = labels.iter().map(|(name, value)| format!("{name}={value}")).collect();

@@ -1,4 +1,4 @@
-//! What a person's `up` writes: rights, controllers, and the `VaultCluster`.
+//! Applies the objects that `up` installs: RBAC rules, controllers, and the `VaultCluster`.
 
 use std::time::Duration;
 
@@ -19,25 +19,25 @@ use vaultyard_target_kubernetes::{Api, ApiError, Reason, Reference};
 
 use crate::{declare_again, exact_spec, prerequisites};
 
-/// How long the API server may take to serve a kind that was just defined.
+/// How long the API server may take to establish a new CRD.
 const DEFINITION_LASTS: Duration = Duration::from_secs(30);
 const PAUSE: Duration = Duration::from_millis(100);
 
-/// The API server does not know our kind yet.
+/// The CRD was not established in time.
 #[derive(Debug, thiserror::Error)]
-#[error("{0} is not served after {DEFINITION_LASTS:?}")]
+#[error("{0} is not established after {DEFINITION_LASTS:?}")]
 struct NotServed(Reference);
 
-/// Everything that is installed, in the order in which it is applied.
+/// Returns the objects to install, in the order in which they are applied.
 pub fn objects(document: &Document, release: &Release) -> Result<Vec<Object>, Failure> {
     let definition: Value = serde_saphyr::from_str(&vaultyard_manifest::crd()).map_err(failed)?;
     let declared: Value = serde_saphyr::from_str(&document.text).map_err(bad_input)?;
     Ok(installation(&document.cluster, release, &definition, &declared))
 }
 
-/// The same without the namespaces that somebody else has made: others live there, whose pods our rules for a namespace would
-/// stop, and it stays when the cluster goes. Who may not look at namespaces was given one. And without what an administrator has
-/// prepared.
+/// Removes the objects that an administrator has prepared, and the namespaces that Vaultyard did not create. Our
+/// namespace rules would block other pods in those, and they must outlive the cluster. A namespace that the user may
+/// not read is assumed to be provided.
 pub async fn beside_others(
     api: &Api,
     names: &Names,
@@ -63,7 +63,7 @@ pub async fn beside_others(
     Ok(all)
 }
 
-/// Applies them. What is as it should be already is left alone.
+/// Applies the objects. Those that are up to date are not changed.
 pub async fn apply(
     api: &Api,
     cluster: &Cluster,
@@ -93,7 +93,7 @@ pub async fn apply(
         }
     }
     progress.done(match (created, changed) {
-        (0, 0) => format!("{} objects are as they should be", objects.len()),
+        (0, 0) => format!("{} objects are up to date", objects.len()),
         (0, changed) => format!("{changed} of {} objects changed", objects.len()),
         (created, 0) => format!("{created} of {} objects created", objects.len()),
         (created, changed) => {
@@ -106,24 +106,24 @@ pub async fn apply(
     Ok(())
 }
 
-/// How this object is applied, only to be told what would happen.
+/// Returns the options for a dry run of this object.
 pub fn dry_run<'a>(object: &Object, cluster: &'a Cluster, adopt: bool) -> Options<'a> {
     let owner = owner(object, cluster, adopt);
     Options { manager: MANAGER, force: adopt, dry_run: true, owner }
 }
 
-/// Whose an object must be that stands in the place of this one.
+/// Returns the owner that an existing object with this name must have.
 pub fn owner<'a>(object: &Object, cluster: &'a Cluster, adopt: bool) -> Owner<'a> {
     match object.kind.as_str() {
         _ if adopt => Owner::Anybody,
-        // Whoever declared it: nobody but us reads this kind.
+        // Any creator is accepted, because only Vaultyard reads this kind.
         KIND => Owner::Anybody,
         _ if object.is_shared() => Owner::Vaultyard,
         _ => Owner::Cluster(cluster.name.as_str()),
     }
 }
 
-/// Writes the labels of this object, and nothing else of it, on the one that stands in its place.
+/// Applies only the labels of `object` to the existing object.
 pub async fn label(
     api: &Api,
     reference: &Reference,
@@ -140,7 +140,7 @@ pub async fn label(
     api.apply(reference, &body, options).await
 }
 
-/// Waits until the API server serves our kind.
+/// Waits until the `VaultCluster` CRD is established.
 async fn defined(api: &Api) -> Result<(), Failure> {
     let definition =
         Reference::find("apiextensions.k8s.io/v1", "CustomResourceDefinition", None, DEFINITION);
@@ -148,7 +148,7 @@ async fn defined(api: &Api) -> Result<(), Failure> {
     let deadline = Instant::now() + DEFINITION_LASTS;
     loop {
         let now = match api.get(&definition).await {
-            // Who may not look at it was told that it is there.
+            // Without permission to read the CRD, assume that an administrator installed it.
             Err(ApiError { reason: Reason::Forbidden { .. }, .. }) => return Ok(()),
             now => now.map_err(failed)?.unwrap_or_default(),
         };

@@ -1,5 +1,5 @@
-//! What a person's `up` does on Kubernetes: it finds out whether it could begin, and writes rights, controllers and the
-//! `VaultCluster`. The controllers do all else.
+//! The client side of `up` on Kubernetes: runs preflight checks, and applies RBAC rules, controllers and the
+//! `VaultCluster`. The controllers do the rest.
 
 pub mod check;
 mod declare_again;

@@ -1,4 +1,4 @@
-//! What `up` would change: [`dry_run`] asks the API server, and [`proposal`] says what follows from its answers.
+//! Computes what `up` would change: [`dry_run`] queries the API server, and [`proposal`] derives the consequences.
 
 pub mod dry_run;
 pub mod proposal;

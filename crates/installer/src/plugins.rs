@@ -1,4 +1,4 @@
-//! What a person's command does about plugins on Kubernetes. The pods fetch them themselves.
+//! Client-side checks and queries for plugins on Kubernetes. The pods fetch the plugins themselves.
 
 use std::collections::BTreeMap;
 
@@ -18,8 +18,8 @@ use vaultyard_target_kubernetes::Api;
 use crate::check::observe::followed;
 use crate::rehearsal::images;
 
-/// Refuses a new plugin whose image does not have the declared program: it would cost a pod. One that cannot be fetched from here
-/// may still be from there.
+/// Refuses a new plugin whose image lacks the declared binary, which would break a pod. A fetch error is only a
+/// warning, because the pods may still be able to fetch the image.
 pub async fn check(api: &Api, new: &Cluster, progress: &Progress) -> Result<(), Failure> {
     if new.servers.plugins.is_empty() {
         return Ok(());
@@ -29,7 +29,7 @@ pub async fn check(api: &Api, new: &Cluster, progress: &Progress) -> Result<(), 
         match plugins::check(plugin, progress).await {
             Err(why) if why.kind() != Kind::BadInput => {
                 progress
-                    .say(format!("Note: {}; the pods try it with their own login", why.message()));
+                    .say(format!("Note: {}; the pods will try with their own registry credentials", why.message()));
             }
             checked => checked?,
         }
@@ -37,7 +37,7 @@ pub async fn check(api: &Api, new: &Cluster, progress: &Progress) -> Result<(), 
     Ok(())
 }
 
-/// What is applied first, where the servers that run must get the plugins of this document before they get its version.
+/// Returns the document and release to apply first if the running servers need the plugins before the new version.
 pub async fn first(
     api: &Api,
     new: &Document,
@@ -54,7 +54,7 @@ pub async fn first(
     Ok(Some((first, Release { server, ..release.clone() })))
 }
 
-/// The files of the plugins that each server was started with.
+/// Returns the plugin files that each server was started with.
 pub async fn of_servers(
     api: &Api,
     names: &Names,
@@ -64,6 +64,6 @@ pub async fn of_servers(
         let files = pod["metadata"]["annotations"][PLUGINS].as_str()?.split(',');
         Some((pod["metadata"]["name"].as_str()?.to_owned(), files.map(str::to_owned).collect()))
     };
-    // One that still fetches them is pending.
+    // A pod that is still fetching them is pending.
     Ok(pods.iter().filter(|pod| pod["status"]["phase"] == "Running").filter_map(files).collect())
 }

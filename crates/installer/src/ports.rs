@@ -1,5 +1,5 @@
-//! At which ports this Kubernetes answers pods: [`observe`] asks for them, [`of_api_server`] and [`of_resolver`] read what
-//! it says.
+//! Discovers the ports of the API server and the cluster DNS. [`observe`] queries the endpoints, and [`of_api_server`]
+//! and [`of_resolver`] parse them.
 
 use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
@@ -12,17 +12,17 @@ use vaultyard_runtime::progress::Progress;
 use vaultyard_target_kubernetes::kind::{DEPLOYMENT, ENDPOINT_SLICE, SERVICE};
 use vaultyard_target_kubernetes::{Api, ApiError, Reason, Reference};
 
-/// Where the Service of the API server has its endpoints, and by which label.
+/// The namespace and label of the API server's endpoints.
 const API_SERVER: (&str, &str) = ("default", "kubernetes.io/service-name=kubernetes");
-/// The same of the Service for names. Endpoints carry the labels of their Service, and whatever it is called it has this
-/// one, since the first resolver of Kubernetes; that of OpenShift stands in a namespace of its own.
+/// The namespaces and labels of the DNS endpoints. Endpoints inherit the labels of their Service, and DNS Services keep
+/// the `kube-dns` label whatever their name. OpenShift uses its own namespace.
 const RESOLVERS: [(&str, &str); 2] = [
     ("kube-system", "k8s-app=kube-dns"),
     ("openshift-dns", "kubernetes.io/service-name=dns-default"),
 ];
 
-/// What is seen, and what the cluster controller was told before: a resolver that is away at this moment has no
-/// endpoints, and who may not look at them closes no port to those who work.
+/// Returns the observed ports and those already configured on the cluster controller. A resolver that is down has no
+/// endpoints, and a user who may not read them must not close ports that are in use.
 async fn observe(api: &Api, cluster: &Cluster) -> Result<Ports, Failure> {
     let (names, slices) = (Names::of(cluster), list(api, API_SERVER).await?);
     let mut seen = Ports { api_server: of_api_server(&slices), ..Ports::default() };
@@ -39,7 +39,7 @@ async fn observe(api: &Api, cluster: &Cluster) -> Result<Ports, Failure> {
     Ok(told(&controller.unwrap_or_default()).and(seen))
 }
 
-/// The release, with the ports of the Kubernetes that it is to run on.
+/// Returns the release with the ports of the target Kubernetes cluster.
 pub async fn placed(
     api: &Api,
     cluster: &Cluster,
@@ -61,7 +61,7 @@ async fn list(api: &Api, (namespace, label): (&str, &str)) -> Result<Vec<Value>,
     Ok(seen_at_all(slices)?.unwrap_or_default())
 }
 
-/// `None` of what may not be looked at or is not there.
+/// Maps a forbidden request, or a missing namespace, to `None`.
 fn seen_at_all<T>(answer: Result<T, ApiError>) -> Result<Option<T>, Failure> {
     match answer {
         Ok(answer) => Ok(Some(answer)),
@@ -76,7 +76,7 @@ fn of_api_server(slices: &[Value]) -> BTreeSet<u16> {
     ports(slices).filter_map(number).collect()
 }
 
-/// The addresses of a Service and of its endpoints; none unless both are known.
+/// Returns the addresses of a Service and of its endpoints, or none unless both are known.
 fn addresses(service: &Value, slices: &[Value]) -> BTreeSet<SocketAddr> {
     let at = |ips: &Value, ports: &Value| -> Vec<SocketAddr> {
         let ips = items(ips).filter_map(|it| it.as_str()?.parse::<IpAddr>().ok());
@@ -95,7 +95,7 @@ fn addresses(service: &Value, slices: &[Value]) -> BTreeSet<SocketAddr> {
     }
 }
 
-/// Beside names, resolvers answer who collects metrics.
+/// Returns a resolver's DNS ports, without its metrics port.
 fn of_resolver(slices: &[Value]) -> BTreeSet<u16> {
     let names = |port: &&Value| !port["name"].as_str().is_some_and(|name| name.contains("metrics"));
     ports(slices).filter(names).filter_map(number).collect()
@@ -113,12 +113,12 @@ fn number(port: &Value) -> Option<u16> {
     port["port"].as_u64()?.try_into().ok()
 }
 
-/// What a Deployment of the cluster controller tells it.
+/// Returns the ports configured in the cluster controller's Deployment.
 fn told(controller: &Value) -> Ports {
     Ports::read(|name| variable(controller, name))
 }
 
-/// The value that a Deployment gives to a variable of the environment.
+/// Returns the value of an environment variable in a Deployment.
 pub(crate) fn variable(deployment: &Value, name: &str) -> Option<String> {
     let containers = &deployment["spec"]["template"]["spec"]["containers"];
     let mut variables = items(containers).flat_map(|it| items(&it["env"]));

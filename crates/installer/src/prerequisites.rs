@@ -1,5 +1,5 @@
-//! What stands in no namespace takes the rights of an administrator of Kubernetes. Where he has applied it (`render --definition` and
-//! `render --prerequisites kubernetes`), rights in the namespaces of a cluster are enough for all else.
+//! Cluster-scoped objects require a cluster administrator. Once one has applied them (`render --definition` and
+//! `render --prerequisites kubernetes`), permissions in the cluster's namespaces are enough for everything else.
 
 use serde_json::json;
 use vaultyard_render::kubernetes::Names;
@@ -10,7 +10,7 @@ use vaultyard_target_kubernetes::apply::{Options, Owner};
 use vaultyard_target_kubernetes::kind::{STATEFUL_SET, VAULT_CLUSTER};
 use vaultyard_target_kubernetes::{Api, Reference};
 
-/// Whether that is so for this cluster. Who may not look at such objects sees it by what they do.
+/// Returns whether an administrator has applied them. The user may not read them, so this tests their effects.
 pub(crate) async fn by_an_administrator(api: &Api, names: &Names) -> Result<bool, Failure> {
     let definition =
         Reference::find("apiextensions.k8s.io/v1", "CustomResourceDefinition", None, DEFINITION);
@@ -22,7 +22,7 @@ pub(crate) async fn by_an_administrator(api: &Api, names: &Names) -> Result<bool
     Ok(api.get(&cluster).await.is_ok() && is_guarded(api, names).await)
 }
 
-/// Whether the admission policy refuses servers that are none of ours. Nothing is written.
+/// Returns whether the admission policy refuses a foreign StatefulSet in a dry run.
 async fn is_guarded(api: &Api, names: &Names) -> bool {
     let (name, namespace) = (names.stateful_set(), names.namespace());
     let set = Reference::within(STATEFUL_SET, namespace, name);
@@ -31,7 +31,7 @@ async fn is_guarded(api: &Api, names: &Names) -> bool {
         "metadata": {"name": name, "namespace": namespace},
         "spec": {"template": {"spec": {"containers": [{"name": "trial", "image": "trial"}]}}},
     });
-    // Where it exists these are immutable, and the API server says so before it asks any policy.
+    // These fields are immutable, and the API server would reject a change before evaluating any policy.
     if matches!(api.get(&set).await, Ok(None)) {
         let (spec, labels) = (&mut strange["spec"], json!({"trial": "of-the-policy"}));
         spec["serviceName"] = "trial".into();

@@ -1,4 +1,4 @@
-//! A protected environment of a pipeline, seen from outside: commands refuse what its controllers would, before anything is written.
+//! Client-side checks for a protected environment: commands refuse what its controllers would, before writing anything.
 
 use std::time::Duration;
 
@@ -16,7 +16,7 @@ use vaultyard_target_kubernetes::cluster::ClusterObject;
 use crate::check::observe::seen;
 use crate::install::MANAGER;
 
-/// How long the controller is given to accept a permit. One of an earlier Vaultyard never does.
+/// How long to wait for the controller to accept a permit. An older controller never does.
 const ACCEPTED: Duration = Duration::from_secs(15);
 const PAUSE: Duration = Duration::from_millis(100);
 
@@ -24,9 +24,9 @@ async fn object(api: &Api, names: &Names) -> Result<Option<Value>, Failure> {
     Ok(seen(ClusterObject::new(api.clone(), names).read().await)?.flatten())
 }
 
-/// Refuses what takes an approved maintenance.
+/// Refuses an action that requires an approved maintenance.
 pub async fn by_hand(api: &Api, names: &Names) -> Result<(), Failure> {
-    // Who may not read it is left to the controllers.
+    // If the user may not read the document, the controllers enforce this.
     if seen(declared::followed(api, names).await)?.is_none() {
         return Ok(());
     }
@@ -34,18 +34,18 @@ pub async fn by_hand(api: &Api, names: &Names) -> Result<(), Failure> {
     Allowed::of(kept(api, names).await?, &object, SystemClock.now()).by_hand()
 }
 
-/// Refuses another document or other images than those of the release.
+/// Refuses a document or images that differ from those of the release.
 pub async fn change(api: &Api, wanted: &Cluster, images: &Release) -> Result<(), Failure> {
     let names = &Names::of(wanted);
     let Some(Some(followed)) = seen(declared::followed(api, names).await)? else { return Ok(()) };
     let object = object(api, names).await?.unwrap_or_default();
     let allowed = Allowed::of(kept(api, names).await?, &object, SystemClock.now());
     allowed.document(Some(&followed.cluster), wanted)?;
-    // A `VaultCluster` that was deleted can be declared again as it was.
+    // A deleted `VaultCluster` may be recreated unchanged.
     if object.is_null() { Ok(()) } else { allowed.images(images) }
 }
 
-/// Shows a permit to a cluster, if it is there and is or becomes protected.
+/// Passes a permit to a cluster, if it exists and is or becomes protected.
 pub async fn show(api: &Api, names: &Names, permit: &str) -> Result<(), Failure> {
     if object(api, names).await?.is_none() {
         return Ok(());
@@ -57,7 +57,7 @@ pub async fn show(api: &Api, names: &Names, permit: &str) -> Result<(), Failure>
     }
     let object = ClusterObject::new(api.clone(), names);
     object.annotate(MANAGER, PERMIT, Some(permit)).await.map_err(failed)?;
-    // The next permit is judged by the approvers of this one, which the controller must not have missed.
+    // The next permit is checked against this one's approvers, so the controller must not miss this one.
     let accepted = async {
         while !kept(api, names).await.is_ok_and(|kept| after(kept.clone()) == kept) {
             tokio::time::sleep(PAUSE).await;

@@ -1,5 +1,5 @@
-//! The namespaces of a copy on which a release is rehearsed. What is in them is destroyed with its keys and without a question, so
-//! they are marked first, and only while no cluster has anything there.
+//! The namespaces of a rehearsal copy. Their contents, including keys, are destroyed without confirmation, so they are
+//! marked first, and only while they contain no cluster.
 
 use serde_json::{Value, json};
 use vaultyard_controllers::key_store;
@@ -18,14 +18,14 @@ use crate::check::observe::seen;
 use crate::install::{self, MANAGER};
 use crate::ports::variable;
 
-/// Why no copy is made.
+/// An error creating a rehearsal copy.
 #[derive(Debug, thiserror::Error)]
 enum RehearsalError {
     #[error(
-        "{0} is in the place of the copy, and no rehearsal has made it; give the rehearsal another name"
+        "cannot create the copy: {0} already exists and was not created by a rehearsal; give the rehearsal another name"
     )]
     Taken(Reference),
-    #[error("{0} does not say which images the cluster runs")]
+    #[error("{0} does not specify which images the cluster runs")]
     NoImages(Reference),
 }
 
@@ -33,12 +33,12 @@ fn mark(names: &Names) -> Reference {
     Reference::within(CONFIG_MAP, names.namespace(), &format!("{}-rehearsal", names.cluster()))
 }
 
-/// Whether a rehearsal has taken the place of this cluster.
+/// Returns whether this cluster is marked as a rehearsal copy.
 pub async fn is_marked(api: &Api, names: &Names) -> Result<bool, Failure> {
     Ok(api.get(&mark(names)).await.map_err(failed)?.is_some())
 }
 
-/// Makes and marks the namespaces of a copy.
+/// Creates and marks the namespaces of a copy.
 pub async fn claim(api: &Api, copy: &Document) -> Result<(), Failure> {
     let names = Names::of(&copy.cluster);
     let traces = [
@@ -58,7 +58,7 @@ pub async fn claim(api: &Api, copy: &Document) -> Result<(), Failure> {
     create(api, &names, &mark(&names), json!({})).await
 }
 
-/// Gives the copy the Secrets that people have given to the original, unless they have given it some of its own.
+/// Copies the original's user-provided Secrets, except those that the copy already has.
 pub async fn copy_secrets(api: &Api, original: &Names, copy: &Cluster) -> Result<(), Failure> {
     let names = Names::of(copy);
     for (from, to) in given(copy, original).iter().zip(given(copy, &names)) {
@@ -67,7 +67,7 @@ pub async fn copy_secrets(api: &Api, original: &Names, copy: &Cluster) -> Result
     Ok(())
 }
 
-/// Gives it the unseal keys, encrypted as they are.
+/// Copies the unseal keys without re-encrypting them.
 pub async fn copy_keys(api: &Api, original: &Cluster, copy: &Cluster) -> Result<(), Failure> {
     let (theirs, ours) = (Names::of(original), Names::of(copy));
     let key = |of: &Names| Reference::within(SECRET, of.namespace(), &of.key_encryption());
@@ -77,7 +77,7 @@ pub async fn copy_keys(api: &Api, original: &Cluster, copy: &Cluster) -> Result<
     vaultyard_keys::copy::copy(&*from, &*to, &SystemRandom).await.map(drop).map_err(failed)
 }
 
-/// Deletes what was copied into namespaces that stay, and the mark last.
+/// Deletes the copied Secrets from namespaces that remain, and then the marker.
 pub async fn give_up(api: &Api, names: &Names) -> Result<(), Failure> {
     let mut left = Vec::new();
     for namespace in [names.namespace(), names.operations()] {
@@ -101,7 +101,7 @@ pub async fn give_up(api: &Api, names: &Names) -> Result<(), Failure> {
     Ok(())
 }
 
-/// The images that a cluster was last given.
+/// Returns the images that were last applied to a cluster.
 pub async fn images(api: &Api, names: &Names) -> Result<Release, Failure> {
     let object = Reference::within(DEPLOYMENT, names.operations(), &names.cluster_controller());
     let found = api.get(&object).await.map_err(failed)?.unwrap_or_default();
@@ -110,7 +110,7 @@ pub async fn images(api: &Api, names: &Names) -> Result<Release, Failure> {
     Ok(Release { vaultyard, server, ..Release::default() })
 }
 
-/// The Secrets that this document names, in the namespaces of `names`.
+/// Returns the Secrets that the document refers to, in the namespaces of `names`.
 fn given(cluster: &Cluster, names: &Names) -> Vec<Reference> {
     let files = server_pod::entries(cluster, server_pod::files(cluster));
     let files = files.map(|it| (names.namespace(), it.secret));
@@ -132,7 +132,7 @@ async fn copy_secret(
         .await
 }
 
-/// Creates an object of the copy, unless there is one.
+/// Creates an object for the copy, unless it exists.
 async fn create(
     api: &Api,
     names: &Names,

@@ -1,6 +1,5 @@
-//! Optional objects that an earlier document has asked for and this one does not: a way in that nobody
-//! wants any more, or monitors of what is not watched. The cluster controller has no right on them any
-//! more, so the person who changed the document removes them.
+//! Deletes optional objects that the document no longer requires, such as an Ingress or monitors. The cluster
+//! controller has lost its permissions for them, so the user's command deletes them.
 
 use vaultyard_model::Cluster;
 use vaultyard_render::kubernetes::optional;
@@ -11,16 +10,16 @@ use vaultyard_target_kubernetes::apply::Owner;
 
 use crate::check::observe;
 
-/// Deletes those that stand and are this cluster's.
+/// Deletes the unwanted objects that exist and belong to this cluster.
 pub async fn unwanted(api: &Api, cluster: &Cluster, progress: &Progress) -> Result<(), Failure> {
     let owner = Owner::Cluster(cluster.name.as_str());
     for reference in observe::ours(api, cluster, &optional::unwanted(cluster)).await? {
-        // Deleted is the one that is seen to be ours, and none that took its place meanwhile.
+        // Delete by UID, so that an object that has replaced ours is not affected.
         let found = api.get(&reference).await.map_err(failed)?;
         let Some(found) = found.filter(|found| owner.foreign(found).is_none()) else { continue };
         let uid = found["metadata"]["uid"].as_str().unwrap_or_default();
         if api.delete(&reference, uid).await.map_err(failed)? {
-            progress.done(format!("deleted {reference}, which the document does not ask for"));
+            progress.done(format!("deleted {reference}, which the document no longer requires"));
         }
     }
     Ok(())

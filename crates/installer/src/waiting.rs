@@ -1,4 +1,4 @@
-//! What a cluster waits for while it comes up, as its pods and the events about them tell.
+//! Explains what a starting cluster is waiting for, from its pods and their events.
 
 use serde_json::Value;
 use vaultyard_api as api;
@@ -11,7 +11,7 @@ use vaultyard_render::kubernetes::server_pod::DATA;
 use vaultyard_target_kubernetes::kind::{EVENT, POD};
 use vaultyard_target_kubernetes::{Api, pods};
 
-/// The status with the API server's own words for a pod that it refuses, as far as who asks may read them.
+/// Adds the API server's reason for refusing a pod to the status, if the user may read it.
 pub async fn explained(api: &Api, names: &Names, mut status: Status) -> Status {
     let of_servers = |server: &api::Server| server.why.iter().any(|why| why == NOT_CREATED);
     if status.servers.iter().any(of_servers)
@@ -26,7 +26,7 @@ pub async fn explained(api: &Api, names: &Names, mut status: Status) -> Status {
     status
 }
 
-/// What the first pod that is not ready waits for, the controllers' before the servers'.
+/// Returns what the first unready pod is waiting for. Controllers are checked before servers.
 pub async fn first(api: &Api, names: &Names) -> Option<String> {
     let label = format!("{INSTANCE}={}", names.cluster());
     let deployments = [
@@ -36,7 +36,7 @@ pub async fn first(api: &Api, names: &Names) -> Option<String> {
     for (namespace, deployments) in deployments {
         let pods = api.list(POD, Some(namespace), &[("labelSelector", &label)]).await.ok()?;
         let events = api.list(EVENT, Some(namespace), &[("fieldSelector", "type=Warning")]).await;
-        // What pods themselves say is worth something without them.
+        // The pods' own status is useful even without events.
         let events = events.unwrap_or_default();
         let servers = if namespace == names.namespace() { names.every_server() } else { vec![] };
         let found = not_created(&pods, &events, &deployments, &servers);
@@ -47,8 +47,7 @@ pub async fn first(api: &Api, names: &Names) -> Option<String> {
     None
 }
 
-/// Pods that Kubernetes refuses to make. Events outlive what they tell of, so only that counts
-/// which is still not there.
+/// Describes a pod that Kubernetes refuses to create. Events outlive their cause, so only missing pods count.
 fn not_created(
     pods: &[Value],
     events: &[Value],

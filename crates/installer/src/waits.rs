@@ -1,4 +1,4 @@
-//! How the proxies of a cluster have held requests, asked by the rights of a person.
+//! Queries a cluster's proxies for held requests, with the user's permissions.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -17,14 +17,14 @@ use vaultyard_target_kubernetes::{Api, Reference};
 
 use super::forward;
 
-/// How long a pod may take for its answer.
+/// The timeout for a pod's response.
 const ANSWER: Duration = Duration::from_secs(3);
 
-/// What each proxy has told, by its pod's name.
+/// The response of each proxy, by pod name.
 type Told = BTreeMap<String, Waits>;
 
-/// What the proxies held in the last `within`. `None` where one of them cannot be asked, which takes the right to connect to
-/// pods: nobody is kept from his work by that.
+/// Returns the requests that the proxies held in the last `within`. Returns `None` rather than an error if one cannot
+/// be queried, for example without permission to connect to pods.
 pub async fn ask(api: &Api, names: &Names, within: Duration) -> Option<Told> {
     let mut all = Told::new();
     for pod in forward::ready_proxies(api, names).await.ok()? {
@@ -34,7 +34,7 @@ pub async fn ask(api: &Api, names: &Names, within: Duration) -> Option<Told> {
     Some(all)
 }
 
-/// What a proxy or an unsealer answers to a question at its door for probes; `None` when it does not, or says no.
+/// Sends a GET to the probe port of a proxy or an unsealer. Returns `None` on any failure.
 pub async fn ask_pod<T: DeserializeOwned>(api: &Api, pod: &Reference, question: &str) -> Option<T> {
     let asked = async {
         let stream = api.connect(pod, probes::PORT).await.ok()?;
@@ -46,7 +46,7 @@ pub async fn ask_pod<T: DeserializeOwned>(api: &Api, pod: &Reference, question: 
     timeout(ANSWER, asked).await.ok()?
 }
 
-/// What clients noticed between two answers; nothing where other proxies have come meanwhile.
+/// Describes the impact on clients between two queries. Returns `None` if the set of proxies has changed.
 pub fn said(before: &Told, now: &Told) -> Option<String> {
     let same = before.keys().eq(now.keys());
     let held = before.values().map(|before| before.held);

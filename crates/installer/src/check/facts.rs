@@ -1,4 +1,4 @@
-//! What is known before anything is written, and how it is read from what the API server says.
+//! The inputs of the preflight checks, and how they are parsed from API objects.
 
 use std::collections::BTreeSet;
 
@@ -10,75 +10,74 @@ use vaultyard_target_kubernetes::Reference;
 use vaultyard_target_kubernetes::access_review::Act;
 use vaultyard_target_kubernetes::apply::{ApplyError, Owner};
 
-/// The annotation of the StorageClass that claims get which name none.
+/// The annotation that marks the default StorageClass.
 const DEFAULT_CLASS: &str = "storageclass.kubernetes.io/is-default-class";
-/// Taints of Kubernetes itself come and go with how a node is.
+/// The prefix of Kubernetes' own taints, which reflect transient node conditions.
 const PASSING: &str = "node.kubernetes.io/";
 
-/// All of it.
+/// The inputs of the preflight checks.
 pub struct Facts {
-    /// What `up` would do and may not.
+    /// The permissions that `up` needs and lacks.
     pub missing: Vec<Act>,
     /// Every object that `up` or the cluster controller writes, in their order.
     pub standing: Vec<ExistingObject>,
-    /// Objects of ours in which somebody else holds fields that `up` would write.
+    /// Conflicts with other field managers in objects that we own.
     pub held: Vec<ApplyError>,
-    /// The versions of our kind that the API server has, none when it does not know the kind; `None`
-    /// when they may not be looked at.
+    /// The versions in the CRD; empty if it is not installed, and `None` without permission to read it.
     pub versions: Option<Vec<String>>,
-    /// `None` when they may not be looked at.
+    /// The usable nodes; `None` without permission to list them.
     pub nodes: Option<Vec<Node>>,
-    /// `None` when they may not be looked at.
+    /// The StorageClasses; `None` without permission to list them.
     pub classes: Option<Vec<Class>>,
-    /// What the Secret with the files of the document's encryption holds.
+    /// The state of the Secret with the files for the key encryption.
     pub key_files: KeyFilesSeen,
-    /// Whether the servers stand there already: then they have places and volumes.
+    /// Whether the servers already exist, and so already have nodes and volumes.
     pub servers_stand: bool,
-    /// What the cluster that stands there cannot follow in the document.
+    /// The changes in the document that cannot be applied to the existing cluster.
     pub unfollowed: Vec<Fault>,
-    /// Whether volumes that are there are to grow.
+    /// Whether existing volumes need to be expanded.
     pub grown: bool,
 }
 
-/// What is known of the Secret with the files.
+/// The state of the Secret with the key files.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum KeyFilesSeen {
-    /// The document names no files.
+    /// The document specifies no files.
     NotNeeded,
-    /// We may not look.
+    /// We lack permission to read it.
     Hidden,
-    /// There is none.
+    /// It does not exist.
     Absent,
     /// It has these entries.
     Entries(BTreeSet<String>),
 }
 
-/// An object of ours, and what stands in its place.
+/// A desired object, and the state of the existing object with its name.
 pub struct ExistingObject {
     /// The object.
     pub reference: Reference,
-    /// What stands there.
+    /// The state of the existing object.
     pub standing: Standing,
 }
 
-/// What stands in the place of an object of ours.
+/// The existence and ownership of an object.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Standing {
-    /// Nothing.
+    /// It does not exist.
     Absent,
-    /// Ours.
+    /// We own it.
     Ours,
-    /// Somebody else's, and whose.
+    /// It belongs to the given owner.
     Foreign(String),
     /// It is being deleted.
     Ending,
     /// The API server does not know this kind.
     NoSuchKind,
-    /// We may not look.
+    /// We lack permission to read it.
     Hidden,
 }
 
-/// A machine that takes pods, now or when it is well again.
+/// A node that can run the servers, now or once it has recovered.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Node {
     /// Its name.
@@ -87,19 +86,19 @@ pub struct Node {
     pub zone: Option<String>,
 }
 
-/// A way to make volumes.
+/// A StorageClass.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Class {
     /// Its name.
     pub name: String,
-    /// Whether claims get it that name none.
+    /// Whether it is the default class.
     pub is_default: bool,
-    /// Whether they can grow.
+    /// Whether it allows volume expansion.
     pub grows: bool,
 }
 
 impl Standing {
-    /// Of what the API server gave, where we own what `owner` says.
+    /// Classifies an object from the API server. `owner` defines which objects are ours.
     pub fn of(object: Option<&Value>, owner: Owner<'_>) -> Self {
         let Some(object) = object else { return Self::Absent };
         if object["metadata"]["deletionTimestamp"].is_string() {
@@ -110,7 +109,7 @@ impl Standing {
 }
 
 impl Node {
-    /// `None` for one that is kept for other things than pods that are placed so.
+    /// Parses a node. Returns `None` if its taints or labels exclude pods with this placement.
     pub fn read(object: &Value, placement: &Placement) -> Option<Self> {
         let taints = object["spec"]["taints"].as_array().into_iter().flatten();
         let keeps_out = |taint: &Value| {
@@ -134,7 +133,7 @@ impl Node {
 }
 
 impl Class {
-    /// Of a StorageClass.
+    /// Parses a StorageClass.
     pub fn read(object: &Value) -> Self {
         let metadata = &object["metadata"];
         Self {
@@ -145,7 +144,7 @@ impl Class {
     }
 }
 
-/// The versions that a custom resource definition has, or once had and still holds objects of.
+/// Returns the versions that a CRD defines or still has stored objects in.
 pub fn versions(definition: &Value) -> Vec<String> {
     let named = definition["spec"]["versions"].as_array().into_iter().flatten();
     let named = named.map(|version| &version["name"]);

@@ -1,4 +1,4 @@
-//! What can be in the way of `up`, each with the reason and what to do.
+//! The problems that preflight checks can find, each with its cause and remedy.
 
 use std::fmt;
 
@@ -8,98 +8,98 @@ use vaultyard_runtime::shell::quoted;
 use vaultyard_target_kubernetes::access_review::Act;
 use vaultyard_target_kubernetes::apply::ApplyError;
 
-/// One thing.
+/// A problem found by the preflight checks.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Finding {
-    /// We may not do all that `up` does.
+    /// We lack permissions that `up` needs.
     Rights(Vec<Act>),
-    /// Somebody else's object is in the place of ours.
+    /// An object with the same name has another owner.
     Foreign {
         /// The object.
         object: String,
-        /// Whose it is.
+        /// Its owner.
         whose: String,
     },
-    /// Somebody else holds fields of an object of ours.
+    /// Another manager owns fields of one of our objects.
     Held(ApplyError),
-    /// The document asks for what the cluster that stands there cannot become.
+    /// The document has a change that cannot be applied to the existing cluster.
     Unfollowed(Fault),
-    /// An object is being deleted in whose place ours would stand.
+    /// An object with the same name is being deleted.
     Ending {
         /// The object.
         object: String,
     },
-    /// The API server does not know a kind that the document asks for.
+    /// The API server does not know a kind that the document requires.
     NoSuchKind {
         /// The object.
         object: String,
         /// The kind, with its version.
         version: String,
     },
-    /// Our kind was installed by another version of Vaultyard.
+    /// The CRD was installed by another version of Vaultyard.
     OtherVersions {
-        /// Those that there are.
+        /// The installed versions.
         theirs: Vec<String>,
-        /// The one that this Vaultyard speaks.
+        /// The version that this Vaultyard supports.
         ours: String,
     },
-    /// No node takes pods.
+    /// No node can run the servers.
     NoNode,
-    /// Nodes that are in no zone, where the document leaves the zones to be found.
+    /// Some nodes have no zone, and the document does not list zones.
     NoZone {
-        /// Which.
+        /// The nodes' names.
         nodes: Vec<String>,
-        /// Whether servers have to find a place yet.
+        /// Whether the servers are already scheduled.
         since: Placement,
     },
-    /// A zone of the document that no node is in.
+    /// A zone in the document has no node.
     EmptyZone {
-        /// Which.
+        /// The zone.
         zone: String,
-        /// The zones that there are.
+        /// The existing zones.
         known: Vec<String>,
-        /// Whether servers have to find a place yet.
+        /// Whether the servers are already scheduled.
         since: Placement,
     },
-    /// Fewer zones than servers that want one each.
+    /// There are too few zones to give each server its own.
     FewZones {
-        /// How many the servers want.
+        /// The required number of zones.
         wanted: usize,
-        /// The zones that there are.
+        /// The existing zones.
         known: Vec<String>,
-        /// Whether servers have to find a place yet.
+        /// Whether the servers are already scheduled.
         since: Placement,
     },
-    /// Files that open the keys are not there yet: pods wait for them.
+    /// Files needed to decrypt the keys do not exist yet, so pods will wait for them.
     NoKeyFiles {
-        /// Where the Secret is looked for.
+        /// The Secret's namespace.
         namespace: String,
         /// Its name.
         secret: String,
-        /// What it lacks.
+        /// The missing files.
         missing: Vec<Missing>,
     },
-    /// A drain may take the only server, and the service with it.
+    /// A drain may evict the only server, causing an outage.
     NoBudget,
-    /// Claims name no class and get no volume.
+    /// The document specifies no StorageClass, and there is no default.
     NoClass {
-        /// Those that there are.
+        /// The existing classes.
         classes: Vec<String>,
-        /// Whether servers have to find a place yet.
+        /// Whether the servers are already scheduled.
         since: Placement,
     },
-    /// Volumes are to grow that cannot.
+    /// The volumes need to be expanded, but their StorageClass does not allow it.
     FixedSize {
-        /// Which.
+        /// The StorageClass.
         class: String,
     },
-    /// Claims name a class that there is not.
+    /// The document specifies a StorageClass that does not exist.
     UnknownClass {
-        /// Which.
+        /// The StorageClass.
         class: String,
-        /// Those that there are.
+        /// The existing classes.
         classes: Vec<String>,
-        /// Whether servers have to find a place yet.
+        /// Whether the servers are already scheduled.
         since: Placement,
     },
 }
@@ -107,28 +107,28 @@ pub enum Finding {
 /// A file that is not in its Secret.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Missing {
-    /// Its name there.
+    /// Its key in the Secret.
     pub entry: String,
-    /// Where the document says that it is.
+    /// Its path in the document.
     pub path: String,
 }
 
-/// Whether servers have to find a place yet.
+/// Whether the servers are already scheduled.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Placement {
-    /// They do.
+    /// They still have to be scheduled.
     Open,
-    /// They stand: what is wrong counts only when one has to move.
+    /// They are scheduled, so a problem matters only when one has to move.
     Done,
 }
 
 impl Finding {
-    /// Whether it is a version to which there is no way from the present one.
+    /// Returns whether this is an unsupported version change.
     pub fn is_refused_passage(&self) -> bool {
         matches!(self, Self::Unfollowed(fault) if fault.is_refused_passage())
     }
 
-    /// Whether `up` cannot succeed.
+    /// Returns whether this prevents `up` from succeeding.
     pub fn bars(&self) -> bool {
         match self {
             Self::NoZone { since, .. }
@@ -146,9 +146,9 @@ impl fmt::Display for Finding {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Rights(_) => f.write_str(
-                "the account of the kubeconfig lacks rights; ask those who administer Kubernetes \
-                 for them, or to apply what `vaultyard render --definition` and `vaultyard render \
-                 --prerequisites kubernetes` print, after which the role `admin` in the cluster's two namespaces is enough",
+                "the kubeconfig's account lacks permissions; ask a Kubernetes administrator to grant \
+                 them, or to apply the output of `vaultyard render --definition` and `vaultyard render \
+                 --prerequisites kubernetes`, after which the role `admin` in the cluster's two namespaces is enough",
             ),
             Self::Foreign { object, whose } => {
                 let (object, whose) = (object.clone(), whose.clone());
@@ -156,42 +156,42 @@ impl fmt::Display for Finding {
             }
             Self::Held(error) => error.fmt(f),
             Self::Unfollowed(fault) => {
-                write!(f, "{fault}; put it back as it was, or make another cluster")
+                write!(f, "{fault}; revert the change, or create another cluster")
             }
             Self::Ending { object } => {
-                write!(f, "{object} is being deleted; wait until it is gone, then try again")
+                write!(f, "{object} is being deleted; wait for the deletion to finish, then try again")
             }
             Self::NoSuchKind { object, version } => write!(
                 f,
-                "{object} cannot stand there, because this Kubernetes does not know the kind \
-                 {version}; install its definition, or leave it out of the document"
+                "cannot create {object}: the API server does not know the kind \
+                 {version}; install its CRD, or remove it from the document"
             ),
             Self::OtherVersions { theirs, ours } => write!(
                 f,
-                "the CustomResourceDefinition of VaultCluster has the versions {}, and this \
-                 Vaultyard speaks {ours} alone; use the Vaultyard that installed it, or a later one",
+                "the CustomResourceDefinition of VaultCluster has the versions {}, but this \
+                 Vaultyard supports only {ours}; use the Vaultyard that installed it, or a later one",
                 theirs.join(", ")
             ),
             Self::NoNode => f.write_str(
-                "no node takes pods of the servers; add one, take the taints off one, or tolerate them in \
+                "no node can run the server pods; add a node, remove its taints, or tolerate them in \
                  spec.kubernetes.servers.tolerations",
             ),
             Self::NoZone { nodes, .. } => write!(
                 f,
-                "{} no label {ZONE}, so that servers cannot be kept in zones apart; give every \
-                 node that takes pods this label, or name the zones in spec.servers.zones",
+                "{} no label {ZONE}, so the servers cannot be spread across zones; add this label \
+                 to every schedulable node, or list the zones in spec.servers.zones",
                 several(nodes, "the node", "has", "the nodes", "have")
             ),
             Self::EmptyZone { zone, known, .. } => write!(
                 f,
-                "the document names the zone {zone} in spec.servers.zones, and no node that takes \
-                 pods is in it ({ZONE}); {}",
+                "spec.servers.zones lists the zone {zone}, but no schedulable node is in it \
+                 ({ZONE}); {}",
                 known_zones(known)
             ),
             Self::FewZones { wanted, known, .. } => write!(
                 f,
-                "{wanted} servers want a zone each; {}: add nodes in other zones, or name those \
-                 that there are in spec.servers.zones and the servers share them",
+                "{wanted} servers need a zone each; {}: add nodes in other zones, or list the \
+                 existing zones in spec.servers.zones so that the servers share them",
                 known_zones(known)
             ),
             Self::NoKeyFiles { namespace, secret, missing } => {
@@ -201,22 +201,22 @@ impl fmt::Display for Finding {
                 };
                 write!(
                     f,
-                    "no server starts before the Secret {secret} in the namespace {namespace} has {}; \
-                     make it when the namespace is there: kubectl -n {namespace} create secret \
+                    "no server can start until the Secret {secret} in the namespace {namespace} has {}; \
+                     create it once the namespace exists: kubectl -n {namespace} create secret \
                      generic {secret}{}",
                     entries.join(" and "),
                     missing.iter().map(from).collect::<String>()
                 )
             }
             Self::NoBudget => f.write_str(
-                "a single server has no PodDisruptionBudget, so that the drain of its node does \
-                 not wait for ever; such a drain takes the service away until the server runs \
-                 elsewhere, and three servers would not notice it",
+                "a single server has no PodDisruptionBudget, because it would block node drains \
+                 forever; a drain causes an outage until the server runs on another node, which \
+                 three servers would avoid",
             ),
             Self::NoClass { classes, .. } => write!(
                 f,
-                "no StorageClass is the default one, so that the servers get no volumes; make one \
-                 the default: kubectl annotate storageclass {} \
+                "there is no default StorageClass, so the servers cannot get volumes; set a \
+                 default: kubectl annotate storageclass {} \
                  storageclass.kubernetes.io/is-default-class=true{}",
                 classes.first().map_or("NAME", String::as_str),
                 match classes.len() {
@@ -227,14 +227,14 @@ impl fmt::Display for Finding {
             ),
             Self::FixedSize { class } => write!(
                 f,
-                "volumes of the StorageClass {class} do not grow (allowVolumeExpansion); let them, if their driver \
-                 can, or put spec.servers.storage.raft.size back as it was"
+                "cannot expand volumes of the StorageClass {class}; set allowVolumeExpansion if its driver \
+                 supports it, or revert spec.servers.storage.raft.size"
             ),
             Self::UnknownClass { class, classes, .. } => write!(
                 f,
-                "the document names the StorageClass {class} in \
-                 spec.servers.storage.raft.storageClassName, and {}, so that the servers get no \
-                 volumes; make it, or name one that there is",
+                "the document specifies the StorageClass {class} in \
+                 spec.servers.storage.raft.storageClassName, but {}, so the servers cannot get \
+                 volumes; create it, or specify an existing one",
                 known_classes(classes)
             ),
         }

@@ -1,4 +1,4 @@
-//! What is in the way of `up`. Pure: from what was looked at.
+//! Derives the problems that affect `up` from the collected facts, without I/O.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,7 +10,7 @@ use super::Wanted;
 use super::facts::{Class, Facts, KeyFilesSeen, Node, Standing};
 use super::finding::{Finding, Missing, Placement};
 
-/// All of it, in the order in which a person would mend it.
+/// Returns all findings, in the order in which a user should fix them.
 pub fn of(plan: &Wanted<'_>, facts: &Facts) -> Vec<Finding> {
     let mut all = Vec::new();
     if !facts.missing.is_empty() {
@@ -32,8 +32,7 @@ pub fn of(plan: &Wanted<'_>, facts: &Facts) -> Vec<Finding> {
     all
 }
 
-/// Whether the servers' claims get volumes: of the class that the document names, else of the one
-/// that is the default. Those that there are may have to be able to grow.
+/// Checks that the specified or default StorageClass exists, and allows expansion if the volumes need it.
 fn volumes(plan: &Wanted<'_>, classes: &[Class], grown: bool, since: Placement) -> Option<Finding> {
     let wanted = plan.cluster.servers.storage_class.as_ref();
     if let Some(class) = class(wanted, classes) {
@@ -47,7 +46,7 @@ fn volumes(plan: &Wanted<'_>, classes: &[Class], grown: bool, since: Placement) 
     })
 }
 
-/// The class that claims get.
+/// Returns the StorageClass that the claims will use.
 pub fn class<'a>(wanted: Option<&ObjectName>, classes: &'a [Class]) -> Option<&'a Class> {
     classes.iter().find(|class| match wanted {
         Some(name) => class.name == name.as_str(),
@@ -55,12 +54,12 @@ pub fn class<'a>(wanted: Option<&ObjectName>, classes: &'a [Class]) -> Option<&'
     })
 }
 
-/// What nobody else says before the first drain: a single server may be evicted.
+/// Warns that a single server may be evicted, which nothing else reports before the first drain.
 fn budget(plan: &Wanted<'_>) -> Option<Finding> {
     (plan.cluster.servers.replicas.count() == 1).then_some(Finding::NoBudget)
 }
 
-/// Files are written by people or by what they have for it; when, is theirs to say.
+/// Reports missing key files. Users or their tools provide them, possibly after `up`.
 fn key_files(plan: &Wanted<'_>, facts: &Facts) -> Option<Finding> {
     let wanted = server_pod::entries(plan.cluster, server_pod::files(plan.cluster))?;
     let there = |entry: &str| match &facts.key_files {
@@ -68,7 +67,7 @@ fn key_files(plan: &Wanted<'_>, facts: &Facts) -> Option<Finding> {
         KeyFilesSeen::Absent => false,
         KeyFilesSeen::Entries(entries) => entries.contains(entry),
     };
-    // Also what only the former encryption takes: it is mounted until nothing is encrypted by that any more.
+    // This includes the files of the former encryption, which stay mounted while it still encrypts anything.
     let missing = server_pod::files(plan.cluster).filter_map(|file| {
         let entry = file.entry().filter(|entry| !there(entry))?.to_owned();
         Some((entry, file.path.display().to_string()))
@@ -81,12 +80,12 @@ fn key_files(plan: &Wanted<'_>, facts: &Facts) -> Option<Finding> {
     (!missing.is_empty()).then_some(Finding::NoKeyFiles { namespace, secret, missing })
 }
 
-/// Our version of the kind, as Kubernetes names it.
+/// Returns the CRD version that this Vaultyard uses.
 pub fn version() -> &'static str {
     API_VERSION.rsplit_once('/').map_or(API_VERSION, |(_, version)| version)
 }
 
-/// Whoever applied our definition over one with other versions would make their objects unreadable.
+/// Checks the CRD's versions. Applying our CRD over one with other versions would make their objects unreadable.
 fn definition(facts: &Facts) -> Option<Finding> {
     let theirs = facts.versions.clone()?;
     let others = theirs.iter().any(|found| found != version());
@@ -100,7 +99,7 @@ fn standing(facts: &Facts) -> impl Iterator<Item = Finding> {
         match &seen.standing {
             Standing::Foreign(whose) => Some(Finding::Foreign { object, whose: whose.clone() }),
             Standing::Ending => Some(Finding::Ending { object }),
-            // `up` itself defines this one.
+            // `up` installs this CRD.
             Standing::NoSuchKind if kind.kind == KIND => None,
             Standing::NoSuchKind => {
                 let version = format!("{} {}", kind.api_version, kind.kind);
@@ -111,7 +110,7 @@ fn standing(facts: &Facts) -> impl Iterator<Item = Finding> {
     })
 }
 
-/// The zones that nodes are in, each once.
+/// Returns the distinct zones of the nodes.
 pub fn zones(nodes: &[Node]) -> Vec<String> {
     let zones = nodes.iter().filter_map(|node| node.zone.clone());
     zones.collect::<BTreeSet<_>>().into_iter().collect()
@@ -141,8 +140,8 @@ fn places(plan: &Wanted<'_>, nodes: &[Node], since: Placement) -> Vec<Finding> {
     few.then_some(Finding::FewZones { wanted, known, since }).into_iter().collect()
 }
 
-/// How many zones the servers want where the document leaves the zones to be found: one each, as
-/// far as a region has so many; more servers than that are spread over those there are.
+/// Returns the number of zones required if the document lists none: one per server, up to what a region offers. Larger
+/// clusters are spread over the existing zones.
 fn zones_wanted(plan: &Wanted<'_>) -> usize {
     let servers = usize::from(plan.cluster.servers.replicas.count());
     if vaultyard_render::kubernetes::zone_each(plan.cluster) { servers } else { 1 }
@@ -196,7 +195,7 @@ mod tests {
         document.cluster
     }
 
-    /// The only finding, in words.
+    /// Returns the message of the only finding.
     #[track_caller]
     fn sentence(servers: &str, facts: &Facts) -> String {
         let all = found(servers, facts);
@@ -244,7 +243,7 @@ mod tests {
         let mut facts = facts();
         facts.nodes.as_mut().unwrap().truncate(2);
         let said = sentence("", &facts);
-        assert!(said.starts_with("3 servers want a zone each; the nodes are in the zones a, b"));
+        assert!(said.starts_with("3 servers need a zone each; the nodes are in the zones a, b"));
         assert_eq!(found("replicas: 1", &facts), [Finding::NoBudget], "no zone is missing");
         assert_eq!(found("replicas: 5", &facts), [], "they share zones");
         facts.nodes = Some(Vec::new());
@@ -315,7 +314,7 @@ mod tests {
     fn volumes_that_are_to_grow_must_be_able_to() {
         let mut facts = Facts { grown: true, servers_stand: true, ..facts() };
         let said = sentence("", &facts);
-        assert!(said.starts_with("volumes of the StorageClass fast do not grow"), "{said}");
+        assert!(said.starts_with("cannot expand volumes of the StorageClass fast;"), "{said}");
         facts.classes.as_mut().unwrap()[0].grows = true;
         assert_eq!(found("", &facts), []);
     }
@@ -325,12 +324,12 @@ mod tests {
         let (old, new) = (cluster(""), cluster("servers: {storage: {raft: {size: 5Gi}}}"));
         let unfollowed = vaultyard_controllers::declared::unfollowed(&old, &new, None);
         let said = sentence("", &Facts { unfollowed, ..facts() });
-        assert!(said.contains("raft.size was 10Gi and is 5Gi now"), "{said}");
+        assert!(said.contains("raft.size from 10Gi to 5Gi"), "{said}");
         let new = cluster("servers: {storage: {raft: {storageClassName: fast}}}");
         let unfollowed = vaultyard_controllers::declared::unfollowed(&old, &new, None);
         let said =
             sentence("storage: {raft: {storageClassName: fast}}", &Facts { unfollowed, ..facts() });
-        assert!(said.contains("storageClassName was the default class and is fast now"), "{said}");
+        assert!(said.contains("storageClassName from the default class to fast"), "{said}");
     }
 
     #[test]
@@ -340,7 +339,7 @@ mod tests {
         assert!(!note.bars());
         let sentence = note.to_string();
         assert!(sentence.contains("no PodDisruptionBudget"), "{sentence}");
-        assert!(sentence.contains("a drain takes the service away"), "{sentence}");
+        assert!(sentence.contains("a drain causes an outage"), "{sentence}");
     }
 
     #[test]
@@ -356,7 +355,7 @@ mod tests {
     fn objects_of_others_and_those_that_end_are_named() {
         let standing = |standing| Facts { standing: vec![seen(NAMESPACE, standing)], ..facts() };
         let said = sentence("", &standing(Standing::Foreign("Helm".to_owned())));
-        assert!(said.starts_with("the Namespace vault is there already and belongs to Helm"));
+        assert!(said.starts_with("the Namespace vault already exists and belongs to Helm"));
         let said = sentence("", &standing(Standing::Ending));
         assert!(said.starts_with("the Namespace vault is being deleted"));
     }

@@ -1,4 +1,4 @@
-//! Looks at what stands there, what we may do, and where pods and volumes could be. Writes nothing.
+//! Reads the existing objects, our permissions, the nodes and the StorageClasses. Writes nothing.
 
 use futures_util::stream::{self, StreamExt, TryStreamExt};
 use serde_json::Value;
@@ -20,10 +20,10 @@ use super::facts::{self, Class, ExistingObject, Facts, KeyFilesSeen, Node, Stand
 use super::rights::{self, HandingOn};
 use crate::install;
 
-/// How many questions are under way at once.
+/// The maximum number of concurrent requests.
 pub const AT_ONCE: usize = 16;
 
-/// All that can be known.
+/// Collects the inputs of the preflight checks.
 pub async fn facts(api: &Api, plan: &Wanted<'_>) -> Result<Facts, Failure> {
     let Wanted { cluster, installation, workload, adopt } = *plan;
     let mut standing = self::standing(api, cluster, installation, adopt).await?;
@@ -62,8 +62,8 @@ pub async fn facts(api: &Api, plan: &Wanted<'_>) -> Result<Facts, Failure> {
     })
 }
 
-/// What the document asks for that the cluster cannot follow. Where its last document may not be
-/// read, the cluster controller is the one who refuses.
+/// Returns the changes that cannot be applied to the cluster. If we may not read its current document, the cluster
+/// controller refuses them instead.
 async fn unfollowed(
     api: &Api,
     cluster: &Cluster,
@@ -75,12 +75,12 @@ async fn unfollowed(
     Ok(declared::unfollowed(followed, cluster, object.as_ref()))
 }
 
-/// The document that the cluster follows, as far as it may be read.
+/// Returns the document that is in effect, if we may read it.
 pub async fn followed(api: &Api, cluster: &Cluster) -> Result<Option<Document>, Failure> {
     Ok(seen(declared::followed(api, &Names::of(cluster)).await)?.flatten())
 }
 
-/// `None` of what may not be read, or is not there because its kind was deleted.
+/// Maps a forbidden request, or one for a deleted kind, to `None`.
 pub(crate) fn seen<T>(answer: Result<T, ApiError>) -> Result<Option<T>, Failure> {
     match answer {
         Ok(answer) => Ok(Some(answer)),
@@ -91,7 +91,7 @@ pub(crate) fn seen<T>(answer: Result<T, ApiError>) -> Result<Option<T>, Failure>
     }
 }
 
-/// What is in the Secret that somebody else writes.
+/// Inspects the user-provided Secret with the key files.
 async fn key_files(api: &Api, cluster: &Cluster) -> Result<KeyFilesSeen, Failure> {
     let Some(wanted) = server_pod::entries(cluster, server_pod::files(cluster)) else {
         return Ok(KeyFilesSeen::NotNeeded);
@@ -106,7 +106,7 @@ async fn key_files(api: &Api, cluster: &Cluster) -> Result<KeyFilesSeen, Failure
     }
 }
 
-/// What stands in the places of these objects, in their order.
+/// Returns the state of each of these objects, in the same order.
 pub async fn standing(
     api: &Api,
     cluster: &Cluster,
@@ -125,8 +125,8 @@ pub async fn standing(
     stream::iter(each).buffered(AT_ONCE).try_collect().await
 }
 
-/// Where a rehearsal finds that somebody else holds fields. What else the API server has against an
-/// object is told when it is applied: what comes before it may be what it lacks now.
+/// Finds field manager conflicts with a dry run. Other errors are reported when the object is applied, because they may
+/// be due to an earlier object that does not exist yet.
 async fn held(api: &Api, installed: &[ExistingObject], plan: &Wanted<'_>) -> Vec<ApplyError> {
     let stand = installed.iter().zip(plan.installation);
     let stand = stand.filter(|(seen, _)| seen.standing == Standing::Ours);
@@ -141,7 +141,7 @@ async fn held(api: &Api, installed: &[ExistingObject], plan: &Wanted<'_>) -> Vec
     all.into_iter().flatten().collect()
 }
 
-/// What a look gave.
+/// The result of reading an object.
 enum Look {
     At(Option<Value>),
     NoSuchKind,
@@ -158,7 +158,7 @@ async fn look(api: &Api, object: &Reference) -> Result<Look, Failure> {
     }
 }
 
-/// All objects of a kind; `None` when we may not look at them.
+/// Lists all objects of a kind. Returns `None` without permission.
 async fn list(api: &Api, kind: Kind) -> Result<Option<Vec<Value>>, Failure> {
     match api.list(kind, None, &[]).await {
         Ok(all) => Ok(Some(all)),
@@ -167,7 +167,7 @@ async fn list(api: &Api, kind: Kind) -> Result<Option<Vec<Value>>, Failure> {
     }
 }
 
-/// What `up` would do and may not. Whoever may do everything is asked for nothing else.
+/// Returns the permissions that `up` needs and lacks. Skips the individual checks for a user who may do everything.
 async fn missing(
     api: &Api,
     installed: &[ExistingObject],
@@ -190,7 +190,7 @@ async fn missing(
     Ok(missing)
 }
 
-/// Those of the acts that we may not do.
+/// Returns the actions that are denied.
 async fn denied(api: &Api, acts: Vec<Act>) -> Result<Vec<Act>, Failure> {
     let each = acts.into_iter().map(|act| async move {
         let may = api.may(&act).await.map_err(failed)?;
@@ -200,7 +200,7 @@ async fn denied(api: &Api, acts: Vec<Act>) -> Result<Vec<Act>, Failure> {
     Ok(all.into_iter().flatten().collect())
 }
 
-/// Which of these objects stand there and are this cluster's.
+/// Returns the objects that exist and belong to this cluster.
 pub async fn ours(
     api: &Api,
     cluster: &Cluster,

@@ -1,4 +1,4 @@
-//! Which rights a person's `up` takes. Pure.
+//! Computes the permissions that `up` needs, without I/O.
 
 use serde_json::Value;
 use vaultyard_render::kubernetes::{Names, Object};
@@ -8,7 +8,7 @@ use vaultyard_target_kubernetes::kind::{EVENT, POD, VAULT_CLUSTER};
 
 use super::facts::{ExistingObject, Standing};
 
-/// To apply what is installed, and to follow what becomes of it.
+/// Returns the permissions needed to apply the installation and watch its progress.
 pub(super) fn of_up<'a>(
     installed: impl Iterator<Item = &'a ExistingObject>,
     names: &Names,
@@ -29,7 +29,7 @@ pub(super) fn of_up<'a>(
     installed.flat_map(apply).chain(follow).chain(look).collect()
 }
 
-/// To delete what the document does not ask for any more, where it stands and is ours.
+/// Returns the permissions needed to delete our objects that the document no longer requires.
 pub(super) fn to_retire<'a>(unwanted: impl Iterator<Item = &'a ExistingObject>) -> Vec<Act> {
     let ours = unwanted.filter(|seen| seen.standing == Standing::Ours);
     let references = ours.map(|seen| &seen.reference);
@@ -45,15 +45,15 @@ fn name(reference: &Reference) -> Option<&str> {
     Some(reference.name())
 }
 
-/// Nobody hands on rights that he has not, unless he may do just that.
+/// The requirements for granting a role. RBAC requires holding its permissions, or `escalate` and `bind`.
 pub(super) struct HandingOn {
-    /// What lets him.
+    /// The `escalate` and `bind` permissions.
     pub licence: Vec<Act>,
-    /// What is handed on.
+    /// The permissions that the role grants.
     pub rights: Vec<Act>,
 }
 
-/// What it takes to write this Role; `None` when it is no Role.
+/// Returns the requirements for writing this object, or `None` if it is not a role.
 pub(super) fn to_hand_on(object: &Object) -> Option<HandingOn> {
     let plural = match object.kind.as_str() {
         "Role" => "roles",

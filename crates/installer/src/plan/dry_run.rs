@@ -1,4 +1,4 @@
-//! Asks the API server what applying each object would do. Writes nothing.
+//! Runs a server-side dry run of every object. Writes nothing.
 
 use crate::check::Wanted;
 use crate::check::observe::AT_ONCE;
@@ -17,16 +17,16 @@ use vaultyard_target_kubernetes::{Api, ApiError, Reason, Reference};
 use super::proposal::{change, update};
 use crate::check::observe;
 
-/// What a StatefulSet makes volumes of.
+/// The path of a StatefulSet's volume claim templates.
 const VOLUMES: &str = ".spec.volumeClaimTemplates";
 const MADE_ANEW: &str = "recreated without restarting its pods";
 
-/// What would become of every object; `None` of one that is as it should be.
+/// Returns the change for every object, or `None` for one that is up to date.
 pub async fn all(api: &Api, plan: &Wanted<'_>) -> Result<Vec<Option<Change>>, Failure> {
     let installed = plan.installation.iter();
     let installed =
         installed.map(|object| (object, install::dry_run(object, plan.cluster, plan.adopt)));
-    // The cluster controller writes these, whoever else has written them.
+    // The cluster controller force-applies these.
     let owner = match plan.adopt {
         true => Owner::Anybody,
         false => Owner::Cluster(plan.cluster.name.as_str()),
@@ -42,7 +42,7 @@ pub async fn all(api: &Api, plan: &Wanted<'_>) -> Result<Vec<Option<Change>>, Fa
     let standing = observe::ours(api, plan.cluster, &unwanted).await?;
     let deleted = |reference: &Reference| {
         let change = change(reference, Action::Delete);
-        Some(change.because("the document does not ask for it any more"))
+        Some(change.because("the document no longer requires it"))
     };
     all.extend(standing.iter().map(deleted));
     Ok(all)
@@ -66,8 +66,8 @@ async fn one(
     match reason {
         Reason::NoNamespace { .. } => Ok(Some(change(Action::Create))),
         Reason::UnknownKind { .. } if object.kind == KIND => Ok(Some(change(Action::Create))),
-        // Our own policy allows what stands there until it is itself applied anew; and who may grant
-        // the controller its rights need not have them.
+        // Our admission policy allows only the current state until the policy is updated too. Also, a user who may
+        // grant the controller its permissions need not have them.
         Reason::Forbidden { refused: Refused::Admission | Refused::Rights, .. } => {
             let compared = api.compare(&reference, &object.body).await.map_err(failed)?;
             Ok(match compared {
@@ -76,7 +76,7 @@ async fn one(
                 None => Some(change(Action::Unknown).because(reason)),
             })
         }
-        // Of what it makes volumes cannot be changed.
+        // `volumeClaimTemplates` are immutable.
         Reason::Invalid { .. } if reference.kind() == STATEFUL_SET => {
             let compared = api.compare(&reference, &object.body).await.map_err(failed)?;
             let grows = |fields: &Vec<Difference>| {
@@ -87,7 +87,7 @@ async fn one(
                 None => Err(failed(error)),
             }
         }
-        // The cluster goes on without it, and its status says why.
+        // The cluster runs without it, and its status reports why.
         Reason::Invalid { .. } | Reason::Forbidden { .. } if optional => {
             Ok(Some(change(Action::Unknown).because(reason)))
         }

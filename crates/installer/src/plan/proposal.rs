@@ -1,4 +1,4 @@
-//! What would change, and what follows from it. Pure.
+//! Builds the plan and its consequences from the changed objects, without I/O.
 
 use vaultyard_api::Status;
 use vaultyard_api::plan::{Action, Change, Consequence, Field, KubernetesPlan};
@@ -13,16 +13,16 @@ use vaultyard_render::kubernetes::server_pod::SERVER;
 use vaultyard_target_kubernetes::Reference;
 use vaultyard_target_kubernetes::apply::Difference;
 
-/// What was there before.
+/// The current state of the cluster.
 #[derive(Clone, Copy, Default)]
 pub struct Standing<'a> {
-    /// What the cluster follows.
+    /// The document that is in effect.
     pub followed: Option<&'a Cluster>,
-    /// How it is.
+    /// The cluster's status.
     pub status: Option<&'a Status>,
 }
 
-/// A change of this object.
+/// Returns a change to this object.
 pub fn change(reference: &Reference, action: Action) -> Change {
     Change {
         action,
@@ -35,7 +35,7 @@ pub fn change(reference: &Reference, action: Action) -> Change {
     }
 }
 
-/// An update of these fields.
+/// Returns an update of these fields.
 pub fn update(reference: &Reference, differences: Vec<Difference>) -> Change {
     let field = |Difference { path, before, after }| Field { path, before, after };
     let fields = differences.into_iter().map(field).collect();
@@ -49,13 +49,14 @@ fn gives_servers_another_image(change: &Change) -> bool {
         && change.fields.iter().any(|field| field.path == image)
 }
 
-/// Whether pods that are there are not as they would be made then.
+/// Returns whether the change modifies a pod template.
 fn renews_pods(change: &Change) -> bool {
     change.action == Action::Update
         && change.fields.iter().any(|field| field.path.starts_with(".spec.template"))
 }
 
-/// Of every object that was compared; one without a change is none. A `snapshot` comes before another version unless a person wants none.
+/// Builds the plan. `compared` has `None` for each unchanged object. `snapshot` is whether to take a snapshot before a
+/// version change.
 pub fn plan(
     cluster: &Cluster,
     standing: Standing<'_>,
@@ -109,13 +110,13 @@ fn consequences(
         taken_over.then(|| Consequence {
             of: "servers".to_owned(),
             what:
-                "take over the new log level within two minutes while they run; none is restarted"
+                "reload the log level within two minutes; none is restarted"
                     .to_owned(),
         })
     });
     let proxies = renewed("Deployment", &names.proxy()).then(|| Consequence {
         of: "proxies".to_owned(),
-        what: "are replaced one after another; no request is lost".to_owned(),
+        what: "are replaced one at a time; no request is lost".to_owned(),
     });
     let controllers = controllers::objects(names);
     let controllers = controllers.iter().any(|name| renewed("Deployment", name));
@@ -126,17 +127,17 @@ fn consequences(
     let volumes = followed.is_some_and(|followed| change::grown(followed, cluster));
     let volumes = volumes.then(|| Consequence {
         of: "volumes".to_owned(),
-        what: "grow while their servers run; they cannot shrink again".to_owned(),
+        what: "are expanded while their servers run; they cannot shrink again".to_owned(),
     });
     let kept = Before::of(cluster, snapshot);
     let version = followed.into_iter().flat_map(|it| way_back(it, cluster, kept));
-    // Another image is taken for another version.
+    // A different image is treated as a version change.
     let other_image = changes.iter().any(gives_servers_another_image);
     let change = followed.is_some_and(|it| it.servers.version != cluster.servers.version);
     let snapshot = (change || other_image).then(|| Consequence {
         of: "snapshot".to_owned(),
         what: kept
-            .said("is taken first, and kept on the volume of the server that leads")
+            .said("is taken first, and stored on the leader's volume")
             .to_owned(),
     });
     [controllers, proxies, servers, order, time, volumes, snapshot]
@@ -156,10 +157,10 @@ fn of_plugins(old: &Cluster, new: &Cluster) -> impl Iterator<Item = Consequence>
     lines.into_iter().map(|what| Consequence { of: "plugins".to_owned(), what })
 }
 
-/// What leads back from another version of the servers.
+/// Describes how a version change can be rolled back.
 fn way_back(old: &Cluster, new: &Cluster, kept: Before) -> Option<Consequence> {
     let (before, after) = (&old.servers.version, &new.servers.version);
-    // The way back from a version that has not led is none of those that follow another.
+    // Rolling back from a version that never became the leader is not an upgrade path.
     let passage = versions::passage(new.servers.software, before, after).ok()?;
     let what = proposal::way_back(before, after, passage, kept);
     (before != after).then_some(Consequence { of: "way back".to_owned(), what })
@@ -205,7 +206,7 @@ mod tests {
         assert!(whose == "servers" && what.contains("none is restarted"), "{what}");
         let replaced =
             of(vec![Some(changed("StatefulSet", "vault", ".spec.template.spec.volumes"))]);
-        assert!(replaced[0].1.contains("replaced one after another"), "{replaced:?}");
+        assert!(replaced[0].1.contains("replaced one at a time"), "{replaced:?}");
     }
 
     #[test]
