@@ -1,4 +1,4 @@
-//! Refuses a release whose environments would change each other.
+//! Refuses a release whose environments would interfere with each other.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -21,7 +21,7 @@ pub(crate) fn check(pipeline: &Pipeline, release: &Release) -> Result<(), Failur
         namespaces(pipeline, release)?;
     }
     let mut users = BTreeMap::new();
-    // The copy of a rehearsal has no stores or DNS records outside itself.
+    // A rehearsal copy has no external stores or DNS records.
     for name in pipeline.environments.iter().filter(|it| it.rehearsal.is_none()).map(|it| &it.name)
     {
         let (cluster, written) = (declared(release, name)?, document(pipeline, release, name)?);
@@ -35,7 +35,7 @@ pub(crate) fn check(pipeline: &Pipeline, release: &Release) -> Result<(), Failur
     Ok(())
 }
 
-/// Returns what the cluster uses outside itself, each with the field that names it.
+/// Returns the cluster's external resources, each with the field that specifies it.
 fn resources(cluster: &Cluster, written: &Value, is_local: bool) -> Vec<(&'static str, String)> {
     let place = |store: &Store| match store {
         Store::Directory { path: Some(path) } if is_local => Some(directory(path)),

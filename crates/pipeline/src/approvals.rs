@@ -1,4 +1,4 @@
-//! Who has approved a release, kept beside it.
+//! Signs, stores and checks the approvals of releases.
 
 use std::time::Duration;
 
@@ -18,29 +18,29 @@ use vaultyard_runtime::failure::{Failure, bad_input, cannot, failed, refused};
 use crate::folder::APPROVALS;
 use crate::{Folder, PipelineError, environment_of};
 
-/// What a person says.
+/// An approval to sign.
 pub struct Approval<'a> {
-    /// The key that it is signed with, open.
+    /// The decrypted signing key.
     pub key: &'a PrivateKey,
-    /// Why.
+    /// The reason for the approval.
     pub reason: &'a str,
-    /// For how long it holds.
+    /// How long it is valid.
     pub valid_for: Duration,
 }
 
-/// What is approved.
+/// The subject of an approval: a release or a maintenance.
 pub struct Subject<'a> {
     digest: Digest,
     release: Option<&'a Release>,
 }
 
 impl<'a> Subject<'a> {
-    /// A release.
+    /// Returns the subject for a release.
     pub fn release((digest, release): &'a (Digest, Release)) -> Self {
         Self { digest: digest.clone(), release: Some(release) }
     }
 
-    /// That people change an environment by hand.
+    /// Returns the subject for a maintenance, which allows manual changes to an environment.
     pub fn maintenance(pipeline: &Pipeline) -> Self {
         Self { digest: maintenance(pipeline.name.as_str()), release: None }
     }
@@ -51,10 +51,10 @@ impl<'a> Subject<'a> {
 }
 
 impl Folder {
-    /// The environment that is named, or the only one in which this needs approvals.
+    /// Returns the named environment, or the only one that requires approvals for `subject`.
     ///
     /// # Errors
-    /// There is none such, or more than one, or nobody must approve it there.
+    /// No environment or more than one matches, or the named one requires no approvals.
     pub fn to_approve_for<'a>(
         &self,
         pipeline: &'a Pipeline,
@@ -77,10 +77,10 @@ impl Folder {
         }
     }
 
-    /// Signs and keeps an approval. Returns what is still missing, for people.
+    /// Signs and stores an approval. Returns a description of what is still missing.
     ///
     /// # Errors
-    /// It would not count, or cannot be signed or kept.
+    /// The approval would not count, or cannot be signed or stored.
     pub async fn approve(
         &self,
         environment: &ClusterName,
@@ -107,7 +107,7 @@ impl Folder {
                 return Err(refused(PipelineError::DoesNotCount(refusal)));
             }
         }
-        // No lock: a delivery may be under way, and nothing is replaced here.
+        // No lock is needed, because this replaces nothing. A delivery may be holding it.
         let bytes = serde_json::to_vec_pretty(&signed).map_err(failed)?;
         let name =
             format!("{}-{environment}-{}.json", subject.digest.short(), Digest::of(&bytes).short());
@@ -115,8 +115,8 @@ impl Folder {
         Ok(self.approved(environment, subject, &log, now)?.err())
     }
 
-    /// The policy of the release that was accepted there before: nobody changes the approvers and passes with them in one step. The first
-    /// one that has a policy is judged by its own.
+    /// Returns the policy of the last accepted release, so that a release cannot both change the approvers and be
+    /// approved by the new ones. The first release with a policy is checked against its own.
     pub(crate) fn policy(
         &self,
         environment: &ClusterName,
@@ -128,7 +128,7 @@ impl Folder {
         Ok(before.iter().chain(release).find_map(of))
     }
 
-    /// Who has approved something for an environment, or what is missing.
+    /// Returns the valid approvals of `subject` for an environment, or a description of what is missing.
     pub(crate) fn approved(
         &self,
         environment: &ClusterName,
@@ -137,7 +137,7 @@ impl Folder {
         now: Timestamp,
     ) -> Result<Result<Vec<Accepted>, String>, Failure> {
         let Subject { digest, release } = subject;
-        // The release's own policy judges the next release, so it must be possible to meet it.
+        // The release's own policy applies to the next release, so it must be possible to meet it.
         let is_new = log.standing().accepted.as_ref() != Some(digest);
         let next =
             release.and_then(|it| it.environments.get(environment.as_str())?.policy.as_ref());
@@ -156,7 +156,7 @@ impl Folder {
         Ok(enough(of, &policy, &self.signed(digest, environment, now)?, used, now))
     }
 
-    /// What the cluster of an environment is shown, so that it follows this release.
+    /// Builds the permit that allows an environment's cluster to run this release.
     pub(crate) fn permit(
         &self,
         environment: &ClusterName,
@@ -164,7 +164,7 @@ impl Folder {
         now: Timestamp,
     ) -> Result<Permit, Failure> {
         let (release, log) = (self.release(digest)?, self.history(environment)?);
-        // Approvals of a maintenance count from when its beginning is in the log.
+        // Approvals of a maintenance count only once its start is in the log.
         let mut events = log.entries().iter().map(|it| &it.event);
         let has_begun =
             events.any(|it| matches!(it, Event::Maintenance { until, .. } if *until > now));
@@ -178,7 +178,7 @@ impl Folder {
         })
     }
 
-    /// All but those that expired so long ago that nobody wonders about them any more.
+    /// Reads the signed approvals, except those that expired more than a week ago.
     fn signed(
         &self,
         digest: &Digest,

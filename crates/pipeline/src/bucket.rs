@@ -1,7 +1,7 @@
-//! Releases, approvals and logs in a bucket, of which the folder is then a copy.
+//! Stores releases, approvals and logs in a bucket. The pipeline's directory is then a copy of it.
 //!
-//! Each is an object that is created once, and so is each line of a log: of two machines that write the same line one is refused, and
-//! where the bucket has a retention lock nobody can cut off the end.
+//! Each release, approval and log entry is a write-once object. If two machines write the same entry, one is refused.
+//! If the bucket has a retention lock, a log cannot be truncated.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -19,11 +19,11 @@ use crate::folder::{APPROVALS, RELEASES};
 use crate::logs::LOCK;
 use crate::{Folder, PipelineError, notify};
 
-/// So many lines are fetched at once.
+/// The number of log entries to fetch concurrently.
 const AT_ONCE: usize = 16;
 
 impl Folder {
-    /// Keeps a release or an approval. Its name comes from its content, so one that is there already is the same.
+    /// Stores a release or an approval. Its name is derived from its content, so an existing one is identical.
     pub(crate) async fn create(&self, kind: &str, name: &str, bytes: &[u8]) -> Result<(), Failure> {
         let path = self.root().join(kind).join(name);
         if let Some(bucket) = self.bucket.as_deref().filter(|_| !path.exists()) {
@@ -34,7 +34,7 @@ impl Folder {
         faults::around(&*faults::hook(), "delivery", kind, kept).await
     }
 
-    /// Puts a line into the bucket, if there is one.
+    /// Writes a log entry to the bucket, if there is one.
     pub(crate) async fn send_line(
         &self,
         environment: &ClusterName,
@@ -43,14 +43,14 @@ impl Folder {
     ) -> Result<(), Failure> {
         let Some(bucket) = self.bucket.as_deref() else { return Ok(()) };
         let name = of_line(environment, number);
-        // The answer to a first try may have been lost.
+        // The response to an earlier attempt may have been lost.
         if create(bucket, &name, line).await? || read(bucket, &name).await? == line {
             return Ok(());
         }
         Err(failed(PipelineError::Overtaken(environment.clone())))
     }
 
-    /// Gives the folder and the bucket what only the other has.
+    /// Synchronises the directory and the bucket in both directions.
     pub(crate) async fn synchronise(&self, pipeline: &Pipeline) -> Result<(), Failure> {
         let Some(bucket) = self.bucket.as_deref() else { return Ok(()) };
         let _lock = self.wait_for(LOCK).await?;
@@ -85,10 +85,10 @@ impl Folder {
         let file = self.of_environment(environment, "log");
         let lines: Vec<_> = text.split_inclusive(|byte| *byte == b'\n').collect();
         let name = |number| of_line(environment, number);
-        // A line that is missing in the middle is found when the log is read.
+        // A gap is detected when the log is read.
         let there = objects.range(name(1)..=name(99_999_999)).count();
         let (here, both) = (lines.len(), there.min(lines.len()));
-        // Each line names the digest of the one before: where one is the same, all before it are.
+        // Each entry contains the digest of the previous one, so if one matches, all earlier ones do.
         if both > 0 && read(bucket, &name(both)).await? != lines[both - 1] {
             let (environment, bucket) = (environment.clone(), bucket.describe());
             return Err(failed(PipelineError::Diverged { environment, bucket, file }));
@@ -102,7 +102,7 @@ impl Folder {
             text.extend(new.try_concat().await?);
             self.checked(environment, &text)?;
             durable::replace(&file, &text, 0o600).map_err(cannot("write", &file))?;
-            // Whoever wrote them has told the webhook.
+            // The machine that wrote them has notified the webhook.
             notify::pass_over(self, environment, here..there)?;
         }
         Ok(())

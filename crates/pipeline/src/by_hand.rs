@@ -1,4 +1,4 @@
-//! What a person decides: that a release is promoted, and that an environment is changed without one.
+//! Manual actions: promoting a release, and starting a maintenance.
 
 use std::path::Path;
 
@@ -12,14 +12,14 @@ use vaultyard_target_local::state::paths::PROTECTED;
 
 use crate::{PipelineError, Subject, Way, notify};
 
-/// Whether this is the state directory of an environment that nobody may change by hand now.
+/// Returns whether this state directory belongs to an environment that currently forbids manual changes.
 #[must_use]
 pub fn is_protected(state: &Path, now: Timestamp) -> bool {
     let until = std::fs::read_to_string(state.join(PROTECTED));
     until.is_ok_and(|until| until.parse::<Timestamp>().ok().is_none_or(|until| until <= now))
 }
 
-/// Tells the cluster of an environment, if it is there, which release it may follow and whether people may change it.
+/// Records on an environment's cluster, if it exists, which release it may run and whether manual changes are allowed.
 pub(crate) async fn protect(
     way: &Way<'_>,
     environment: &ClusterName,
@@ -51,10 +51,10 @@ pub(crate) fn maintenance_end(log: &Log) -> Option<Timestamp> {
     })
 }
 
-/// Lets people change an environment, which runs the way's release, for as long as the approvals of that hold.
+/// Allows manual changes to an environment that runs `way`'s release, until the maintenance approvals expire.
 ///
 /// # Errors
-/// They are not enough.
+/// There are not enough approvals.
 pub async fn begin_maintenance(
     way: &Way<'_>,
     environment: &ClusterName,
@@ -77,7 +77,7 @@ pub async fn begin_maintenance(
     Ok(until)
 }
 
-/// Notes a person's word that an environment is to get the release.
+/// Records a manual promotion of the release to an environment.
 ///
 /// # Errors
 /// Its log cannot be written.

@@ -1,4 +1,4 @@
-//! The cluster of an environment, changed by the commands that a person would give.
+//! Manages an environment's cluster by running the same commands that a user would.
 
 use std::ffi::OsString;
 use std::path::PathBuf;
@@ -24,15 +24,15 @@ use crate::{PipelineError, Way};
 
 /// How long a cluster may take to become ready.
 const PATIENCE: &str = "--timeout=10m";
-/// Starts a cluster of this machine at the addresses that it had.
+/// Starts a local cluster at its previous addresses.
 const START: &[&str] = &["up", "--detach", PATIENCE];
 const RESTART: &str =
-    "more than its servers changes, so the cluster is stopped and started; requests fail meanwhile";
+    "the change affects more than the servers, so the cluster is restarted; requests fail during the restart";
 
-/// The variable by which a command knows that a delivery has called it.
+/// The variable that marks a command as started by a delivery.
 pub const BY_DELIVERY: &str = "VAULTYARD_DELIVERY";
 
-/// An environment as one release wants it.
+/// An environment's cluster, as one release declares it.
 pub(crate) struct Cluster<'a> {
     pub(crate) way: &'a Way<'a>,
     pub(crate) environment: &'a ClusterName,
@@ -45,7 +45,7 @@ impl Cluster<'_> {
         self.way.folder.environment(self.environment)
     }
 
-    /// Makes it so, and waits until it is ready.
+    /// Applies the release, and waits until the cluster is ready.
     pub(crate) async fn bring(&self) -> Result<(), Failure> {
         let state = self.state();
         let command: &[&str] = if self.way.place.is_kubernetes {
@@ -65,7 +65,7 @@ impl Cluster<'_> {
         self.with_document(command, self.of_images()).await.map(drop)
     }
 
-    /// What that would do, for people.
+    /// Returns the human-readable plan for applying the release.
     pub(crate) async fn plan(&self) -> Result<String, Failure> {
         if !self.way.place.is_kubernetes && self.takes_a_restart() {
             return Ok(format!("Plan: {RESTART}."));
@@ -78,7 +78,7 @@ impl Cluster<'_> {
         self.with_document(&["rollback", "--restore", mode, PATIENCE], self.of_images()).await
     }
 
-    /// What cannot be read here, the command reports.
+    /// Returns whether the change needs a restart. The command itself reports unreadable input.
     fn takes_a_restart(&self) -> bool {
         let new = vaultyard_manifest::parse(
             self.environment.as_str(),
@@ -91,13 +91,13 @@ impl Cluster<'_> {
             .is_some_and(|(known, new)| takes_a_restart(&known, &new))
     }
 
-    /// Shows its controllers who has approved.
+    /// Passes a permit to the cluster's controllers.
     pub(crate) async fn show(&self, permit: &Permit) -> Result<(), Failure> {
         let file = self.written("permit", permit)?;
         self.with_document(&["environment", "permit"], vec![file]).await.map(drop)
     }
 
-    /// Makes it a copy of that one as it is now, if that exists.
+    /// Creates this cluster as a copy of `original`. Returns false if that does not exist.
     pub(crate) async fn copy(&self, original: &Cluster<'_>) -> Result<bool, Failure> {
         if !self.way.place.is_kubernetes {
             self.share_programs()?;
@@ -106,7 +106,7 @@ impl Cluster<'_> {
         Ok(!said.is_empty())
     }
 
-    /// What the clients of that one have last read, with tokens of this copy.
+    /// Returns the most recent client reads from `original`, with tokens for this copy.
     pub(crate) async fn load(&self, original: &Cluster<'_>) -> Result<Vec<Replayed>, Failure> {
         let said = self.with_document(&["environment", "load"], vec![original.place()]).await?;
         serde_json::from_str(&Zeroizing::new(said)).map_err(failed)
@@ -120,12 +120,12 @@ impl Cluster<'_> {
         }
     }
 
-    /// Deletes a copy with its data and keys, if it is there.
+    /// Deletes a copy with its data and keys, if it exists.
     pub(crate) async fn discard(&self) -> Result<(), Failure> {
         self.with_document(&["environment", "discard"], Vec::new()).await.map(drop)
     }
 
-    /// All environments find the servers' programs in one place, so that each version is fetched once.
+    /// Links to the shared directory of server binaries, so that each version is fetched once.
     fn share_programs(&self) -> Result<(), Failure> {
         let (shared, own) = (self.way.folder.binaries(), self.state().join("binaries"));
         let share = || {
@@ -133,7 +133,7 @@ impl Cluster<'_> {
             durable::make_private_folder(&self.state())?;
             if own.exists() { Ok(()) } else { std::os::unix::fs::symlink(&shared, &own) }
         };
-        share().map_err(cannot("make", &own))
+        share().map_err(cannot("create", &own))
     }
 
     fn of_images(&self) -> Vec<OsString> {
@@ -158,19 +158,19 @@ impl Cluster<'_> {
         self.call(command, &more).await
     }
 
-    /// Runs a command of ours on it, and returns what that prints for programs. What it says to people is passed on.
+    /// Runs a `vaultyard` command on the cluster and returns its standard output. Its progress is forwarded.
     pub(crate) async fn call(&self, words: &[&str], more: &[OsString]) -> Result<String, Failure> {
         let (Way { folder, place, .. }, program) = (self.way, own_program_or_refuse()?);
         let mut command = Command::new(&program);
         command.args(place.of_cluster(&self.state(), namespace(&self.document)));
-        // What lies in the folder of whoever called us is not theirs.
+        // The command must not pick up files from the caller's working directory.
         command.args(words).args(more).current_dir(folder.root());
         command.env_remove("VAULTYARD_STATE").env_remove("VAULTYARD_TARGET");
         command.env(BY_DELIVERY, "1");
         // A command outlives a delivery that is killed. So it holds a lock, for which the next one waits.
         command.stdin(folder.wait_for("command.lock").await?);
         command.stdout(Stdio::piped()).stderr(Stdio::piped());
-        // A rehearsal that takes too long is given up.
+        // Kill the command if a rehearsal times out.
         command.kill_on_drop(true);
         let mut child = command.spawn().map_err(cannot("start", &program))?;
         let (out, said) = (child.stdout.take(), child.stderr.take());
@@ -187,19 +187,19 @@ impl Cluster<'_> {
             return Ok(data);
         }
         let kinds = [Kind::BadInput, Kind::NotInTime, Kind::Refused, Kind::Interrupted];
-        // One that was ended from outside says nothing of the release.
+        // A command that was killed by a signal does not indicate a bad release.
         let code = ended.code().unwrap_or(Kind::Interrupted as i32);
         let kind = kinds.into_iter().find(|kind| code == *kind as i32);
-        let why = error.unwrap_or_else(|| format!("a command on it ended with {ended}"));
+        let why = error.unwrap_or_else(|| format!("a command on the cluster failed with {ended}"));
         Err(Failure::new(kind.unwrap_or(Kind::Failed), PipelineError::Command(why)))
     }
 
-    /// Returns what it says is wrong.
+    /// Forwards the command's progress, and returns its error message.
     async fn pass_on(&self, said: Option<tokio::process::ChildStderr>) -> Option<String> {
         let (mut lines, mut error) = (BufReader::new(said?).lines(), None);
         let mut is_ready = false;
         while let Ok(Some(line)) = lines.next_line().await {
-            // What follows is for a person who has typed the command.
+            // The summary after this line is for interactive users.
             is_ready |= line.contains(" is ready after ");
             match (line.strip_prefix("Error: "), &mut error) {
                 (Some(wrong), _) => error = Some(wrong.to_owned()),
@@ -207,7 +207,7 @@ impl Cluster<'_> {
                 (None, Some(error)) if line.starts_with("  ") => {
                     *error += &format!("; {}", line.trim_start());
                 }
-                // A table or a hint is for eyes, not for the log.
+                // A table or a hint is shown, but not recorded in the log.
                 (None, Some(_)) if !line.is_empty() => {
                     self.way.progress.say(format!("  {}: {line}", self.environment))
                 }

@@ -1,4 +1,4 @@
-//! A release taken as far as it may go.
+//! Advances a release through the pipeline as far as it is allowed to.
 
 use std::collections::BTreeMap;
 
@@ -15,35 +15,35 @@ use crate::{
     PipelineError, Plan, Subject, Way, metrics, notify, plan, verdicts, vulnerabilities, way_back,
 };
 
-/// How far it came.
+/// The outcome of a delivery.
 pub struct Ending {
     /// The name of the release.
     pub release: String,
-    /// How each environment stands, and what the release would do there.
+    /// The state of each environment, and the release's plan for it.
     pub stages: Vec<(Stage, Plan)>,
-    /// Whether all that last have the release.
+    /// Whether all permanent environments run the release.
     pub arrived: bool,
-    /// What failed on the way, and what was done then.
+    /// The failures, and the actions taken in response.
     pub failed: Vec<String>,
 }
 
-/// Makes a release of what is [`Written`](crate::Written), and takes it as far as it may go.
+/// Creates a release from the [`Written`](crate::Written) files, and advances it as far as possible.
 ///
 /// # Errors
 /// As [`deliver`].
 pub async fn deliver_written(way: &Way<'_>) -> Result<Ending, Failure> {
     let (_lock, mut inventories) = (way.folder.lock()?, Inventories::default());
-    // A copy of production must not wait for a registry.
+    // Destroying a leftover copy of production must not wait for a registry.
     clear_away(way).await?;
     let release = verdicts::add(way, &mut inventories).await?;
     way.folder.keep(&release).await?;
     go(&Way { release, ..*way }, inventories).await
 }
 
-/// Takes a release that was made before as far as it may go.
+/// Advances an existing release as far as possible.
 ///
 /// # Errors
-/// Something is wrong that no step can change. What was begun goes on with the next call.
+/// A problem that no step can resolve. The next call resumes any step that was started.
 pub async fn deliver(way: &Way<'_>) -> Result<Ending, Failure> {
     let _lock = way.folder.lock()?;
     go(way, Inventories::default()).await
@@ -81,7 +81,7 @@ async fn go(way: &Way<'_>, mut inventories: Inventories) -> Result<Ending, Failu
     }
 }
 
-/// What comes next in each environment. Changes nothing.
+/// Returns the next step for each environment. Changes nothing.
 fn look(way: &Way<'_>) -> Result<Vec<Stage>, Failure> {
     let now = way.clock.now();
     let (digest, subject) = (&way.release.0, Subject::release(&way.release));
@@ -97,7 +97,7 @@ fn look(way: &Way<'_>) -> Result<Vec<Stage>, Failure> {
     Ok(course(way.pipeline, digest, &situations, now))
 }
 
-/// The environment that is called so.
+/// Returns the environment with this name.
 ///
 /// # Errors
 /// There is none.

@@ -1,4 +1,4 @@
-//! The document that a release has for each environment.
+//! Resolves a release's document for each environment.
 
 use serde_json::Value;
 use vaultyard_delivery::release::{Images, Release};
@@ -11,7 +11,7 @@ use vaultyard_runtime::rehearsal;
 
 use crate::PipelineError;
 
-/// That of a rehearsal is made of the original's, in a namespace that has the names of both.
+/// Returns an environment's document. A rehearsal's is derived from the original's, with a namespace named after both.
 pub(crate) fn document(
     pipeline: &Pipeline,
     release: &Release,
@@ -25,7 +25,7 @@ pub(crate) fn document(
     Ok(rehearsal::declared(original.clone(), &namespace, declared(release, of)?.asked_seal()))
 }
 
-/// What that of a lasting environment declares.
+/// Parses the document of a permanent environment.
 pub(crate) fn declared(release: &Release, environment: &ClusterName) -> Result<Cluster, Failure> {
     let text = format!("{:#}", written(release, environment)?);
     let parsed =
@@ -33,7 +33,7 @@ pub(crate) fn declared(release: &Release, environment: &ClusterName) -> Result<C
     parsed.map_err(|findings| bad_input(RuntimeError::Document(findings)))
 }
 
-/// What an environment rehearses.
+/// Returns an environment's rehearsal settings, if it is a rehearsal.
 pub(crate) fn rehearsal_of<'a>(
     pipeline: &'a Pipeline,
     environment: &ClusterName,
@@ -41,12 +41,12 @@ pub(crate) fn rehearsal_of<'a>(
     pipeline.environments.iter().find(|it| it.name == *environment)?.rehearsal.as_ref()
 }
 
-/// Only releases for Kubernetes have images.
+/// Returns the target of a release. Only releases for Kubernetes have images.
 pub(crate) fn target(images: Option<&Images>) -> Target {
     images.map_or(Target::Local, |_| Target::Kubernetes)
 }
 
-/// Where the cluster of a document is on Kubernetes.
+/// Returns the Kubernetes namespace of a document's cluster.
 pub(crate) fn namespace(document: &Value) -> &str {
     let metadata = &document["metadata"];
     metadata["namespace"].as_str().or_else(|| metadata["name"].as_str()).unwrap_or("vault")

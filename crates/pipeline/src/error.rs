@@ -1,4 +1,4 @@
-//! What can go wrong with a pipeline.
+//! Pipeline errors.
 
 use std::path::PathBuf;
 
@@ -6,19 +6,19 @@ use vaultyard_delivery::approval::{Obstacle, Refused};
 use vaultyard_delivery::log::{LogError, Untrusted};
 use vaultyard_model::ClusterName;
 
-/// Why a pipeline does not do what it was asked.
+/// An error in a pipeline operation.
 #[derive(Debug, thiserror::Error)]
 pub enum PipelineError {
-    /// The folder belongs to a cluster.
-    #[error("{} is the state directory of a cluster, and a pipeline needs one of its own", .0.display())]
+    /// The directory belongs to a cluster.
+    #[error("cannot use {}: it is the state directory of a cluster, and a pipeline needs its own", .0.display())]
     OfACluster(PathBuf),
-    /// Two at once.
-    #[error("another command changes the pipeline in {}", .0.display())]
+    /// Another command holds the lock.
+    #[error("another command is changing the pipeline in {}", .0.display())]
     Busy(PathBuf),
-    /// Where approvals are wanted, nobody may approve what he wrote himself.
-    #[error("nobody is named as the author of the release, and approvals are wanted")]
+    /// Approvals require an author, because authors may not approve their own release.
+    #[error("the release requires approvals, but has no author")]
     NoAuthor,
-    /// Two environments would change each other.
+    /// Two environments would use the same namespace.
     #[error(
         "{one} and {other} are both in the namespace {namespace}; give one of them another metadata.namespace in its \
          overlay"
@@ -28,7 +28,7 @@ pub enum PipelineError {
         one: String,
         /// The other.
         other: String,
-        /// Which.
+        /// The shared namespace.
         namespace: String,
     },
     /// Two environments would use the same store or host name.
@@ -42,7 +42,7 @@ pub enum PipelineError {
         other: ClusterName,
         /// What they would share.
         what: String,
-        /// The field that names it.
+        /// The field that specifies it.
         field: &'static str,
     },
     /// After this release, no other could be approved.
@@ -50,51 +50,51 @@ pub enum PipelineError {
         "cannot accept the approval policy of {0}: {1}; add approvers, or lower approvals.required"
     )]
     Unattainable(ClusterName, Obstacle),
-    /// Pods need images.
-    #[error("a release for Kubernetes names both images by digest")]
+    /// A release for Kubernetes lacks an image.
+    #[error("a release for Kubernetes must specify both images by digest")]
     NoImages,
     /// A check would never run.
     #[error(
-        "the check {check:?} names the environment {environment}, which the pipeline does not have"
+        "the check {check:?} refers to the environment {environment}, which the pipeline does not have"
     )]
     CheckOfNobody {
         /// Its name.
         check: String,
-        /// What it names.
+        /// The unknown environment.
         environment: ClusterName,
     },
     /// There is no such release.
     #[error("there is no release {0}")]
     NoRelease(String),
-    /// More than one release begins so.
-    #[error("{0} means more than one release")]
+    /// The prefix matches more than one release.
+    #[error("{0} matches more than one release")]
     Ambiguous(String),
     /// There is no such environment.
     #[error("the pipeline has no environment {0}")]
     NoEnvironment(String),
-    /// Nobody must approve a release there.
-    #[error("{0} wants no approvals")]
+    /// The environment has no approval policy.
+    #[error("{0} does not require approvals")]
     NotProtected(ClusterName),
     /// Approvals are for one environment.
-    #[error("more than one environment wants approvals: {0}")]
+    #[error("more than one environment requires approvals: {0}")]
     WhichEnvironment(String),
-    /// The approval that was just signed is not kept.
+    /// The new approval is invalid, and is not stored.
     #[error("an approval by {} does not count: {}", .0.who, .0.why)]
     DoesNotCount(Refused),
     /// The log of an environment cannot be trusted.
-    #[error("the log of {environment}, {}, is broken: {why}", file.display())]
+    #[error("the log of {environment}, {}, is corrupt: {why}", file.display())]
     Log {
-        /// Whose.
+        /// The environment.
         environment: ClusterName,
         /// The file.
         file: PathBuf,
         /// What is wrong with it.
         why: LogError,
     },
-    /// Nothing was ever verified there.
-    #[error("there is no release to which {0} could go back")]
+    /// No earlier release was verified in the environment.
+    #[error("cannot roll back {0}: there is no earlier verified release")]
     NothingBefore(ClusterName),
-    /// A file of ours does not hold what it should.
+    /// A file has invalid content.
     #[error("{}: {why}", file.display())]
     Unreadable {
         /// The file.
@@ -102,26 +102,26 @@ pub enum PipelineError {
         /// What is wrong with it.
         why: String,
     },
-    /// A command on an environment has failed; it has said why.
+    /// A command on an environment failed with this message.
     #[error("{0}")]
     Command(String),
-    /// No copy of it can be made.
+    /// The environment cannot be copied.
     #[error(
-        "{0} cannot be rehearsed, since its data is in a bucket; remove the rehearsal, and say so in withoutRehearsal"
+        "cannot rehearse {0}: its data is in a bucket; remove the rehearsal, and give the reason in withoutRehearsal"
     )]
     NoCopy(ClusterName),
-    /// A rollback is no way around approvals.
-    #[error("{release} has never passed its checks in {environment}, so that is no way back")]
+    /// A rollback must not bypass approvals.
+    #[error("cannot roll back to {release}: it has never passed its checks in {environment}")]
     NeverVerified {
-        /// Where.
+        /// The environment.
         environment: ClusterName,
-        /// Which.
+        /// The release.
         release: String,
     },
     /// It has no cluster yet.
     #[error("{0} has no release yet")]
     NothingRuns(ClusterName),
-    /// Something would be lost, or refused.
+    /// The rollback would lose data, or be refused.
     #[error("cannot roll back {environment}: {why}")]
     NoWayBack {
         /// The environment.
@@ -135,25 +135,25 @@ pub enum PipelineError {
     #[error("cannot restore a snapshot in {0}: it is protected, and no maintenance is approved")]
     NeedsMaintenance(ClusterName),
     /// Too few approvals.
-    #[error("maintenance of {0} waits for approvals: {1}")]
+    #[error("maintenance of {0} is waiting for approvals: {1}")]
     NoMaintenance(ClusterName, String),
-    /// Nobody vouches for a log.
+    /// A log has no trusted signature.
     #[error("the log of {0} cannot be trusted: {1}")]
     Untrusted(ClusterName, Untrusted),
-    /// There is nothing to sign with.
+    /// No signing key is configured.
     #[error("the pipeline has no spec.signing")]
     NoSigning,
-    /// Two machines at once.
-    #[error("somebody else has written to the log of {0} meanwhile; run the command again")]
+    /// Another machine wrote to the log concurrently.
+    #[error("another machine has written to the log of {0}; run the command again")]
     Overtaken(ClusterName),
-    /// One of two logs was written anew.
-    #[error("the log of {environment} in {bucket} is another one than {}; compare them, and move the wrong one away", file.display())]
+    /// The local log and the one in the bucket differ, so one was rewritten.
+    #[error("the log of {environment} in {bucket} differs from {}; compare them, and move the wrong one away", file.display())]
     Diverged {
-        /// Whose.
+        /// The environment.
         environment: ClusterName,
-        /// Where one is.
+        /// The bucket.
         bucket: String,
-        /// Where the other is.
+        /// The local file.
         file: PathBuf,
     },
 }

@@ -1,16 +1,16 @@
-//! Where a pipeline keeps what it must know.
+//! The state directory of a pipeline.
 //!
 //! | file | holds |
 //! |---|---|
 //! | `lock`, `*.lock` | nothing; one command at a time changes the pipeline, a cluster, the logs |
 //! | `releases/DIGEST.json` | a release |
 //! | `approvals/DIGEST-ENVIRONMENT-ID.json` | an approval of it |
-//! | `notified.json` | how much of each log the webhook has been told |
-//! | `metrics.prom` | where each environment stands, for the textfile collector of Prometheus' node exporter |
-//! | `binaries/` | the servers' programs, for all environments |
-//! | `ENVIRONMENT.log` | what was done there |
-//! | `ENVIRONMENT.json`, `.permit` | what the last command on its cluster was given |
-//! | `ENVIRONMENT.plan` | what the release would do for which it waits |
+//! | `notified.json` | how many entries of each log were sent to the webhook |
+//! | `metrics.prom` | the state of each environment, for the textfile collector of Prometheus' node exporter |
+//! | `binaries/` | the server binaries, for all environments |
+//! | `ENVIRONMENT.log` | the environment's audit log |
+//! | `ENVIRONMENT.json`, `.permit` | the inputs of the last command on its cluster |
+//! | `ENVIRONMENT.plan` | the plan of the pending release |
 //! | `ENVIRONMENT/` | the state directory of its cluster |
 
 use std::fs::{File, TryLockError};
@@ -28,25 +28,25 @@ use vaultyard_runtime::key_store;
 use crate::PipelineError;
 use crate::written::{beside, signers};
 
-/// The folders of what never changes once it is written.
+/// The directories of immutable files.
 pub(crate) const RELEASES: &str = "releases";
 pub(crate) const APPROVALS: &str = "approvals";
 
-/// See above.
+/// The state directory of a pipeline.
 pub struct Folder {
     root: PathBuf,
-    /// The file with the key that signs the logs, and whose signatures count.
+    /// The file with the key that signs the logs, and the trusted signers.
     pub(crate) signing: Option<(PathBuf, Approvers)>,
     /// Where releases, approvals and logs are written first.
     pub(crate) bucket: Option<Arc<dyn SnapshotStore>>,
 }
 
 impl Folder {
-    /// The folder that was named, else one for each pipeline beside the platform's state directory, with all that the pipeline's
-    /// bucket has. `file` is where the pipeline is written.
+    /// Opens the given directory, or the pipeline's default next to the platform's state directory, and synchronises it
+    /// with the pipeline's bucket. `file` is the pipeline document.
     ///
     /// # Errors
-    /// It belongs to a cluster, there is no home, or the bucket cannot be read.
+    /// The directory belongs to a cluster, there is no home directory, or the bucket cannot be read.
     pub async fn open(
         named: Option<&Path>,
         pipeline: &Pipeline,
@@ -72,13 +72,13 @@ impl Folder {
         Ok(folder)
     }
 
-    /// The folder itself.
+    /// Returns the path of the directory.
     #[must_use]
     pub fn root(&self) -> &Path {
         &self.root
     }
 
-    /// The state directory of an environment's cluster.
+    /// Returns the state directory of an environment's cluster.
     #[must_use]
     pub fn environment(&self, name: &ClusterName) -> PathBuf {
         self.root.join(name.as_str())
@@ -100,7 +100,7 @@ impl Folder {
         self.root.join("metrics.prom")
     }
 
-    /// The names of the whole files in [`RELEASES`] or [`APPROVALS`].
+    /// Returns the names of the complete files in [`RELEASES`] or [`APPROVALS`].
     pub(crate) fn names(&self, kind: &str) -> Result<Vec<String>, Failure> {
         let folder = self.root.join(kind);
         let listed =
@@ -110,7 +110,7 @@ impl Folder {
         Ok(names.filter(|name| name.ends_with(".json")).collect())
     }
 
-    /// Makes the folder, and keeps others from changing it for as long as the file is open.
+    /// Creates the directory, and locks it for as long as the returned file is open.
     pub(crate) fn lock(&self) -> Result<File, Failure> {
         let (file, path) = self.lock_file("lock")?;
         match file.try_lock() {
@@ -120,7 +120,7 @@ impl Folder {
         }
     }
 
-    /// The same with a lock that is waited for.
+    /// Creates the directory, and waits for the lock with this name.
     pub(crate) async fn wait_for(&self, name: &str) -> Result<File, Failure> {
         let (file, path) = self.lock_file(name)?;
         let locked = tokio::task::spawn_blocking(move || file.lock().map(|()| file));
@@ -129,7 +129,7 @@ impl Folder {
 
     fn lock_file(&self, name: &str) -> Result<(File, PathBuf), Failure> {
         for folder in [self.root.clone(), self.root.join(RELEASES), self.root.join(APPROVALS)] {
-            durable::make_private_folder(&folder).map_err(cannot("make", &folder))?;
+            durable::make_private_folder(&folder).map_err(cannot("create", &folder))?;
         }
         let path = self.root.join(name);
         let file = File::options().create(true).read(true).append(true).open(&path);

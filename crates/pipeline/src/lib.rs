@@ -1,7 +1,7 @@
-//! Releases taken through the environments of a pipeline: what `vaultyard_delivery` decides is done here.
+//! Deploys releases through the environments of a pipeline, by carrying out the decisions of `vaultyard_delivery`.
 //!
-//! Each environment is a cluster of its own, changed by the same commands that a person would give it (`cluster`). What was done is
-//! in its log (`logs`), from which every call goes on.
+//! Each environment is a separate cluster, managed with the same commands that a user would run (`cluster`). Every step
+//! is recorded in the environment's log (`logs`), from which the next call resumes.
 
 mod apart;
 mod approvals;

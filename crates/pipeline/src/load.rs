@@ -1,5 +1,5 @@
-//! What a copy must bear while it gets a release: the reads of the original's clients, and the checks. None that succeeds before may
-//! fail. Requests may be held or sent again meanwhile, so the longest wait is reported.
+//! The load on a rehearsal copy during a rollout: the original's client reads, and the checks. Any that succeeded
+//! before must keep succeeding. Requests may be held or retried, so the longest wait is reported.
 
 use std::cell::Cell;
 use std::time::Duration;
@@ -14,10 +14,10 @@ use vaultyard_vault::verification::replay::{Replay, Replayed};
 use crate::cluster::Cluster;
 use crate::verify::Client;
 
-/// Between two rounds of checks, and between two reads.
+/// The pause between two rounds of checks, and between two reads.
 const PAUSE: Duration = Duration::from_millis(20);
 
-/// Gives the copy its release. `Ok(Err)`: a request has failed.
+/// Applies the release to the copy under load. Returns `Ok(Err)` if a request failed.
 pub(crate) async fn bring(
     copy: &Cluster<'_>,
     original: &Cluster<'_>,
@@ -43,8 +43,8 @@ pub(crate) async fn bring(
         tokio::join!(change, check(&client, &is_over), read(&mut replay, &reads, &is_over));
     brought?;
     Ok(match (checked, read) {
-        (Err(why), _) => Err(format!("while it was applied, {why}")),
-        (_, Err(why)) => Err(format!("a read that clients of {of} make fails: {why}")),
+        (Err(why), _) => Err(format!("during the rollout, {why}")),
+        (_, Err(why)) => Err(format!("a read replayed from {of} failed: {why}")),
         (Ok((checks, longest)), Ok(reads)) => {
             progress.done(format!(
                 "{reads} reads and {checks} checks passed while {} changed; the slowest round of checks took {:.1} s",
@@ -55,7 +55,8 @@ pub(crate) async fn bring(
     })
 }
 
-/// How many passed, and the longest time of a round. A round goes to its end, so that it leaves no secret and no token behind.
+/// Repeats the checks, and returns how many passed and the longest round. Each round runs to completion, so that it
+/// leaves no secret or token behind.
 async fn check(client: &Client, is_over: &Cell<bool>) -> Result<(u32, Duration), String> {
     let (mut passed, mut longest) = (0, Duration::ZERO);
     while !is_over.get() {
@@ -67,7 +68,7 @@ async fn check(client: &Client, is_over: &Cell<bool>) -> Result<(u32, Duration),
     Ok((passed, longest))
 }
 
-/// Each is made once more afterwards, when the new release answers it.
+/// Repeats the reads during the rollout, and sends each once more to the new release.
 async fn read(
     replay: &mut Replay<'_>,
     reads: &[&Replayed],

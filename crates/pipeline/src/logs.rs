@@ -1,4 +1,4 @@
-//! The log of each environment, as a file that only grows.
+//! The append-only log file of each environment.
 
 use std::fs::File;
 use std::io::Write;
@@ -14,34 +14,34 @@ use vaultyard_runtime::failure::{Failure, bad_input, cannot, failed};
 
 use crate::{Folder, PipelineError};
 
-/// Held by whoever writes to a log. Commands that only look do so too, when the bucket has more.
+/// The lock for writing to a log. Read-only commands also take it, to copy new entries from the bucket.
 pub(crate) const LOCK: &str = "logs.lock";
 
 impl Folder {
-    /// What was done in an environment. A line that somebody has not finished does not count.
+    /// Reads an environment's log. An incomplete last line is ignored.
     ///
     /// # Errors
-    /// The log is broken, or not signed as the pipeline wants it.
+    /// The log is corrupt, or not signed as the pipeline requires.
     pub fn history(&self, environment: &ClusterName) -> Result<Log, Failure> {
         let (log, _) = self.whole(environment)?;
         self.signer(environment, &log)?;
         Ok(log)
     }
 
-    /// Who vouches for a log; `None` where nobody must.
+    /// Returns the signer of a log, or `None` if the pipeline does not require signatures.
     ///
     /// # Errors
-    /// Nobody does whose signature counts.
+    /// The log has no trusted signature.
     pub fn signer(&self, environment: &ClusterName, log: &Log) -> Result<Option<&str>, Failure> {
         let Some((_, signers)) = &self.signing else { return Ok(None) };
         log.signer(signers)
             .map_err(|why| failed(PipelineError::Untrusted(environment.clone(), why)))
     }
 
-    /// Vouches for a log as it is, unless somebody does already. Returns whether it was needed.
+    /// Signs a log as it is, unless it already has a trusted signature. Returns whether it was signed.
     ///
     /// # Errors
-    /// It is broken, or there is no key.
+    /// The log is corrupt, or there is no key.
     pub async fn sign(&self, environment: &ClusterName, now: Timestamp) -> Result<bool, Failure> {
         self.signing.as_ref().ok_or_else(|| bad_input(PipelineError::NoSigning))?;
         let _lock = self.lock()?;
@@ -52,7 +52,7 @@ impl Folder {
         Ok(is_needed)
     }
 
-    /// The whole lines of a log, whoever has signed them.
+    /// Reads the complete lines of a log, without checking signatures.
     pub(crate) fn whole(&self, environment: &ClusterName) -> Result<(Log, Vec<u8>), Failure> {
         let file = self.of_environment(environment, "log");
         let mut bytes = durable::read(&file).map_err(cannot("read", &file))?.unwrap_or_default();
@@ -67,8 +67,8 @@ impl Folder {
         })
     }
 
-    /// Writes down what has happened. It counts once it is in the bucket, or without one on the disk. Only who holds the lock may
-    /// call it.
+    /// Appends an event. It is committed once it is in the bucket or, without a bucket, on disk. The caller must hold
+    /// the pipeline's lock.
     pub(crate) async fn note(
         &self,
         environment: &ClusterName,
@@ -89,7 +89,7 @@ impl Folder {
         self.send_line(environment, log.entries().len() + 1, line.as_bytes()).await?;
         let write = || {
             let mut file = File::options().create(true).append(true).open(&path)?;
-            // What a crash has left of a line.
+            // Discard any partial line left by a crash.
             file.set_len(whole.len() as u64)?;
             file.write_all(line.as_bytes())?;
             file.sync_all()
@@ -97,12 +97,12 @@ impl Folder {
         write().map_err(cannot("write", &path))
     }
 
-    /// The key that signs, if its signature would count.
+    /// Loads the signing key, and checks that its signature would be trusted.
     fn key(&self, at: Timestamp) -> Result<Option<PrivateKey>, Failure> {
         let Some((file, signers)) = &self.signing else { return Ok(None) };
         let wrong = |why: String| bad_input(PipelineError::Unreadable { file: file.clone(), why });
         let key = PrivateKey::from_openssh(read_private(file).map_err(bad_input)?);
-        let key = key.map_err(|why| wrong(format!("it is no private key of OpenSSH: {why}")))?;
+        let key = key.map_err(|why| wrong(format!("not an OpenSSH private key: {why}")))?;
         signers.signer(key.public_key(), at).map_err(|why| wrong(why.to_string()))?;
         Ok(Some(key))
     }

@@ -1,4 +1,4 @@
-//! Where each environment stands, as a file that Prometheus' node exporter reads (its textfile collector).
+//! Writes the state of each environment for the textfile collector of Prometheus' node exporter.
 
 use std::fmt::Write;
 
@@ -8,16 +8,16 @@ use vaultyard_runtime::failure::{Failure, cannot};
 
 use crate::way::Way;
 
-/// Writes it anew.
+/// Rewrites the metrics file.
 pub(crate) fn write(way: &Way<'_>, stages: &[Stage]) -> Result<(), Failure> {
     let mut releases = family("release", "The release that runs in the environment.");
     let mut done = family("done", "Whether the environment has the newest release.");
     let mut verified =
-        family("verified_timestamp_seconds", "Since when the running release is verified.");
+        family("verified_timestamp_seconds", "The time at which the running release was verified.");
     for stage in stages {
         let environment = &stage.environment;
         let standing = way.folder.history(environment)?.standing();
-        // Names of clusters hold nothing that would need an escape.
+        // Cluster names contain no characters that need escaping.
         let labels = format!("pipeline=\"{}\",environment=\"{environment}\"", way.pipeline.name);
         if let Some(running) = &standing.running {
             line(&mut releases, "release", &format!("{labels},release=\"{}\"", running.short()), 1);

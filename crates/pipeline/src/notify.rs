@@ -1,4 +1,4 @@
-//! Tells a webhook what has happened, line by line of the logs: each at least once, signed as <https://www.standardwebhooks.com> says.
+//! Sends each log entry to a webhook at least once, signed according to <https://www.standardwebhooks.com>.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -19,25 +19,25 @@ use vaultyard_runtime::failure::{Failure, Kind, cannot, failed};
 
 use crate::{Folder, Way};
 
-/// A delivery does not wait for whoever is told of it.
+/// The request timeout. It is short so that a webhook cannot stall a delivery.
 const PATIENCE: Duration = Duration::from_secs(5);
 
-/// Sends what was not sent yet. What cannot be sent now is sent by the next call.
+/// Sends the pending entries. The next call retries any that fail.
 pub(crate) async fn tell(way: &Way<'_>) {
     let Some(webhook) = &way.pipeline.notifications else { return };
     if let Err(failure) = send_all(way, webhook).await {
-        way.progress.say(format!("  not notified: {}", failure.message()));
+        way.progress.say(format!("  cannot notify the webhook: {}", failure.message()));
     }
 }
 
-/// How many lines of each log were sent.
+/// Returns how many entries of each log were sent.
 fn told(folder: &Folder) -> Result<BTreeMap<String, usize>, Failure> {
     let file = folder.notified();
     let told = durable::read(&file).map_err(cannot("read", &file))?;
     Ok(told.and_then(|text| serde_json::from_slice(&text).ok()).unwrap_or_default())
 }
 
-/// Notes that these lines, counted from 0, need not be sent, unless one before them still has to be.
+/// Marks these zero-based entries as sent, unless an earlier one is still pending.
 pub(crate) fn pass_over(
     folder: &Folder,
     environment: &ClusterName,
@@ -68,7 +68,7 @@ async fn send_all(way: &Way<'_>, webhook: &Webhook) -> Result<(), Failure> {
     Ok(())
 }
 
-/// `whsec_` and base64, as services that speak so hand it out; anything else is taken as it is.
+/// Reads the secret: `whsec_` followed by base64, as Standard Webhooks specifies, or else raw bytes.
 fn secret(file: &Path) -> Result<Key, Failure> {
     let read = read_private(file).map_err(failed)?;
     let text = read.trim_ascii();
@@ -86,9 +86,9 @@ async fn send(
     let kind = entry.event.kind();
     let data = json!({"pipeline": pipeline, "entry": entry});
     let body = json!({"type": format!("release.{kind}"), "timestamp": entry.at, "data": data});
-    // Receivers refuse what was signed long ago.
+    // Receivers reject old signatures.
     let (body, time) = (body.to_string(), now.as_second().to_string());
-    // The same line has the same name when it is sent again.
+    // A retried entry keeps its ID.
     let id = format!("{pipeline}-{}-{}", entry.environment, entry.sequence);
     let request = http
         .post(url)
@@ -97,7 +97,7 @@ async fn send(
         .header("webhook-id", id)
         .header("webhook-timestamp", time)
         .body(body);
-    // An address may have a secret in it.
+    // The URL may contain a secret.
     let unsent = |error: reqwest::Error| Failure::text(Kind::Failed, chain(&error.without_url()));
     request.send().await.and_then(reqwest::Response::error_for_status).map_err(unsent).map(drop)
 }

@@ -3,10 +3,10 @@
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
-/// What a person has said of that by options.
+/// The command-line options that specify these locations.
 #[derive(Debug, Clone, Default)]
 pub struct Place {
-    /// Whether each cluster has a namespace, and not a state directory.
+    /// Whether each cluster has a namespace rather than a state directory.
     pub is_kubernetes: bool,
     /// `--kubeconfig`
     pub kubeconfig: Option<PathBuf>,
@@ -21,7 +21,7 @@ pub struct Place {
 }
 
 impl Place {
-    /// The options that lead a command to this cluster.
+    /// Returns the options that select this cluster.
     pub(crate) fn of_cluster(&self, state: &Path, namespace: &str) -> Vec<OsString> {
         if !self.is_kubernetes {
             return vec!["--state".into(), state.into()];
@@ -32,7 +32,7 @@ impl Place {
         words.chain(file("--kubeconfig", self.kubeconfig.as_deref())).collect()
     }
 
-    /// Those of a command that looks at images.
+    /// Returns the options for a command that reads images.
     pub(crate) fn of_images(&self) -> impl Iterator<Item = OsString> {
         let hosts = self.plain_http.iter().map(|it| format!("--plain-http={it}").into());
         let hosts = hosts.chain(file("--registry-ca", self.registry_ca.as_deref()));
@@ -40,7 +40,7 @@ impl Place {
     }
 }
 
-/// Commands run in another folder.
+/// Returns an option with an absolute path, because commands run in another directory.
 fn file(option: &str, path: Option<&Path>) -> impl Iterator<Item = OsString> {
     let whole = |path: &Path| std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
     path.into_iter().flat_map(move |path| [option.into(), whole(path).into()])

@@ -1,4 +1,4 @@
-//! What a release would do in an environment, for those who approve it.
+//! The plan of a release for one environment, which approvers review.
 
 use jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -14,28 +14,28 @@ use vaultyard_runtime::images::gate::Inventories;
 
 use crate::{Folder, Vulnerabilities, Way, vulnerabilities, way_back};
 
-/// For so long cluster and images are not asked again, however often somebody delivers.
+/// How long the results from the cluster and the images are cached.
 const FRESH: SignedDuration = SignedDuration::from_mins(15);
 
-/// Of an environment that runs nothing yet only the verdicts are told.
+/// The plan of a release. For an environment without a release, it has only the verdicts.
 #[derive(Default, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Plan {
-    /// How it differs from what runs there: its document, the pipeline, who approves, the checks and the images.
+    /// The differences from the running release: document, pipeline, approvers, checks and images.
     pub changes: Vec<Difference>,
-    /// What it would take to undo: `reload`, `restart`, `restore` or `none`.
+    /// What a rollback would require: `reload`, `restart`, `restore` or `none`.
     pub rollback_class: Option<&'static str>,
-    /// The same as a sentence.
+    /// A description of the rollback.
     pub rollback: Option<String>,
-    /// What `vaultyard plan` says there: objects, servers, what restarts.
+    /// The output of `vaultyard plan`: objects, servers and restarts.
     pub steps: Option<String>,
-    /// What it fixes and brings; `None` where the software stays the same.
+    /// The vulnerabilities that it fixes and introduces; `None` if the software does not change.
     pub vulnerabilities: Option<Vulnerabilities>,
-    /// Those of the release for this environment.
+    /// The release's verdicts for this environment.
     pub verdicts: Vec<Verdict>,
 }
 
-/// The part that takes cluster, registries and advisories, which an approver need not reach.
+/// The cached part of a plan. It requires the cluster, registries and advisories, which an approver may not reach.
 #[derive(Serialize, Deserialize)]
 struct Found {
     between: [Digest; 2],
@@ -44,7 +44,7 @@ struct Found {
     vulnerabilities: Option<Vulnerabilities>,
 }
 
-/// All of it is found out only where a person is waited for.
+/// Returns the plan for a stage. The cluster and images are queried only if it is waiting for a person.
 pub(crate) async fn of(
     way: &Way<'_>,
     stage: &Stage,
@@ -74,10 +74,10 @@ pub(crate) async fn of(
 }
 
 impl Folder {
-    /// What follows from the releases themselves, and what a delivery from this folder has found out beside that.
+    /// Returns the plan derived from the releases, plus any results that a delivery has cached in this directory.
     ///
     /// # Errors
-    /// The release that runs, or the log, cannot be read.
+    /// The running release or the log cannot be read.
     pub fn plan(
         &self,
         (digest, release): &(Digest, Release),
@@ -113,7 +113,7 @@ impl Folder {
     }
 }
 
-/// A list counts as one value, so that entries with names are told apart by these.
+/// Converts a list of named entries to a map, because a list is compared as a single value.
 fn by_name(mut spec: Value, list: &str) -> Value {
     let named = |it: &Value| (it["name"].as_str().unwrap_or_default().to_owned(), it.clone());
     spec[list] = spec[list].as_array().into_iter().flatten().map(named).collect();
@@ -138,7 +138,7 @@ fn content(release: &Release, environment: &ClusterName) -> Value {
         }
         if let Some(definition) = &release.definition {
             let mut pipeline = by_name(definition["spec"].clone(), "environments");
-            // They stand below, wherever they were named.
+            // The images are added below, wherever they were specified.
             pipeline["images"] = Value::Null;
             fields.insert("pipeline".to_owned(), pipeline);
         }

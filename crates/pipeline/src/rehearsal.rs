@@ -1,4 +1,4 @@
-//! A release tried on a copy of another environment: its data of now, without a way to anything that the other one uses elsewhere.
+//! Rehearses a release on a copy of another environment, with its current data but no access to its external systems.
 
 use tokio::time::timeout;
 use vaultyard_delivery::canonical::Digest;
@@ -11,7 +11,7 @@ use crate::verify::Client;
 use crate::way::{Way, name};
 use crate::{PipelineError, load};
 
-/// `Ok(Err)`: the release has failed, and that is written down. The copy is destroyed afterwards, by whoever looks next.
+/// Runs a rehearsal. `Ok(Err)` means that the release failed, which is logged. The next step destroys the copy.
 pub(crate) async fn rehearse(
     way: &Way<'_>,
     environment: &ClusterName,
@@ -31,7 +31,7 @@ pub(crate) async fn rehearse(
         Ok(Ok(Err(reason))) => reason,
         Ok(Err(failure)) if failure.kind() == Kind::Interrupted => return Err(failure),
         Ok(Err(failure)) => failure.message().to_owned(),
-        Err(_) => format!("it took longer than {:?}", rehearsal.time_limit),
+        Err(_) => format!("the rehearsal timed out after {:?}", rehearsal.time_limit),
     };
     way.note(environment, digest, Event::RehearsalFailed { reason: reason.clone() }).await?;
     Ok(Err(reason))
@@ -50,15 +50,15 @@ async fn attempt(
             return Ok(Err(why));
         }
     } else if way.folder.history(of)?.standing().verified_since.is_some() {
-        return Ok(Err(format!("the cluster of {of} is not where the release declares it")));
+        return Ok(Err(format!("cannot find the cluster of {of} where the release declares it")));
     } else {
-        // Where there is no data yet, a new cluster is what the release will make.
+        // The original does not exist yet, so the release will create a new cluster.
         copy.bring().await?;
     }
     Ok(Client::of(&copy, &release).await?.verify().await.map(drop))
 }
 
-/// Destroys what is left of rehearsals that have ended, or that nobody wants any more.
+/// Destroys the copies of finished or abandoned rehearsals.
 pub(crate) async fn clear_away(way: &Way<'_>) -> Result<(), Failure> {
     for environment in way.pipeline.environments.iter().filter(|it| it.rehearsal.is_some()) {
         let environment = &environment.name;

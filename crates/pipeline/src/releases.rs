@@ -1,4 +1,4 @@
-//! Releases that were made, by their digests.
+//! Stores and looks up releases by digest.
 
 use std::path::PathBuf;
 
@@ -18,13 +18,13 @@ impl Folder {
         self.root().join(RELEASES).join(format!("{}.json", digest.short()))
     }
 
-    /// Keeps a release. One that is there already is left as it is.
+    /// Stores a release, unless it already exists.
     pub(crate) async fn keep(&self, (digest, release): &(Digest, Release)) -> Result<(), Failure> {
         let text = release.text().map_err(bad_input)?;
         self.create(RELEASES, &format!("{}.json", digest.short()), text.as_bytes()).await
     }
 
-    /// The release that an environment runs, or is on its way to.
+    /// Returns the release that an environment is running or deploying.
     ///
     /// # Errors
     /// It has none.
@@ -36,7 +36,7 @@ impl Folder {
         self.release(&digest).map(|release| (digest, release))
     }
 
-    /// Where an environment's cluster is on Kubernetes.
+    /// Returns the Kubernetes namespace of an environment's cluster.
     ///
     /// # Errors
     /// It has no release.
@@ -49,7 +49,7 @@ impl Folder {
         Ok(namespace(&document).to_owned())
     }
 
-    /// The release with this digest.
+    /// Reads the release with this digest.
     pub(crate) fn release(&self, digest: &Digest) -> Result<Release, Failure> {
         let path = self.release_file(digest);
         let bytes = durable::read(&path).map_err(cannot("read", &path))?;
@@ -60,20 +60,20 @@ impl Folder {
         let (release, found) =
             Release::read(&text).map_err(|error| failed(unreadable(error.to_string())))?;
         if found != *digest {
-            return Err(failed(unreadable(format!("it is the release {found}"))));
+            return Err(failed(unreadable(format!("it contains the release {found} instead"))));
         }
         Ok(release)
     }
 
-    /// All that are kept. One that is damaged is refused where it is needed.
+    /// Returns all stored releases. A corrupt one is skipped here, and refused where it is used.
     pub(crate) fn releases(&self) -> Result<impl Iterator<Item = (Digest, Release)>, Failure> {
         Ok(self.names(RELEASES)?.into_iter().filter_map(|name| self.release_in(&name).ok()))
     }
 
-    /// The release that a person means: by its name, its digest, or the first digits of that.
+    /// Finds a release by its name, its digest, or a prefix of its digest.
     ///
     /// # Errors
-    /// None or more than one is meant.
+    /// No release or more than one matches.
     pub fn named(&self, text: &str) -> Result<(Digest, Release), Failure> {
         let digits = text.strip_prefix("sha256:").unwrap_or(text);
         let digits = digits.rsplit('-').next().unwrap_or_default();

@@ -1,4 +1,4 @@
-//! `vaultyard rollback ENVIRONMENT`: takes an environment back to an earlier release.
+//! `vaultyard rollback ENVIRONMENT`: returns an environment to an earlier release.
 
 use vaultyard_delivery::canonical::Digest;
 use vaultyard_delivery::course::{Next, Stage};
@@ -92,10 +92,10 @@ async fn restore(
     Cluster { images: images.as_ref(), ..way.cluster(environment, old)? }.restore(mode).await
 }
 
-/// Takes an environment from the way's release back to an earlier one, and returns the name of that one.
+/// Rolls an environment back from `way`'s release, and returns the name of the earlier release.
 ///
 /// # Errors
-/// There is no such release, going there would lose data that is to be kept, or it fails too.
+/// There is no such release, the rollback would lose data that must be kept, or it fails too.
 pub async fn roll_back(
     way: &Way<'_>,
     environment: &ClusterName,

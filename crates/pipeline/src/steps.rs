@@ -1,4 +1,4 @@
-//! The steps of a delivery, each written down before and after.
+//! The steps of a delivery. Each is logged before and after it runs.
 
 use vaultyard_delivery::canonical::Digest;
 use vaultyard_delivery::course::{Next, Stage};
@@ -16,21 +16,21 @@ use crate::verify::Client;
 use crate::way::{Way, name};
 use crate::{PipelineError, Subject};
 
-/// Takes one step. `Ok(Err)`: the release has failed, and that is written down.
+/// Runs one step. `Ok(Err)` means that the release failed, which is logged.
 pub(crate) async fn take(way: &Way<'_>, stage: &Stage) -> Result<Result<(), String>, Failure> {
     let environment = &stage.environment;
     let release = name(way, &stage.release);
     match stage.next {
         Next::Apply => {
-            way.progress.waiting(format!("{environment} gets {release}"));
+            way.progress.waiting(format!("deploying {release} to {environment}"));
             apply(way, environment, &stage.release).await
         }
         Next::Verify => {
-            way.progress.waiting(format!("{release} is verified in {environment}"));
+            way.progress.waiting(format!("verifying {release} in {environment}"));
             check(way, environment, &stage.release).await
         }
         Next::Rehearse => {
-            way.progress.waiting(format!("{release} is rehearsed in {environment}"));
+            way.progress.waiting(format!("rehearsing {release} in {environment}"));
             rehearse(way, environment, &stage.release).await
         }
         Next::Done | Next::Wait(_) => Ok(Ok(())),
@@ -38,7 +38,7 @@ pub(crate) async fn take(way: &Way<'_>, stage: &Stage) -> Result<Result<(), Stri
 }
 
 impl Way<'_> {
-    /// Writes down what has happened to a release.
+    /// Appends an event for a release to an environment's log.
     pub(crate) async fn note(
         &self,
         environment: &ClusterName,
@@ -50,7 +50,7 @@ impl Way<'_> {
         faults::around(&*faults::hook(), "delivery", &point, noted).await
     }
 
-    /// An environment as this release wants it.
+    /// Returns an environment's cluster, as this release declares it.
     pub(crate) fn cluster<'a>(
         &'a self,
         environment: &'a ClusterName,
@@ -68,7 +68,7 @@ async fn apply(
 ) -> Result<Result<(), String>, Failure> {
     let log = way.folder.history(environment)?;
     let standing = log.standing();
-    // One that is gone back to was accepted before, and does not bring its policy back.
+    // The target of a rollback was accepted before, and its policy is not reinstated.
     if *digest == way.release.0 && standing.accepted.as_ref() != Some(digest) {
         match way.folder.approved(
             environment,
@@ -90,13 +90,13 @@ async fn apply(
     protect(way, environment, digest).await?;
     match cluster.bring().await {
         Ok(()) => {
-            // It may not have been there before.
+            // The cluster may not have existed before.
             protect(way, environment, digest).await?;
             way.note(environment, digest, Event::Applied).await?;
             way.progress.done(format!("{environment} runs {}", name(way, digest)));
             Ok(Ok(()))
         }
-        // The next call goes on.
+        // The next call resumes.
         Err(failure) if failure.kind() == Kind::Interrupted => Err(failure),
         Err(failure) => {
             let reason = failure.message().to_owned();

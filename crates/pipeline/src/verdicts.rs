@@ -1,7 +1,7 @@
-//! A release holds the verdicts on its images, so that approvers sign them too.
+//! Adds the verdicts on its images to a release, so that approvers sign them too.
 //!
-//! Advisories change every day, and approvals must outlast that. So the same documents stay the release that they were, unless a
-//! refusal in it no longer holds. Whether it may still pass is asked anew before each environment.
+//! Advisories change daily, and approvals must outlast that. The same documents therefore yield the same release,
+//! unless a refusal in it has been lifted. The policy is evaluated again before each environment.
 
 use vaultyard_delivery::canonical::Digest;
 use vaultyard_delivery::release::Release;
@@ -11,7 +11,7 @@ use vaultyard_runtime::images::gate::Inventories;
 use crate::documents::declared;
 use crate::{Way, vulnerabilities};
 
-/// The release of what is written.
+/// Returns the release for the current files, with verdicts.
 pub(crate) async fn add(
     way: &Way<'_>,
     inventories: &mut Inventories,

@@ -1,4 +1,4 @@
-//! The checks of a release, run against a cluster as a client of it.
+//! Runs the checks of a release against a cluster, as a client.
 
 use std::net::IpAddr;
 use std::path::Path;
@@ -23,9 +23,9 @@ use crate::PipelineError;
 use crate::cluster::Cluster;
 use crate::written::checks;
 
-/// How long clients may wait for the first answer.
+/// How long to wait for the first response.
 const SERVED: Duration = Duration::from_secs(120);
-/// The public authorities that the system trusts, for clusters with a certificate of one of these.
+/// The system's CA bundle, for clusters with a publicly trusted certificate.
 const PUBLIC: &str = "/etc/ssl/certs/ca-certificates.crt";
 
 /// A cluster, and the checks that a release has for it.
@@ -41,12 +41,12 @@ impl Client {
         let is_for_it = |it: &Check| {
             it.environments.is_empty() || it.environments.contains(cluster.environment)
         };
-        // Requests may still be held after a change. That is not for the declared checks to bear.
+        // Requests may still be held after a change. That must not count against the declared checks.
         let checks = std::iter::once(answers()).chain(declared.filter(is_for_it)).collect();
         Ok(Self { target: clients_come_to(cluster).await?, checks })
     }
 
-    /// How many checks passed, or what failed, for people.
+    /// Runs the checks, and returns how many passed or a description of the failures.
     pub(crate) async fn verify(&self) -> Result<u32, String> {
         let outcomes = self.run().await;
         let failed = outcomes.iter().filter_map(|it| Some((&it.name, it.failed.as_ref()?)));
@@ -58,7 +58,7 @@ impl Client {
         }
     }
 
-    /// Keeps the checks that make requests and pass now, and lets them be held for as long as a change may take.
+    /// Retains the request checks that currently pass, and extends their timeouts to cover a rollout.
     pub(crate) async fn keep_what_passes(&mut self) {
         self.checks.retain(|it| !matches!(it.probe, Probe::Dns(_) | Probe::Metric(_)));
         let mut before = self.run().await.into_iter();
@@ -66,7 +66,7 @@ impl Client {
         self.checks.iter_mut().for_each(|it| it.within = SERVED);
     }
 
-    /// A client of the same cluster for reads of others.
+    /// Returns a client that replays recorded reads against the same cluster.
     pub(crate) fn replay(&self) -> Result<Replay<'_>, Failure> {
         Replay::new(&self.target, SERVED, SystemClock.now()).map_err(failed)
     }
@@ -86,7 +86,7 @@ impl Client {
     }
 }
 
-/// The server that a check names, or the resolver of this machine.
+/// Resolves names with the server that a check specifies, or with the system resolver.
 struct Names;
 
 #[async_trait]
@@ -106,7 +106,7 @@ impl Resolver for Names {
     }
 }
 
-/// What `vaultyard env` says to a shell.
+/// Reads the cluster's address and CA from the output of `vaultyard env`.
 async fn clients_come_to(cluster: &Cluster<'_>) -> Result<Target, Failure> {
     let said = cluster.call(&["--quiet", "env"], &[]).await?;
     let variable = |name: &str| {
@@ -116,7 +116,7 @@ async fn clients_come_to(cluster: &Cluster<'_>) -> Result<Target, Failure> {
     };
     let address = variable("VAULT_ADDR=").unwrap_or_default();
     let wrong =
-        || failed(PipelineError::Command(format!("{address:?} is no address of a cluster")));
+        || failed(PipelineError::Command(format!("{address:?} is not a valid cluster address")));
     let address = Web::new(&address).ok_or_else(wrong)?.address().clone();
     let name = tls_name(&address.host)?;
     let authority = variable("VAULT_CACERT=").filter(|it| !it.is_empty());
@@ -125,7 +125,7 @@ async fn clients_come_to(cluster: &Cluster<'_>) -> Result<Target, Failure> {
     Target::new(address, name, &roots).map_err(failed)
 }
 
-/// What comes before all declared checks.
+/// Returns the health check that runs before all declared checks.
 fn answers() -> Check {
     let expected = ExpectedAnswer {
         method: "GET".to_owned(),

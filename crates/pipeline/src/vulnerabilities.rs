@@ -1,4 +1,5 @@
-//! What a release runs, held against the advisories: whether the policy lets it in, what it fixes and what it brings.
+//! Scans a release against the advisories: whether the policy allows it, and which vulnerabilities it fixes or
+//! introduces.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,12 +20,12 @@ use vaultyard_runtime::keepers::image_policy::judge_program;
 use crate::Way;
 use crate::documents::{declared, rehearsal_of};
 
-/// How two releases differ in that. Each is its name and how bad it is.
+/// The difference in vulnerabilities between two releases. Each entry has an ID and a severity.
 #[derive(Default, PartialEq, Serialize, Deserialize)]
 pub struct Vulnerabilities {
-    /// Those that only the running one has.
+    /// Those that only the running release has.
     pub fixed: Vec<String>,
-    /// Those that only the new one has.
+    /// Those that only the new release has.
     pub brought: Vec<String>,
     /// Why the lists may be incomplete.
     pub unknown: Option<String>,
@@ -32,16 +33,16 @@ pub struct Vulnerabilities {
     pub refused: Option<String>,
 }
 
-/// An image or a program.
+/// The scan result for an image or a binary.
 struct Judged {
     name: String,
     verdict: Verdict,
-    /// The sentence that refuses it.
+    /// The reason why the policy refuses it.
     refused: Option<String>,
 }
 
 impl Judged {
-    /// The name and the severity of each vulnerability that it has.
+    /// Returns the ID and severity of each vulnerability.
     fn found(&self) -> BTreeSet<(&str, Severity)> {
         let refusing = self.verdict.refusals.iter().filter_map(|refusal| match refusal {
             Refusal::Vulnerable { finding, .. } => Some(&**finding),
@@ -55,7 +56,7 @@ impl Judged {
     }
 }
 
-/// What the policy of this cluster says of the release now.
+/// Evaluates this cluster's policy for the release, with the current advisories.
 pub(crate) async fn verdicts(
     way: &Way<'_>,
     cluster: &Cluster,
@@ -71,7 +72,7 @@ pub(crate) async fn verdicts(
     Ok(judge(way, &way.release.1, cluster, inventories).await?.into_iter().map(short).collect())
 }
 
-/// Refuses a release before anything of it is begun, where the environment has a policy.
+/// Refuses a release that the environment's policy does not allow, before any step starts.
 pub(crate) async fn refuse(
     way: &Way<'_>,
     environment: &ClusterName,
@@ -88,7 +89,7 @@ pub(crate) async fn refuse(
     }
 }
 
-/// `None` where both run the same.
+/// Compares two releases. Returns `None` if they run the same software.
 pub(crate) async fn between(
     way: &Way<'_>,
     environment: &ClusterName,
@@ -99,7 +100,7 @@ pub(crate) async fn between(
     if old.images == new.images && before.servers.version == after.servers.version {
         return Ok(None);
     }
-    // Nothing is to be refused that runs already.
+    // Do not refuse what is already running.
     before.images.policy = None;
     let both = async {
         let folder = advisories(way.place.advisories.as_deref())?;
@@ -137,7 +138,7 @@ fn names(all: &[Judged]) -> BTreeSet<String> {
     all.iter().flat_map(Judged::found).map(|(id, severity)| format!("{id} ({severity})")).collect()
 }
 
-/// Both images, or on one machine the servers' program. Without a policy nothing is refused.
+/// Scans both images, or the server binary of a local cluster. Without a policy, nothing is refused.
 async fn judge(
     way: &Way<'_>,
     release: &Release,
@@ -165,7 +166,7 @@ async fn judge(
     let registries = registries(&place.plain_http, place.registry_ca.as_deref())?;
     let mut all = Vec::new();
     for name in [&images.server, &images.vaultyard] {
-        progress.waiting(format!("looking at the image {name}"));
+        progress.waiting(format!("checking the image {name}"));
         let image = Image::new(&name.parse::<ImageName>().map_err(bad_input)?, &registries)
             .await
             .map_err(failed)?;

@@ -1,4 +1,4 @@
-//! What every step of a delivery is given.
+//! The context shared by all steps of a delivery.
 
 use vaultyard_delivery::canonical::Digest;
 use vaultyard_delivery::release::Release;
@@ -8,9 +8,9 @@ use vaultyard_runtime::progress::Progress;
 
 use crate::{Folder, Place};
 
-/// A release on its way through a pipeline.
+/// The context for delivering one release.
 pub struct Way<'a> {
-    /// Where all is kept.
+    /// The pipeline's state directory.
     pub folder: &'a Folder,
     /// The environments.
     pub pipeline: &'a Pipeline,
@@ -18,13 +18,13 @@ pub struct Way<'a> {
     pub place: &'a Place,
     /// The release.
     pub release: (Digest, Release),
-    /// Who is told how far it is.
+    /// The progress reporter.
     pub progress: &'a Progress,
-    /// What time it is.
+    /// The clock.
     pub clock: &'a dyn Clock,
 }
 
-/// A release as people call it.
+/// Returns the display name of a release.
 pub(crate) fn name(way: &Way<'_>, digest: &Digest) -> String {
     format!("{}-{}", way.pipeline.name, digest.short())
 }

@@ -1,4 +1,4 @@
-//! What becomes of an environment whose release has failed: it goes back where nothing is lost by that, and stops otherwise.
+//! Handles a failed release: the environment is rolled back if that loses no data, and stopped otherwise.
 
 use vaultyard_delivery::canonical::Digest;
 use vaultyard_delivery::log::{Event, Log, Refusal};
@@ -10,7 +10,7 @@ use vaultyard_runtime::failure::Failure;
 use crate::documents::declared;
 use crate::way::{Way, name};
 
-/// What leads from the second release back to the first.
+/// Returns what a rollback from the second release to the first requires.
 pub(crate) fn between(
     [old, new]: [&Release; 2],
     environment: &ClusterName,
@@ -19,8 +19,8 @@ pub(crate) fn between(
     Ok(WayBack::between(&before, &after, old.images != new.images))
 }
 
-/// Why the environment cannot go back to this release. Only what was applied to its end counts: whether a version that failed on its
-/// way has led already, the cluster itself knows.
+/// Returns why the environment cannot safely roll back to this release. Only fully applied releases count: the cluster
+/// itself checks whether a partly applied version has already been the leader.
 pub(crate) fn barred(
     way: &Way<'_>,
     environment: &ClusterName,
@@ -33,7 +33,7 @@ pub(crate) fn barred(
     Ok((!class.is_safe()).then_some(class))
 }
 
-/// Whether the last that was decided is a rollback, which has not passed its checks.
+/// Returns whether the last decision was a rollback that has not passed its checks yet.
 pub(crate) fn is_under_way(log: &Log) -> bool {
     let decided = log.entries().iter().rev().find_map(|entry| match entry.event {
         Event::RolledBack { .. } => Some(true),
@@ -43,14 +43,14 @@ pub(crate) fn is_under_way(log: &Log) -> bool {
     decided.unwrap_or_default()
 }
 
-/// Goes back, or stops, wherever a release has failed and nothing was decided since. Returns which, for people.
+/// Rolls back or stops each environment with an unhandled failed release. Returns a message for each.
 pub(crate) async fn decide(way: &Way<'_>) -> Result<Vec<String>, Failure> {
     let mut told = Vec::new();
     for environment in way.pipeline.environments.iter().filter(|it| it.rehearsal.is_none()) {
         let environment = &environment.name;
         let log = way.folder.history(environment)?;
         let standing = log.standing();
-        // A person who has promoted a release since has decided.
+        // A later manual promotion counts as handling it.
         let since = |refusal: &&Refusal| standing.promoted.values().all(|at| *at <= refusal.at);
         let (Some(refusal), Some(running)) =
             (standing.undecided().filter(since), &standing.running)
@@ -58,8 +58,8 @@ pub(crate) async fn decide(way: &Way<'_>) -> Result<Vec<String>, Failure> {
             continue;
         };
         let back = match standing.last_good.clone() {
-            _ if is_under_way(&log) => Err("the way back has failed too".to_owned()),
-            None => Err("there is no earlier release to go back to".to_owned()),
+            _ if is_under_way(&log) => Err("the rollback failed too".to_owned()),
+            None => Err("there is no earlier release to roll back to".to_owned()),
             Some(to) => {
                 barred(way, environment, &log, &to)?.map_or(Ok(to), |it| Err(it.to_string()))
             }
@@ -67,11 +67,11 @@ pub(crate) async fn decide(way: &Way<'_>) -> Result<Vec<String>, Failure> {
         let reason = refusal.reason.clone();
         let event = match back {
             Ok(to) => {
-                told.push(format!("{environment} goes back to {}", name(way, &to)));
+                told.push(format!("{environment} is rolled back to {}", name(way, &to)));
                 Event::RolledBack { to, reason }
             }
             Err(why) => {
-                told.push(format!("{environment} is stopped, since {why}"));
+                told.push(format!("delivery to {environment} is stopped: {why}"));
                 Event::Frozen { reason: format!("{reason}; {why}") }
             }
         };

@@ -1,4 +1,4 @@
-//! What is written now, read from its files: the pipeline, and the release that it makes.
+//! Reads a pipeline from its files, and builds the release that they describe.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -15,7 +15,7 @@ use vaultyard_runtime::failure::{Failure, bad_input};
 use crate::documents::{declared, target};
 use crate::{PipelineError, apart};
 
-/// A pipeline and the release of what its files say.
+/// A pipeline and the release built from its current files.
 pub struct Written {
     /// The pipeline.
     pub pipeline: Pipeline,
@@ -26,15 +26,15 @@ pub struct Written {
 /// Reads the pipeline in this file.
 ///
 /// # Errors
-/// It cannot be read, or is wrong.
+/// It is unreadable or invalid.
 pub fn pipeline(file: &Path) -> Result<Pipeline, Failure> {
     vaultyard_manifest::pipeline(&file.display().to_string(), read(file)?).map_err(wrong)
 }
 
-/// The pipeline as it was when a release was made, which is what was approved, with the freezes that it has `now` too.
+/// Returns the pipeline as it was approved with the release, plus the freezes that it has `now`.
 ///
 /// # Errors
-/// It cannot be read any more.
+/// The release's pipeline can no longer be parsed.
 pub fn pipeline_of(release: &Release, now: Pipeline) -> Result<Pipeline, Failure> {
     let Some(definition) = &release.definition else { return Ok(now) };
     let then =
@@ -48,11 +48,11 @@ pub fn pipeline_of(release: &Release, now: Pipeline) -> Result<Pipeline, Failure
 }
 
 impl Written {
-    /// Reads the pipeline in this file and everything that it names. `author` is who wrote that. With `images` the clusters run on
-    /// Kubernetes; Vaultyard's own and the servers' are those of the pipeline unless they are given.
+    /// Reads the pipeline in this file and every file that it refers to. With `images`, the clusters run on Kubernetes,
+    /// and a given Vaultyard or server image overrides the pipeline's.
     ///
     /// # Errors
-    /// One of the files is wrong or missing, or approvals are wanted and nobody is the author.
+    /// A file is missing or invalid, or approvals are required and there is no author.
     pub fn read(
         file: &Path,
         author: Option<String>,
@@ -131,19 +131,19 @@ fn all_would_run(pipeline: &Pipeline, verification: Verification) -> Result<(), 
     Ok(())
 }
 
-/// A file that the pipeline in `file` names.
+/// Resolves a path relative to the pipeline in `file`.
 pub(crate) fn beside(file: &Path, named: &Path) -> PathBuf {
     file.parent().unwrap_or(Path::new("")).join(named)
 }
 
-/// The keys in a file of allowed signers, and its text.
+/// Reads an allowed signers file, and returns its keys and its text.
 pub(crate) fn signers(file: &Path) -> Result<(Approvers, String), Failure> {
     let text = text(file)?;
     let wrong = |why: String| bad_input(PipelineError::Unreadable { file: file.to_owned(), why });
     Ok((Approvers::read(&text).map_err(|why| wrong(why.to_string()))?, text))
 }
 
-/// The checks in this text.
+/// Parses the checks in this text.
 pub(crate) fn checks(name: &str, text: &str) -> Result<Verification, Failure> {
     vaultyard_manifest::verification(name, text).map_err(wrong)
 }
@@ -173,7 +173,7 @@ fn read(file: &Path) -> Result<Vec<u8>, Failure> {
 
 fn text(file: &Path) -> Result<String, Failure> {
     let bytes = read(file)?;
-    let why = "it is no text in UTF-8 or UTF-16".to_owned();
+    let why = "not UTF-8 or UTF-16 text".to_owned();
     let text = Encoding::of(&bytes).decode(&bytes).map(|it| it.replace("\r\n", "\n"));
     text.ok_or_else(|| bad_input(PipelineError::Unreadable { file: file.to_owned(), why }))
 }
