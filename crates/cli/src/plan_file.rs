@@ -16,7 +16,7 @@ use vaultyard_runtime::system::{SystemClock, read_text};
 use crate::arguments::Images;
 
 const FORMAT: u8 = 1;
-/// How long a saved plan is valid.
+/// How long a saved plan is valid: the default maximum lifetime of an approval.
 const LASTS: SignedDuration = SignedDuration::from_hours(7 * 24);
 /// The maximum file size. A document is at most 1 MiB, and a plan contains each object at most twice.
 const LARGEST: u64 = 16 << 20;

@@ -28,7 +28,8 @@ Example:
 pub(crate) struct Deliver {
     #[command(flatten)]
     pub(crate) pipeline: PipelineFile,
-    /// The author of the change, whose approval does not count [default: the author of the last git commit, or user.email if there are uncommitted changes]
+    /// The author of the change, whose approval does not count [default: the author of the last git commit, or
+    /// user.email if there are uncommitted changes]
     #[arg(long, env = "VAULTYARD_AUTHOR", value_name = "EMAIL")]
     pub(crate) author: Option<String>,
     /// Read the author from this file, relative to the pipeline

@@ -253,7 +253,8 @@ async fn delete_claim(api: &Api, names: &Names, claim: &Reference) -> Result<(),
     delete_this(api, claim, &now).await
 }
 
-/// Deletes server pods orphaned by `kubectl delete --cascade=orphan` on the StatefulSet. Nothing else would delete them.
+/// Deletes server pods orphaned by `kubectl delete --cascade=orphan` on the StatefulSet. Nothing else would delete
+/// them.
 async fn delete_orphans(api: &Api, namespace: &str, pods: &[Value]) -> Result<(), Failure> {
     let orphan = |pod: &&Value| {
         let metadata = &pod["metadata"];

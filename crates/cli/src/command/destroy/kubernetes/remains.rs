@@ -1,5 +1,5 @@
-//! Finds leftovers of a cluster that has no `VaultCluster`: after a failed `up`, a `destroy` that kept volumes and keys,
-//! or a manual deletion.
+//! Finds leftovers of a cluster that has no `VaultCluster`: after a failed `up`, a `destroy` that kept volumes and
+//! keys, or a manual deletion.
 
 use std::collections::BTreeSet;
 

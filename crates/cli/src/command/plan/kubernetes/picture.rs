@@ -100,7 +100,7 @@ mod tests {
         let changes = vec![
             Some(change(&object("new"), Action::Create)),
             Some(update(&object("vault"), vec![image])),
-            Some(change(&object("old"), Action::Delete).because("nobody asks for it")),
+            Some(change(&object("old"), Action::Delete).because("no longer required")),
             None,
         ];
         let text = of(&proposal(changes));
@@ -108,10 +108,10 @@ mod tests {
 + StatefulSet new in vault
 ~ StatefulSet vault in vault
     .spec.template.spec.containers[server].image: \"a\" → (none)
-- StatefulSet old in vault  (nobody asks for it)
+- StatefulSet old in vault  (no longer required)
 
 Plan: 1 to create, 1 to change, 1 to delete, 1 unchanged.
-  servers     are replaced one after another, the leader last; ";
+  servers     are replaced one at a time, the leader last; ";
         assert!(text.starts_with(expected), "{text}");
     }
 
