@@ -1,9 +1,9 @@
-//! The identities that a cluster knows from its first minute, and what each may do.
+//! The identities that every cluster is set up with, and the paths that Vaultyard reserves.
 
-/// Somebody who logs in with a client certificate.
+/// An identity that logs in with a client certificate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Identity {
-    /// Vaultyard itself: observes, probes, steps down, keeps raft membership.
+    /// Vaultyard itself, which observes, probes, steps down leaders and manages raft membership.
     Vaultyard,
     /// The person who runs the cluster.
     Administrator,
@@ -22,13 +22,12 @@ impl Identity {
     }
 }
 
-/// Somebody who logs in with the token of a service account of Kubernetes.
+/// An identity that logs in with a Kubernetes service account token.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum ServiceIdentity {
-    /// The person who runs the cluster, as [`Identity::Administrator`] with another proof.
+    /// The same user as [`Identity::Administrator`], with a different credential.
     Administrator,
-    /// The account with which the servers ask Kubernetes whose a token is. It logs in only to prove
-    /// that this works.
+    /// The service account that the servers use for token reviews. It logs in only to verify that they work.
     TokenReviewer,
 }
 
@@ -45,16 +44,15 @@ impl ServiceIdentity {
     }
 }
 
-/// The path of the login with service accounts of Kubernetes: one of our own, so that `kubernetes`
-/// stays free for what people set up.
+/// The mount path of Vaultyard's Kubernetes auth method. It leaves the path `kubernetes` free for users.
 pub const SERVICE_ACCOUNT_MOUNT: &str = "vaultyard-kubernetes";
 /// The path of Vaultyard's own small KV version 2 mount, on every cluster.
 pub const OWN_MOUNT: &str = "vaultyard";
-/// The secret within [`OWN_MOUNT`] that says which rekey made the shares that open this data.
+/// The secret in [`OWN_MOUNT`] that records which rekey produced the shares for this data.
 pub const REKEY_PATH: &str = "rekey";
-/// Its field.
+/// The field of that secret that holds the rekey number.
 pub const REKEY_FIELD: &str = "number";
-/// The secret within [`OWN_MOUNT`] that the probe of life reads.
+/// The secret in [`OWN_MOUNT`] that the liveness probe reads.
 pub const PROBE_PATH: &str = "probe";
-/// What is written to see whom the leader reaches.
+/// The secret that is written to find out which followers the leader reaches.
 pub const ADVANCE_PATH: &str = "advance";

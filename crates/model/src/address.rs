@@ -1,12 +1,12 @@
-//! Where something listens, as a client connects to it.
+//! Network addresses that clients connect to.
 
 use std::fmt;
 use std::net::{IpAddr, SocketAddr};
 
 use crate::DnsName;
 
-/// Host and port: `127.0.0.11:8200` on one machine, a name of the cluster's DNS on Kubernetes, where
-/// an address lives no longer than its pod.
+/// A host and port: `127.0.0.11:8200` on one machine, or a cluster DNS name on Kubernetes, where an IP address lasts
+/// only as long as its pod.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Address {
     /// The host.
@@ -15,12 +15,12 @@ pub struct Address {
     pub port: u16,
 }
 
-/// What a connection is made to, and what the certificate there must be valid for.
+/// The host to connect to, which the server's certificate must be valid for.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Host {
     /// An IP address.
     Ip(IpAddr),
-    /// A name that is resolved anew for each connection.
+    /// A name that is resolved for each connection.
     Name(DnsName),
 }
 

@@ -1,8 +1,8 @@
-//! Numbers of bytes as Kubernetes writes them: `10Gi`, `256Mi`.
+//! Formats byte counts as Kubernetes quantities: `10Gi`, `256Mi`.
 
 use std::fmt;
 
-/// Shows a number of bytes with the greatest binary unit that leaves a whole number.
+/// Displays a byte count in the largest binary unit that divides it evenly.
 pub struct Binary(pub u64);
 
 impl fmt::Display for Binary {

@@ -1,8 +1,8 @@
-//! An error with its causes, in one line.
+//! Formats an error and its sources on one line.
 
 use std::error::Error;
 
-/// The text of the error, and behind it that of all that caused it.
+/// Returns the error's message, followed by the messages of its sources.
 pub fn chain(error: &dyn Error) -> String {
     let mut text = error.to_string();
     let mut cause = error.source();

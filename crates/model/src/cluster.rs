@@ -1,4 +1,4 @@
-//! A cluster as a person declared it, every default filled in and every value checked.
+//! The declared cluster, validated and with all defaults applied.
 
 mod certificates;
 mod dns;
@@ -53,18 +53,18 @@ pub use seal::{
 use crate::port::server::KeyKind;
 use crate::{ClusterName, Namespace, ServerName, Software, Value, Version, Zone};
 
-/// The whole of a `VaultCluster` document. Made by `vaultyard-manifest` only.
+/// A complete `VaultCluster` document. Constructed only by `vaultyard-manifest`.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Cluster {
     /// `metadata.name`.
     pub name: ClusterName,
-    /// `metadata.namespace`: what serves stands there on Kubernetes.
+    /// `metadata.namespace`: the Kubernetes namespace of the servers and proxies.
     pub namespace: Namespace,
     /// `spec.servers`.
     pub servers: Servers,
-    /// `spec.seal`: what opens the servers by itself. Without it Vaultyard unseals them.
+    /// `spec.seal`: the auto-unseal mechanism. Without it, Vaultyard unseals the servers.
     pub seal: Option<Seal>,
-    /// `spec.formerSeal`: what opened them before, while they give it up. There is no `seal` then.
+    /// `spec.formerSeal`: the seal that the servers are migrating away from. Excludes `seal`.
     pub former_seal: Option<Seal>,
     /// `spec.keys`.
     pub keys: Keys,
@@ -85,67 +85,65 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    /// Where Vaultyard keeps what is not to be lost: the keys, the snapshots.
+    /// Returns the key store and the snapshot store.
     pub fn stores(&self) -> [&Store; 2] {
         [&self.keys.store, &self.snapshots.store]
     }
 
-    /// Whether a service of AWS keeps any of that, or opens the keys.
+    /// Returns whether AWS stores the keys or snapshots, or encrypts the keys.
     pub fn keeps_at_aws(&self) -> bool {
         self.keys.encryptions().any(|encryption| matches!(encryption, Encryption::AwsKms { .. }))
             || self.stores().iter().any(|store| matches!(store, Store::S3 { .. }))
     }
 }
 
-/// What runs, how often, and where.
+/// The servers' software, replicas and placement.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Servers {
-    /// Which software.
+    /// The server software.
     pub software: Software,
-    /// Which version; every server must report it.
+    /// The version that every server must report.
     pub version: Version,
-    /// The program, when the document names one; else it is looked for.
+    /// The path of the server binary. If unset, Vaultyard searches for it.
     pub binary: Option<PathBuf>,
-    /// How many: 1, 3, 5, 7 or 9.
+    /// The number of servers: 1, 3, 5, 7 or 9.
     pub replicas: Replicas,
-    /// The zones, in order; empty means that the target finds them.
+    /// The zones, in order. If empty, the target detects them.
     pub zones: Vec<Zone>,
-    /// The bucket of Google Cloud Storage that holds the data of all servers together, and the lock of the one that
-    /// leads; `None` where each has all of it and they agree by raft.
+    /// The Google Cloud Storage bucket with the shared data and the leader lock; `None` with raft storage.
     pub bucket: Option<Bucket>,
-    /// Room on the volume of one server, in bytes. On one machine nothing enforces it.
+    /// The size of each server's volume, in bytes. Not enforced on one machine.
     pub volume_bytes: u64,
-    /// By how much raft is more patient than at its strictest, 1 to 10: a leader that reaches no majority
-    /// for half a second times this steps down, and an election takes up to 5 s times this.
+    /// The multiplier for raft timeouts, 1 to 10. A leader without quorum steps down after half a second times this,
+    /// and an election takes up to 5 s times this.
     pub performance_multiplier: u8,
-    /// The StorageClass of their volumes on Kubernetes, when the document names one; else the default
-    /// one there.
+    /// The StorageClass of the volumes on Kubernetes; `None` for the default.
     pub storage_class: Option<ObjectName>,
-    /// Handed to the server under what Vaultyard sets itself; always a map.
+    /// Additional server configuration, which Vaultyard's own settings override. Always a map.
     pub configuration: Value,
-    /// What they find in their environment, by name.
+    /// The servers' environment variables.
     pub environment: BTreeMap<String, String>,
-    /// The plugins that they have.
+    /// The declared plugins.
     pub plugins: Vec<Plugin>,
-    /// Annotations of the servers' account on Kubernetes, by which a cloud knows it.
+    /// Annotations that link the servers' Kubernetes service account to a cloud identity.
     pub account_annotations: BTreeMap<String, String>,
-    /// What each of them is given on Kubernetes.
+    /// Each server's resource requests and limits on Kubernetes.
     pub resources: Resources,
 }
 
-/// How much longer than with raft at its strictest it may take until another server leads when all share one
-/// bucket: a lock whose holder died lasts 15 s there, and the others look for it every 5 s.
+/// The failover time with bucket storage, relative to raft with a multiplier of 1. A dead leader's lock lasts 15 s, and
+/// the standbys poll it every 5 s.
 const LOCK_PATIENCE: u8 = 5;
 
-/// What servers do by themselves (OpenBao's and Vault's `default_max_request_duration`).
+/// The default of `default_max_request_duration` in OpenBao and Vault.
 const LONGEST_REQUEST: Duration = Duration::from_secs(90);
 
 impl Servers {
-    /// How long a server works on one request before it gives up.
+    /// Returns the servers' request timeout.
     pub fn longest_request(&self) -> Duration {
         let Value::Map(own) = &self.configuration else { return LONGEST_REQUEST };
         let is_it = |key: &str| key.eq_ignore_ascii_case("default_max_request_duration");
-        // Of keys that differ in case alone servers take the later one.
+        // If keys differ only in case, the server uses the last one.
         let written = own.iter().rev().find(|(key, _)| is_it(key)).map(|(_, value)| value);
         let read = written.and_then(|value| match value {
             Value::Integer(seconds) => u64::try_from(*seconds).ok().map(Duration::from_secs),
@@ -155,22 +153,22 @@ impl Servers {
             }
             _ => None,
         });
-        // None means the default to the server, too.
+        // The server also treats zero as the default.
         read.filter(|duration| !duration.is_zero()).unwrap_or(LONGEST_REQUEST)
     }
 
-    /// By how much a change of leader may take longer than with raft at its strictest.
+    /// Returns the failover time relative to raft with a multiplier of 1.
     pub fn patience(&self) -> u8 {
         if self.bucket.is_some() { LOCK_PATIENCE } else { self.performance_multiplier }
     }
 }
 
-/// A number of servers: in documents an odd one, 1 to 9.
+/// A number of servers, 1 to 9. Documents allow only odd numbers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Replicas(u8);
 
 impl Replicas {
-    /// What is allowed, for messages.
+    /// The values allowed in documents.
     pub const ALLOWED: [u8; 5] = [1, 3, 5, 7, 9];
 
     /// The number, when it is one of [`Self::ALLOWED`].
@@ -179,47 +177,46 @@ impl Replicas {
         Self::ALLOWED.contains(&count).then_some(Self(count))
     }
 
-    /// So many as there are on the way from one number to another, 1 to 9.
+    /// Returns an intermediate count during scaling, clamped to 1 to 9.
     fn on_the_way(count: u8) -> Self {
         Self(count.clamp(1, 9))
     }
 
-    /// How many servers.
+    /// Returns the number of servers.
     pub fn count(self) -> u8 {
         self.0
     }
 
-    /// How many of them are a majority.
+    /// Returns the quorum size.
     pub fn quorum(self) -> u8 {
         self.0 / 2 + 1
     }
 }
 
-/// How the unseal key is split, encrypted and kept.
+/// How the unseal key is split, encrypted and stored.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Keys {
-    /// Into how many shares the unseal key is split: 1 to 255.
+    /// The number of key shares: 1 to 255.
     pub shares: u8,
     /// How many shares unseal a server: 1 to `shares`; 1 only when there is one share.
     pub threshold: u8,
-    /// What encrypts them.
+    /// How the shares are encrypted.
     pub encryption: Encryption,
-    /// What encrypted them before, and still opens what is kept of that time.
+    /// The previous encryption, used only to decrypt older data.
     pub former_encryption: Option<Encryption>,
-    /// Where they are kept.
+    /// Where the shares are stored.
     pub store: Store,
-    /// The Secret of Kubernetes with the files that both name, when it is not the one of the name that is
-    /// looked for by default.
+    /// The Kubernetes Secret with the files that both encryptions refer to; `None` for the default name.
     pub files_secret: Option<ObjectName>,
 }
 
 impl Keys {
-    /// What encrypts, and what only opens.
+    /// Returns the current encryption and, if set, the former one.
     pub fn encryptions(&self) -> impl Iterator<Item = &Encryption> {
         [&self.encryption].into_iter().chain(&self.former_encryption)
     }
 
-    /// The same with the files of [both](Self::encryptions) in this folder.
+    /// Returns a copy with the files of [both encryptions](Self::encryptions) relocated to this directory.
     #[must_use]
     pub fn with_files_in(&self, folder: &Path) -> Self {
         let former = self.former_encryption.as_ref();
@@ -231,50 +228,49 @@ impl Keys {
     }
 }
 
-/// Which snapshots are taken by themselves, and where all are kept.
+/// The snapshot schedule and store.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Snapshots {
-    /// How often; `None`: not at all.
+    /// The interval between scheduled snapshots; `None` disables them.
     pub interval: Option<Duration>,
-    /// How many of them are kept in each place.
+    /// How many scheduled snapshots are retained in each location.
     pub retain: u16,
-    /// How often one is restored into a temporary server; `None`: not at all.
+    /// The interval between restore tests; `None` disables them.
     pub restore_test: Option<Duration>,
-    /// Where they are kept; never Secrets, and a folder is the target's own.
+    /// Where snapshots are stored: a bucket or the target's default directory, never Secrets.
     pub store: Store,
 }
 
-/// The limits of the proxy. Requests at the leader are shared out among proxies; what waits costs
-/// only the proxy that holds it, so that each may hold as much.
+/// The proxy's limits. The in-flight limit is shared among proxies. The limits on held requests apply to each proxy,
+/// because holding consumes only that proxy's resources.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Proxy {
-    /// Requests at the leader at one time, from all proxies together. More than about 60 can
-    /// dead-lock a server's KV store.
+    /// The maximum concurrent requests to the leader, across all proxies. Above about 60, the KV store can deadlock.
     pub max_in_flight: u16,
     /// How long a request waits for a leader before it is answered with 503.
     pub hold: Duration,
-    /// How many requests wait in one proxy at one time.
+    /// The maximum number of held requests per proxy.
     pub max_held: u32,
-    /// How many bytes of bodies wait in one proxy at one time.
+    /// The maximum total size of held request bodies per proxy.
     pub max_held_bytes: u64,
-    /// Networks whose `X-Forwarded-For` is believed.
+    /// Networks whose `X-Forwarded-For` is trusted.
     pub trusted_proxies: Vec<Network>,
     /// Whether connections begin with a PROXY protocol header (from `trusted_proxies` only).
     pub proxy_protocol: bool,
-    /// Guarded operations that are open to clients all the same.
+    /// Guarded operations that clients are allowed to use.
     pub open: Vec<Guarded>,
 }
 
 impl Proxy {
-    /// Connections of clients that one proxy takes at one time.
+    /// The maximum number of client connections per proxy.
     pub const CONNECTIONS: u64 = 16_384;
-    /// What each of them takes of its memory while it rests, in bytes, as measured.
+    /// The measured memory use of an idle connection, in bytes.
     pub const CONNECTION_BYTES: u64 = 24 << 10;
-    /// What a request that waits takes besides its connection and its body, in bytes. 10 KiB were measured, and its
-    /// head may be longer.
+    /// The memory use of a held request, excluding its connection and body, in bytes. The measured value is 10 KiB; the
+    /// rest allows for longer headers.
     const HELD_BYTES: u64 = 16 << 10;
 
-    /// What the clients of one proxy take of its memory at most, in bytes.
+    /// Returns the maximum memory that clients can consume in one proxy, in bytes.
     pub fn clients_bytes(&self) -> u64 {
         let waiting = u64::from(self.max_held) * Self::HELD_BYTES + self.max_held_bytes;
         Self::CONNECTIONS * Self::CONNECTION_BYTES + waiting
@@ -286,7 +282,7 @@ impl Proxy {
 pub struct Network {
     /// The address.
     pub address: IpAddr,
-    /// How many leading bits count.
+    /// The prefix length, in bits.
     pub prefix: u8,
 }
 
@@ -309,7 +305,7 @@ impl Network {
         (prefix <= most).then_some(Self { address, prefix })
     }
 
-    /// Whether the address lies in the network.
+    /// Returns whether the network contains the address.
     pub fn contains(&self, address: IpAddr) -> bool {
         fn leading(address: IpAddr, prefix: u8) -> Option<u128> {
             let (bits, width) = match address {
@@ -323,7 +319,7 @@ impl Network {
     }
 }
 
-/// Operations that the proxy refuses from outside unless the document opens them.
+/// Operations that the proxy blocks for clients unless the document allows them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Guarded {
     /// `sys/init`
@@ -357,7 +353,7 @@ impl Guarded {
         Self::GenerateRoot,
     ];
 
-    /// The word in documents.
+    /// Returns the name used in documents.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Init => "init",
@@ -377,12 +373,12 @@ impl Guarded {
 pub struct Member {
     /// Its name.
     pub name: ServerName,
-    /// Where it stands.
+    /// Its zone.
     pub zone: Zone,
 }
 
 impl Cluster {
-    /// The same cluster where so many servers stand, 1 to 9, on the way to as many as the document asks for.
+    /// Returns a copy with this replica count (1 to 9), for an intermediate state during scaling.
     #[must_use]
     pub fn standing(&self, servers: u8) -> Self {
         let mut stands = self.clone();
@@ -390,22 +386,22 @@ impl Cluster {
         stands
     }
 
-    /// The names of the servers that the document asks for.
+    /// Returns the names of the declared servers.
     pub fn wanted(&self) -> BTreeSet<ServerName> {
         (0..self.servers.replicas.count()).map(|ordinal| self.name.server(ordinal)).collect()
     }
 
-    /// Whom the servers ask for a key: their seal, or the one that they give up.
+    /// Returns the seal that the servers contact: the current one, or the one they are migrating away from.
     pub fn asked_seal(&self) -> Option<&Seal> {
         self.seal.as_ref().or(self.former_seal.as_ref())
     }
 
-    /// What the keys of this cluster are good for.
+    /// Returns whether the cluster's keys are unseal keys or recovery keys.
     pub fn key_kind(&self) -> KeyKind {
         if self.seal.is_some() { KeyKind::Recovery } else { KeyKind::Unseal }
     }
 
-    /// The first `servers` by ordinal, spread over `zones` in turn; `zones` must not be empty.
+    /// Returns the first `servers` members, assigned round-robin to `zones`, which must not be empty.
     pub fn members(&self, servers: u8, zones: &[Zone]) -> Vec<Member> {
         (0..servers)
             .zip(zones.iter().cycle())

@@ -1,18 +1,18 @@
-//! Durations as people of this field write them: `30s`, `10m`, `720h`.
+//! Go-style durations: `30s`, `10m`, `720h`.
 
 use std::fmt;
 use std::time::Duration;
 
-/// Why a text is not a duration.
+/// An invalid duration.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("is not a duration; write for example 300ms, 30s, 10m, 1h30m or 720h")]
 pub struct DurationError;
 
-/// Reads the form that Go's `time.ParseDuration` and Kubernetes' `metav1.Duration` share, for the
-/// units h, m, s and ms, each with a whole number.
+/// Parses the format of Go's `time.ParseDuration` and Kubernetes' `metav1.Duration`, restricted to whole numbers and
+/// the units h, m, s and ms.
 ///
 /// # Errors
-/// [`DurationError`] when the text is something else or does not fit.
+/// [`DurationError`] if the text is malformed or overflows.
 pub fn parse(text: &str) -> Result<Duration, DurationError> {
     let mut rest = text;
     let mut total = Duration::ZERO;
@@ -38,7 +38,7 @@ pub fn parse(text: &str) -> Result<Duration, DurationError> {
     Ok(total)
 }
 
-/// Shows a duration for people, in its two largest units: `3m12s`, `41d3h`, `0.2s`.
+/// Displays a duration in its two largest units: `3m12s`, `41d3h`, `0.2s`.
 pub struct Short(pub Duration);
 
 impl fmt::Display for Short {

@@ -1,17 +1,17 @@
-//! Which address everything of a local cluster has.
+//! The addresses and ports of a local cluster.
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
 use crate::cluster::{Cluster, Member};
 use crate::{Address, ServerName, Zone};
 
-/// The API port of every server and of the proxy, as everybody knows it.
+/// The standard API port of the servers and the proxy.
 pub const API_PORT: u16 = 8200;
 /// The port between servers.
 pub const CLUSTER_PORT: u16 = 8201;
-/// What the servers of a rehearsal have in the place of these two. They can connect to no others, and so to no other cluster.
+/// The API and cluster ports of a rehearsal. Its servers can connect to no other ports, and so to no other cluster.
 pub const REHEARSAL_PORTS: [u16; 2] = [18200, 18201];
-/// The port of Vaultyard's own metrics, beside the proxy.
+/// The port of Vaultyard's own metrics, on the proxy's address.
 pub const METRICS_PORT: u16 = 8202;
 /// The port of the embedded DNS server: unprivileged, and not that of multicast DNS.
 pub const DNS_PORT: u16 = 8053;
@@ -22,7 +22,7 @@ const LOOPBACK_BROADCAST: Ipv4Addr = Ipv4Addr::new(127, 255, 255, 255);
 /// Addresses of one cluster on one machine.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Layout {
-    /// Where clients go.
+    /// The address that clients connect to.
     pub proxy: SocketAddr,
     /// The embedded DNS server, UDP and TCP.
     pub dns: SocketAddr,
@@ -45,7 +45,7 @@ pub struct ServerPlace {
     pub cluster: SocketAddr,
 }
 
-/// Where one server stands and is reached, on any target.
+/// A server's zone and address, on any target.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Site {
     /// Its name.
@@ -56,20 +56,20 @@ pub struct Site {
     pub address: Address,
 }
 
-/// Why a layout cannot be made.
+/// An error from assigning addresses.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum LayoutError {
-    /// The address is not one of this machine alone.
+    /// The address is not a loopback address.
     #[error("{0} is not a loopback address; choose one in 127.0.0.0/8")]
     NotLoopback(Ipv4Addr),
     /// The servers' addresses would run past the end of 127.0.0.0/8.
-    #[error("{0} leaves no room for the servers' addresses behind it")]
+    #[error("{0} is not followed by enough loopback addresses for the servers; choose a lower one")]
     NoRoom(Ipv4Addr),
 }
 
 impl Layout {
-    /// Everything from `first` on: each server on an address of its own behind it, or, when
-    /// `first` is 127.0.0.1, which every platform has, on ports of that one address.
+    /// Assigns addresses starting at `first`, one per server. If `first` is 127.0.0.1, which every platform has, all
+    /// servers share it and use different ports.
     ///
     /// # Errors
     /// [`LayoutError`] when `first` is not a loopback address or too few follow it.
@@ -77,7 +77,7 @@ impl Layout {
         Self::of_servers(cluster, cluster.servers.replicas.count(), first)
     }
 
-    /// The same where other servers stand than the document asks for: the first so many.
+    /// Like [`Self::beginning_at`], but for this number of servers instead of the declared one.
     ///
     /// # Errors
     /// [`LayoutError`]
@@ -94,8 +94,8 @@ impl Layout {
         Self::by_address(members, first, ports)
     }
 
-    /// The proxy and the DNS server on `first`, the servers on the addresses behind it: each with
-    /// the same ports. With the default, 127.0.0.10, server 0 is 127.0.0.11.
+    /// Puts the proxy and the DNS server on `first`, and the servers on the following addresses, all with the same
+    /// ports. With the default, 127.0.0.10, server 0 is 127.0.0.11.
     ///
     /// # Errors
     /// [`LayoutError`] when `first` is not a loopback address or too few follow it.
@@ -156,7 +156,7 @@ impl Layout {
         format!("https://{}", self.proxy)
     }
 
-    /// Where the servers are, for those who only connect.
+    /// Returns the servers' client-facing addresses.
     pub fn sites(&self) -> Vec<Site> {
         let site = |place: &ServerPlace| Site {
             name: place.name.clone(),
@@ -166,12 +166,12 @@ impl Layout {
         self.servers.iter().map(site).collect()
     }
 
-    /// Where the server with this name is.
+    /// Returns the addresses of the named server.
     pub fn place(&self, name: &ServerName) -> Option<&ServerPlace> {
         self.servers.iter().find(|place| place.name == *name)
     }
 
-    /// Every address that something will listen on, each with what it is for.
+    /// Returns every listening address, each with a description.
     pub fn listeners(&self) -> Vec<(SocketAddr, String)> {
         let mut all = vec![
             (self.proxy, "the proxy".to_owned()),
@@ -186,8 +186,7 @@ impl Layout {
     }
 }
 
-/// The members on one machine: in the document's zones, else in the pretended zones a, b, c ...,
-/// one for each server.
+/// Returns the members on one machine, in the document's zones or else in one simulated zone each: a, b, c ...
 fn local_members(cluster: &Cluster, servers: u8) -> Vec<Member> {
     if cluster.servers.zones.is_empty() {
         let letters = ('a'..='i').filter_map(|letter| Zone::new(&letter.to_string()).ok());

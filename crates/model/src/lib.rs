@@ -1,7 +1,7 @@
-//! The words of Vaultyard: what a cluster is, what was seen of it, and the ports to the outside.
+//! Vaultyard's domain model: the declared cluster, its observed state, and the ports to external systems.
 //!
 //! This crate has no client, no clock, no runtime and no files: everything here is a value or a
-//! trait. A value that exists is valid; nothing that takes one checks it again.
+//! trait. Values are validated on construction, so their users need not check them again.
 
 pub mod access;
 pub mod address;

@@ -1,41 +1,41 @@
-//! What is mounted in a server.
+//! Mounted auth methods and secrets engines.
 
 use std::fmt;
 
 use crate::cluster::PluginKind;
 
-/// What a mount is for.
+/// The category of a mount.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Purpose {
-    /// People and programs log in there.
+    /// An auth method.
     Login,
-    /// It is a secret engine.
+    /// A secrets engine.
     Secrets,
 }
 
-/// A login method or secret engine.
+/// An auth method or secrets engine.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Mount {
-    /// Its namespace with a slash at the end; nothing for the first one.
+    /// The namespace, with a trailing slash; empty for the root namespace.
     pub namespace: String,
-    /// Where it is mounted, without a slash at the end.
+    /// The mount path, without a trailing slash.
     pub path: String,
-    /// What it is for.
+    /// The category.
     pub purpose: Purpose,
-    /// Of which kind it is: `kv`, `ldap` and so on.
+    /// The mount type: `kv`, `ldap` and so on.
     pub kind: String,
-    /// The version of the plugin that it is set to; empty for what is built in.
+    /// The configured plugin version; empty for a built-in plugin.
     pub version: String,
-    /// The version that does its work now.
+    /// The running plugin version.
     pub running_version: String,
-    /// SHA-256 of the program that does; empty where that is the server's own.
+    /// The SHA-256 checksum of the running plugin binary; empty for a built-in plugin.
     pub running_checksum: String,
-    /// Under which name its data lies in the server's storage.
+    /// The UUID under which the server stores the mount's data.
     pub uuid: String,
 }
 
 impl Mount {
-    /// Which kind of plugin can do its work.
+    /// Returns the type of plugin that backs the mount.
     pub fn plugin_kind(&self) -> PluginKind {
         match self.purpose {
             Purpose::Login => PluginKind::Auth,
@@ -43,12 +43,12 @@ impl Mount {
         }
     }
 
-    /// Whether it is one of the plugin of this kind and name.
+    /// Returns whether the mount uses the plugin of this type and name.
     pub fn is_of(&self, kind: PluginKind, name: &str) -> bool {
         self.plugin_kind() == kind && self.kind == name
     }
 
-    /// Where requests for it go within its namespace.
+    /// Returns the request path within its namespace.
     pub fn route(&self) -> String {
         match self.purpose {
             Purpose::Login => format!("auth/{}", self.path),
@@ -57,11 +57,11 @@ impl Mount {
     }
 }
 
-/// Whether a secret engine of this kind makes nothing elsewhere which it would end or rotate.
+/// Returns whether a secrets engine of this type has no external credentials to revoke or rotate.
 pub fn keeps_to_itself(kind: &str) -> bool {
     const KINDS: [&str; 9] =
         ["kv", "cubbyhole", "identity", "system", "transit", "pki", "ssh", "totp", "generic"];
-    // What every namespace has is called so there.
+    // A namespace's built-in mounts have the prefix `ns_`.
     KINDS.contains(&kind.strip_prefix("ns_").unwrap_or(kind))
 }
 
@@ -69,7 +69,7 @@ impl fmt::Display for Mount {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { namespace, path, purpose, kind, .. } = self;
         match purpose {
-            Purpose::Login => write!(f, "{namespace}auth/{path} ({kind} logins)"),
+            Purpose::Login => write!(f, "{namespace}auth/{path} ({kind} auth)"),
             Purpose::Secrets => write!(f, "{namespace}{path} ({kind} secrets)"),
         }
     }

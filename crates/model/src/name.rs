@@ -1,27 +1,27 @@
-//! Names. A name that exists fits everywhere it is used: its length is proved where it is made.
+//! Validated names. Lengths are checked on construction, so that a name fits everywhere it is used.
 
 use std::fmt;
 
-/// Why a text is not a name.
+/// An invalid name.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum NameError {
     /// Nothing was given.
     #[error("is empty")]
     Empty,
-    /// Longer than everything that is derived from it allows.
-    #[error("has {found} characters; at most {most} fit")]
+    /// The name is too long for the names derived from it.
+    #[error("has {found} characters; at most {most} are allowed")]
     TooLong {
-        /// How many characters were found.
+        /// The actual length.
         found: usize,
-        /// How many fit.
+        /// The maximum length.
         most: usize,
     },
     /// A character that the DNS label rule (RFC 1123, section 2.1) does not allow.
-    #[error("holds {0:?}; a-z, 0-9 and - are allowed, with a letter or digit at both ends")]
+    #[error("contains {0:?}; a-z, 0-9 and - are allowed, with a letter or digit at both ends")]
     Character(char),
 }
 
-/// A DNS label by RFC 1123 (lower case), at most `most` characters.
+/// Checks that the text is a lowercase RFC 1123 DNS label of at most `most` characters.
 fn label(text: &str, most: usize) -> Result<(), NameError> {
     if text.is_empty() {
         return Err(NameError::Empty);
@@ -67,15 +67,15 @@ impl ClusterName {
         ServerName { text: format!("{}-{ordinal}", self.0), ordinal }
     }
 
-    /// The server of this cluster that has this name; `None` when it is another cluster's, or none's.
+    /// Parses the name of a server of this cluster. Returns `None` for any other name.
     pub fn server_named(&self, text: &str) -> Option<ServerName> {
         let ordinal = text.strip_prefix(self.as_str())?.strip_prefix('-')?.parse().ok()?;
         Some(self.server(ordinal)).filter(|server| server.as_str() == text)
     }
 }
 
-/// A namespace of Kubernetes that holds a cluster. At most 52 characters, so that the name of the
-/// operations namespace beside it stays within 63.
+/// The Kubernetes namespace of a cluster. At most 52 characters, so that the name of its operations namespace stays
+/// within 63.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Namespace(String);
 
@@ -92,7 +92,7 @@ impl Namespace {
         Ok(Self(text.to_owned()))
     }
 
-    /// The namespace of a cluster whose document names none.
+    /// Returns a cluster's default namespace.
     pub fn of(cluster: &ClusterName) -> Self {
         Self(cluster.0.clone())
     }
@@ -102,7 +102,7 @@ impl Namespace {
         &self.0
     }
 
-    /// The name of the namespace beside it, for what keeps the cluster.
+    /// Returns the name of the operations namespace, where the controllers run.
     pub fn operations(&self) -> String {
         format!("{}-operations", self.0)
     }
@@ -122,7 +122,7 @@ impl ServerName {
         &self.text
     }
 
-    /// The place in the StatefulSet's order, from 0.
+    /// Returns the StatefulSet ordinal, from 0.
     pub fn ordinal(&self) -> u8 {
         self.ordinal
     }
@@ -133,8 +133,7 @@ impl ServerName {
     }
 }
 
-/// A failure domain: one server stands in each. `topology.kubernetes.io/zone` on Kubernetes, a
-/// pretended one on one machine.
+/// A failure domain for servers: `topology.kubernetes.io/zone` on Kubernetes, simulated on one machine.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Zone(String);
 
@@ -179,7 +178,7 @@ impl DnsName {
         &self.0
     }
 
-    /// Whether this name is `zone` or lies below it.
+    /// Returns whether this name is `zone` or a subdomain of it.
     pub fn is_in(&self, zone: &DnsName) -> bool {
         self.0 == zone.0 || self.0.strip_suffix(&zone.0).is_some_and(|rest| rest.ends_with('.'))
     }

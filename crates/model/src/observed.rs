@@ -1,4 +1,4 @@
-//! What was seen of a cluster: plain values, gathered by the engine, read by the planner.
+//! The observed state of a cluster: plain values that the engine gathers and the planner reads.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -8,54 +8,53 @@ use jiff::Timestamp;
 use crate::usage::Usage;
 use crate::{ServerName, Version};
 
-/// All that was seen in one round.
+/// One observation of the whole cluster.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Observed {
-    /// When the round ended, for people. Nothing is decided with it: clocks are set.
+    /// The wall-clock time at the end of the observation. For display only, because clocks can jump.
     pub at: Timestamp,
-    /// When the round ended, as the time since the observing began. Only goes forward, at the
-    /// pace of time.
+    /// The monotonic time at the end of the observation, measured from the start of the observer.
     pub uptime: Duration,
     /// One entry for each server of the cluster.
     pub servers: BTreeMap<ServerName, ServerSeen>,
-    /// The raft configuration as the leader knows it; `None` while nobody could be asked.
+    /// The raft configuration reported by the leader; `None` if it could not be queried.
     pub peers: Option<Vec<Peer>>,
-    /// The authenticated read through the leader (facts of life, not of health).
+    /// The result of the authenticated read through the leader, which tests liveness, not health.
     pub probe: Probe,
-    /// When each server's own log last said that it won an election. Filled only while nobody is
-    /// active, since reading logs is dear.
+    /// When each server last logged an election win. Filled only while there is no leader, because reading logs is
+    /// expensive.
     pub elections_won: BTreeMap<ServerName, Timestamp>,
 }
 
 impl Observed {
-    /// The server that answers as active. Two may do so for a moment, when one was held up while
-    /// the others elected a new leader; then it is the one whose address most servers name.
+    /// Returns the active server. Two may briefly report as active, if one stalled while the others elected a new
+    /// leader; the one that most servers name as their leader then wins.
     pub fn leader(&self) -> Option<&ServerName> {
         let active = self.servers.iter().filter(|(_, seen)| seen.state() == Some(State::Active));
-        // Of equals `max_by_key` takes the last: from behind, the first by name.
+        // `max_by_key` returns the last of equals, so reversing picks the first by name.
         active.rev().max_by_key(|(_, seen)| self.followers(seen)).map(|(name, _)| name)
     }
 
-    /// How many servers name as the leader's the address of this one, which takes itself for it.
+    /// Counts the servers that report this self-declared leader's address as their leader's.
     fn followers(&self, leader: &ServerSeen) -> usize {
         let own = leader.raft.as_ref().filter(|raft| raft.is_self).map(|raft| &raft.leader_address);
         let named = self.servers.values().filter_map(|seen| seen.raft.as_ref());
         named.filter(|raft| Some(&raft.leader_address) == own).count()
     }
 
-    /// Whether somebody leads, and reads through it are answered.
+    /// Returns whether there is a leader and reads through it succeed.
     pub fn serves(&self) -> bool {
         self.leader().is_some() && matches!(self.probe, Probe::Read(_))
     }
 
-    /// Whether the servers agree by raft, as far as who leads can tell: it has committed its own election then. Those
-    /// that share their storage keep no log.
+    /// Returns whether the servers use raft, judging by the leader: a raft leader has committed at least its own
+    /// election, while servers with shared storage have no log.
     pub fn agrees_by_raft(&self) -> bool {
         let leader = self.leader().and_then(|leader| self.servers.get(leader)?.raft.as_ref());
         leader.is_none_or(|leader| leader.committed > 0)
     }
 
-    /// Whether so many servers of all are enough for one of them to lead.
+    /// Returns whether `servers` out of `all` are enough to elect a leader.
     pub fn can_serve(&self, servers: usize, all: usize) -> bool {
         if self.agrees_by_raft() { servers > all / 2 } else { servers > 0 }
     }
@@ -73,32 +72,32 @@ impl Observed {
     }
 }
 
-/// What was seen of one server.
+/// The observed state of one server.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ServerSeen {
     /// Its process.
     pub process: ProcessSeen,
-    /// What it answered when asked how it is; the error's text when it did not answer.
+    /// Its health response, or the error message if it did not respond.
     pub health: Result<Health, String>,
-    /// What it says of the leader and of its own log; `None` while sealed or silent.
+    /// Its view of the leader and of its own log; `None` while it is sealed or unresponsive.
     pub raft: Option<LeaderSeen>,
-    /// Whether its leader has reached it since it was unsealed; true of one whose process is elsewhere.
+    /// Whether the leader has reached it since it was unsealed. Always true for a remote process.
     pub reached: bool,
-    /// How its process last ended, by itself or because of how it lived, since this program began.
+    /// The last unplanned termination of its process since Vaultyard started.
     pub last_end: Option<LastEnd>,
-    /// Room left on the disk that holds its data, in bytes; `None` when that cannot be told.
+    /// The free space on its data disk, in bytes; `None` if unknown.
     pub free_bytes: Option<u64>,
     /// What its process has used so far; `None` when the process is on another machine.
     pub usage: Option<Usage>,
 }
 
 impl ServerSeen {
-    /// The state it answered with.
+    /// Returns the state that it reported.
     pub fn state(&self) -> Option<State> {
         self.health.as_ref().ok().map(|health| health.state)
     }
 
-    /// The version it says it runs.
+    /// Returns the version that it reported.
     pub fn version(&self) -> Option<&Version> {
         self.health.as_ref().ok()?.version.as_ref()
     }
@@ -115,34 +114,34 @@ impl ServerSeen {
     }
 }
 
-/// The life of a server's process.
+/// The state of a server's process.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ProcessSeen {
-    /// Not started yet, or ended on request and about to be started again.
+    /// Not started yet, or stopped on request and about to restart.
     NotStarted,
     /// Running.
     Running {
         /// Its process id.
         pid: u32,
-        /// Since when.
+        /// The start time.
         since: Timestamp,
     },
-    /// Ended; it is started again at `again`.
+    /// Exited, and restarts at `again`.
     Ended {
-        /// How and why.
+        /// The exit status and reason.
         exit: Exit,
-        /// When it ended.
+        /// The exit time.
         at: Timestamp,
-        /// When it is started again.
+        /// The restart time.
         again: Timestamp,
-        /// How often it ended in a row without a minute of life between.
+        /// The number of consecutive exits without a minute of uptime in between.
         times: u32,
     },
-    /// Stopped because it was asked to.
+    /// Stopped on request.
     Stopped,
-    /// On another machine: only its API tells of it.
+    /// On another machine, so only its API can be observed.
     Elsewhere,
-    /// Not started, and its target says why in words: no node has room, an image cannot be had.
+    /// Not started, with the target's reason, such as no node with capacity or a failed image pull.
     Waits(String),
 }
 
@@ -156,25 +155,25 @@ impl ProcessSeen {
     }
 }
 
-/// An end that nobody wanted for its own sake.
+/// An unplanned termination: the process exited on its own or was stopped because it was unhealthy.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LastEnd {
-    /// How and why.
+    /// The exit status and reason.
     pub exit: Exit,
-    /// When.
+    /// The exit time.
     pub at: Timestamp,
 }
 
-/// How a process ended.
+/// How a process exited.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Exit {
-    /// The exit code; `None` when a signal ended it.
+    /// The exit code; `None` if a signal killed it.
     pub code: Option<i32>,
-    /// The signal that ended it.
+    /// The signal that killed it.
     pub signal: Option<i32>,
-    /// The last line of its log that says why, when there is one.
+    /// The last log line that explains the exit, if any.
     pub reason: Option<String>,
-    /// Whether the log says that there was no space left.
+    /// Whether the log reports that the disk was full.
     pub no_space: bool,
 }
 
@@ -198,8 +197,8 @@ pub enum State {
     Standby,
     /// 200
     Active,
-    /// 530, of HashiCorp Vault alone: it has seen in its log that it was taken out of raft. It neither opens nor serves, and
-    /// does not unlearn that when it is taken in again (hashicorp/vault#31732, #32099).
+    /// 530, HashiCorp Vault only: the server found its own removal from raft in its log. It neither unseals nor serves,
+    /// even after it is added again (hashicorp/vault#31732, #32099).
     Removed,
 }
 
@@ -213,7 +212,7 @@ impl State {
 /// The answer of `sys/seal-status`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SealStatus {
-    /// Whether it was initialised, by itself or by joining.
+    /// Whether it is initialised, directly or by joining.
     pub initialized: bool,
     /// Whether it is sealed.
     pub sealed: bool,
@@ -222,9 +221,9 @@ pub struct SealStatus {
     pub threshold: u8,
     /// How many shares there are.
     pub shares: u8,
-    /// How many shares were given in the present attempt.
+    /// How many shares were submitted in the current attempt.
     pub progress: u8,
-    /// Whether its data comes to the seal that its configuration names, by shares that are given for that.
+    /// Whether a seal migration is pending, which requires shares submitted with `migrate`.
     pub migration: bool,
 }
 
@@ -248,7 +247,7 @@ pub struct Peer {
     pub server: ServerName,
     /// Whether it votes.
     pub voter: bool,
-    /// Whether it leads.
+    /// Whether it is the leader.
     pub leader: bool,
 }
 
@@ -257,28 +256,28 @@ pub struct Peer {
 pub enum Probe {
     /// Not tried: no leader, or no login yet.
     NotTried,
-    /// Read, in this time.
+    /// Succeeded, with this latency.
     Read(Duration),
-    /// Answered, but not with the value: the server lives. Holds what it said.
+    /// Responded without the value, which shows that the server is alive. Holds the response.
     Answered(String),
-    /// Answered with a server error, as the leader then answers its clients too.
+    /// Responded with a server error, which clients then get too.
     Failing {
-        /// The leader that was asked.
+        /// The probed leader.
         leader: ServerName,
         /// The time from the first of these errors to the last.
         lasted: Duration,
-        /// How many in a row.
+        /// The number of consecutive errors.
         times: u32,
         /// The last error.
         error: String,
     },
     /// No answer within the deadline.
     Silent {
-        /// The leader that was asked.
+        /// The probed leader.
         leader: ServerName,
-        /// How long after the first of them the last one was given up.
+        /// The time from the first unanswered probe to the last timeout.
         lasted: Duration,
-        /// How many in a row.
+        /// The number of consecutive timeouts.
         times: u32,
     },
 }

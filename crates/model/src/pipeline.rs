@@ -1,4 +1,4 @@
-//! How a change of a cluster comes from one environment to the next.
+//! Delivery pipelines, which move a cluster change from one environment to the next.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -9,37 +9,37 @@ use jiff::civil::{Time, Weekday};
 use crate::ClusterName;
 use crate::cluster::{Page, Store};
 
-/// The environments of a cluster, and what a release must pass on its way.
+/// The environments of a cluster, and the gates that a release must pass.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Pipeline {
     /// Its name.
     pub name: ClusterName,
     /// The document that all environments share.
     pub base: PathBuf,
-    /// Each comes after those that it waits for. Names are unique.
+    /// The environments, in dependency order. Names are unique.
     pub environments: Vec<Environment>,
     /// The document with the checks that a release must pass in every environment.
     pub verification: Option<PathBuf>,
-    /// Who is told what happens.
+    /// The webhook that receives events.
     pub notifications: Option<Webhook>,
     /// Vaultyard's own image and the servers', on Kubernetes.
     pub images: Option<[String; 2]>,
-    /// Who signs the logs.
+    /// The keys that sign and verify the logs.
     pub signing: Option<Signing>,
     /// The bucket with releases, approvals and logs.
     pub store: Option<Store>,
 }
 
-/// Who signs the logs.
+/// The keys that sign and verify the logs.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Signing {
-    /// The file with the private SSH key of whoever delivers.
+    /// The file with the private SSH key used during delivery.
     pub key: PathBuf,
-    /// The file with the keys that count, in the format of git's allowed signers.
+    /// The file with the trusted keys, in git's allowed signers format.
     pub signers: PathBuf,
 }
 
-/// An address that takes notifications.
+/// An endpoint that receives notifications.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Webhook {
     /// The address.
@@ -53,54 +53,54 @@ pub struct Webhook {
 pub struct Environment {
     /// Its name.
     pub name: ClusterName,
-    /// What differs from the base: a document of which every field that is given replaces that of the base.
+    /// The overlay document, whose fields replace those of the base.
     pub overlay: Option<PathBuf>,
-    /// Those that must have a release before this one gets it.
+    /// The environments that must have a release before this one gets it.
     pub after: Vec<ClusterName>,
-    /// The environment of whose snapshot this one is made, only to try a release. It is destroyed afterwards.
+    /// Set if this is a temporary copy of another environment, created from its snapshot to test a release.
     pub rehearsal: Option<Rehearsal>,
-    /// Whether it gets a release by itself, once it may.
+    /// Whether releases are promoted automatically or manually.
     pub promotion: Promotion,
-    /// For how long a release must have run in the ones before.
+    /// How long a release must have run in the preceding environments.
     pub soak: Duration,
-    /// Who must approve a release. `None` where nobody must.
+    /// The required approvals, if any.
     pub approvals: Option<Approvals>,
-    /// When it may change; at any time if there is none.
+    /// The deployment windows. If empty, changes are allowed at any time.
     pub windows: Vec<Window>,
-    /// When it may not change.
+    /// The periods in which changes are not allowed.
     pub freezes: Vec<Freeze>,
 }
 
 /// See [`Environment::rehearsal`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Rehearsal {
-    /// Of which environment.
+    /// The rehearsed environment.
     pub of: ClusterName,
-    /// How long it may take; then it is destroyed, and has failed.
+    /// How long the rehearsal may take before it fails and is destroyed.
     pub time_limit: Duration,
 }
 
-/// How an environment gets a release.
+/// How a release is promoted to an environment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Promotion {
-    /// As soon as it may.
+    /// As soon as all gates pass.
     Automatic,
-    /// When a person says so.
+    /// When an operator promotes it.
     Manual,
 }
 
-/// Who must approve a release before a protected environment gets it.
+/// The approvals that a release needs for a protected environment.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Approvals {
-    /// How many persons, at least one.
+    /// The number of approvers required, at least one.
     pub required: u8,
     /// The file with their SSH keys, in the format of git's allowed signers.
     pub approvers: PathBuf,
-    /// For how long an approval holds.
+    /// How long an approval is valid.
     pub valid_for: Duration,
 }
 
-/// A time of the week in which an environment may change, in UTC. One that ends before it begins ends on the next day.
+/// A weekly deployment window, in UTC. If `until` is earlier than `from`, it ends on the next day.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Window {
     /// The days on which it begins.
@@ -111,13 +111,13 @@ pub struct Window {
     pub until: Time,
 }
 
-/// A time in which an environment does not change.
+/// A period in which an environment must not be changed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Freeze {
     /// When it begins.
     pub from: Timestamp,
     /// When it ends.
     pub until: Timestamp,
-    /// Why.
+    /// The reason for the freeze.
     pub reason: String,
 }

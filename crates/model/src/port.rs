@@ -1,5 +1,5 @@
-//! The ports: traits that the outside implements. Each has a fake in `vaultyard-testkit` and one
-//! contract test that runs on the fake and on the real part.
+//! The ports: traits for external systems. Each has a fake in `vaultyard-testkit` and one
+//! contract test that runs against both the fake and the real implementation.
 
 pub mod challenge;
 pub mod clock;

@@ -7,12 +7,12 @@ use zeroize::Zeroizing;
 pub struct Secret(Zeroizing<Vec<u8>>);
 
 impl Secret {
-    /// Takes the bytes over; the caller keeps no copy.
+    /// Takes ownership of the bytes, so that the caller retains no copy.
     pub fn new(bytes: Vec<u8>) -> Self {
         Self(Zeroizing::new(bytes))
     }
 
-    /// The bytes, at the place where they are used. Every call of this is worth a look in review.
+    /// Returns the bytes. Every call deserves attention in review.
     pub fn expose(&self) -> &[u8] {
         &self.0
     }
@@ -22,12 +22,12 @@ impl Secret {
         std::str::from_utf8(&self.0).ok()
     }
 
-    /// A second copy, wiped on its own. Named, so that copies are seen.
+    /// Returns a copy that is wiped independently. It has an explicit name, so that copies are visible.
     pub fn duplicate(&self) -> Self {
         Self::new(self.0.to_vec())
     }
 
-    /// Whether two secrets hold the same bytes. The time it takes does not tell where they differ.
+    /// Compares two secrets. The running time does not reveal where they differ.
     pub fn same_as(&self, other: &Self) -> bool {
         self.0.len() == other.0.len()
             && self.0.iter().zip(other.0.iter()).fold(0, |seen, (a, b)| seen | (a ^ b)) == 0

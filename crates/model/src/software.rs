@@ -1,5 +1,4 @@
-//! Which server software, and in what the two differ. Whatever Vaultyard does differently for one of them
-//! asks here, so that this is the list of it.
+//! The supported server software. Every difference between OpenBao and Vault that Vaultyard handles is listed here.
 
 use std::fmt;
 
@@ -8,9 +7,9 @@ use crate::{Minor, Version};
 /// The server software that a cluster runs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Software {
-    /// OpenBao; its program is `bao`.
+    /// OpenBao; its binary is `bao`.
     OpenBao,
-    /// HashiCorp Vault; its program is `vault`.
+    /// HashiCorp Vault; its binary is `vault`.
     Vault,
 }
 
@@ -23,7 +22,7 @@ impl Software {
         }
     }
 
-    /// The program's file name.
+    /// Returns the binary's file name.
     pub fn program(self) -> &'static str {
         match self {
             Self::OpenBao => "bao",
@@ -38,51 +37,51 @@ impl fmt::Display for Software {
     }
 }
 
-/// Each says where it is written down.
+/// Behavioural differences, each with its source.
 impl Software {
-    /// Whether audit devices stand in its configuration. OpenBao makes none by its API (its documentation,
-    /// "Audit Devices"); Vault makes them by nothing else ("/sys/audit").
+    /// Returns whether audit devices are declared in the configuration. OpenBao cannot create them through its API
+    /// ("Audit Devices" in its documentation); Vault creates them only that way ("/sys/audit").
     pub fn declares_audit(self) -> bool {
         self == Self::OpenBao
     }
 
-    /// Whether a standby answers reads from what it has, unless it is told not to (OpenBao 2.5, "disable_standby_reads").
-    /// Vault's hands them to the leader.
+    /// Returns whether a standby serves reads locally by default (OpenBao 2.5, "disable_standby_reads"). A Vault
+    /// standby forwards them to the leader.
     pub fn reads_at_standbys(self) -> bool {
         self == Self::OpenBao
     }
 
-    /// Whether a root token is made from the shares only where a listener allows it (OpenBao 2.5.3,
-    /// "disable_unauthed_generate_root_endpoints"). Vault does it wherever it listens.
+    /// Returns whether generating a root token from the shares must be enabled per listener (OpenBao 2.5.3,
+    /// "disable_unauthed_generate_root_endpoints"). Vault allows it on every listener.
     pub fn guards_generate_root(self) -> bool {
         self == Self::OpenBao
     }
 
-    /// Whether new shares are made at `sys/rotate`, with a token (OpenBao 2.4). Vault does it at `sys/rekey`, and
-    /// what it answers is not in `data`.
+    /// Returns whether rekeying uses `sys/rotate` with a token (OpenBao 2.4). Vault uses `sys/rekey`, whose response
+    /// is not wrapped in `data`.
     pub fn rotates_shares(self) -> bool {
         self == Self::OpenBao
     }
 
-    /// Whether a server that says it does not lead has never begun with the request. Vault asks only at the beginning (its
-    /// http/handler.go, `request`); since 2.5 a leader of OpenBao says so too that loses its place in the middle.
+    /// Returns whether a not-the-leader error guarantees that the request was not started. Vault checks only at the
+    /// start (`request` in http/handler.go); since 2.5, OpenBao also returns it after losing leadership mid-request.
     pub fn refuses_before_it_begins(self) -> bool {
         self == Self::Vault
     }
 
-    /// Whether a server of this version takes the certificate of a client from a proxy that it believes (both: "tcp
-    /// listener parameters", `x_forwarded_for_client_cert_header`).
+    /// Returns whether this version accepts client certificates forwarded by a trusted proxy (see "tcp listener
+    /// parameters", `x_forwarded_for_client_cert_header`, in both documentations).
     pub fn takes_certificates(self, version: &Version) -> bool {
         let since = match self {
             Self::OpenBao => Minor::new(2, 6),
-            // Earlier ones were not looked at.
+            // Earlier versions were not checked.
             Self::Vault => Minor::new(1, 21),
         };
         version.minor() >= since
     }
 
-    /// Whether it has to be told if memory is locked (Vault 1.20, "disable_mlock": with raft it has no default).
-    /// OpenBao locks none.
+    /// Returns whether memory locking must be configured explicitly (Vault 1.20, "disable_mlock" has no default with
+    /// raft). OpenBao does not lock memory.
     pub fn locks_memory(self) -> bool {
         self == Self::Vault
     }

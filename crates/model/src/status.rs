@@ -1,27 +1,27 @@
-//! The answer to "how is my cluster": the fields of `status --output json`, as plain values.
+//! A cluster's status: the fields of `status --output json`, as plain values.
 
 use jiff::Timestamp;
 
 use crate::{Address, ClusterName, ServerName, Version, Zone};
 
-/// The state of a cluster for people and programs.
+/// The status of a cluster.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Status {
     /// The cluster.
     pub name: ClusterName,
     /// `local` or `kubernetes`.
     pub target: &'static str,
-    /// In one word.
+    /// The phase.
     pub phase: Phase,
-    /// In one sentence: why it is not `Ready`, or what it is.
+    /// One sentence that explains why it is not `Ready`, or summarises its state.
     pub reason: String,
-    /// Where clients go.
+    /// The address that clients connect to.
     pub address: String,
     /// The servers, by ordinal.
     pub servers: Vec<ServerStatus>,
-    /// What works for them.
+    /// The controllers.
     pub controllers: Vec<ControllerStatus>,
-    /// What holds and what does not.
+    /// The conditions.
     pub conditions: Vec<Condition>,
 }
 
@@ -30,7 +30,7 @@ pub struct Status {
 pub enum Phase {
     /// Nothing runs yet.
     Pending,
-    /// On the way to the first `Ready`: not every server is a voter yet.
+    /// Not yet `Ready` for the first time: not every server is a voter.
     Initialising,
     /// Every server is an unsealed, caught-up voter of the right version, and the probe reads.
     Ready,
@@ -38,12 +38,12 @@ pub enum Phase {
     Degraded,
     /// A planned change is under way.
     Upgrading,
-    /// It cannot go on by itself.
+    /// It cannot continue without intervention.
     Failed,
 }
 
 impl Phase {
-    /// The word.
+    /// Returns the phase name.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Pending => "Pending",
@@ -65,13 +65,13 @@ pub struct ServerStatus {
     pub zone: Option<Zone>,
     /// Its API address.
     pub address: Address,
-    /// What it runs, as it says itself.
+    /// The version that it reports.
     pub version: Option<Version>,
     /// Whether it was initialised.
     pub initialized: Option<bool>,
     /// Whether it is sealed.
     pub sealed: Option<bool>,
-    /// Its part.
+    /// Its role.
     pub role: Role,
     /// Whether it votes.
     pub voter: Option<bool>,
@@ -81,13 +81,13 @@ pub struct ServerStatus {
     pub certificate: Option<CertificateStatus>,
     /// The image, on targets that have images.
     pub image: Option<String>,
-    /// How its process last ended, by itself or because of how it lived: when, and in words.
+    /// The time and description of its last unplanned termination.
     pub last_end: Option<(Timestamp, String)>,
-    /// Why it is not as it should be; empty when it is.
+    /// Its health issues; empty if it is healthy.
     pub why: Vec<String>,
 }
 
-/// The part a server plays.
+/// The role of a server.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Role {
     /// It serves requests.
@@ -99,7 +99,7 @@ pub enum Role {
 }
 
 impl Role {
-    /// The word.
+    /// Returns the role name.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Leader => "leader",
@@ -118,7 +118,7 @@ pub struct CertificateStatus {
     pub not_after: Timestamp,
 }
 
-/// A loop that works for the cluster.
+/// The status of a controller.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ControllerStatus {
     /// Its name: `unsealer`, `certificates`, `dns`, `proxy`.
@@ -127,19 +127,19 @@ pub struct ControllerStatus {
     pub ready: bool,
     /// When it last succeeded.
     pub last_success: Option<Timestamp>,
-    /// What it last failed with, when that is later.
+    /// Its last error, if more recent than its last success.
     pub last_error: Option<String>,
 }
 
-/// Something that holds or does not, in the shape of Kubernetes' conditions.
+/// A Kubernetes-style condition.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Condition {
-    /// What: `Ready`, `KeyBesideData`, `RootToken`, ...
+    /// The condition type: `Ready`, `KeyBesideData`, `RootToken`, ...
     pub kind: &'static str,
     /// Whether it holds.
     pub holds: bool,
-    /// In one word.
+    /// The machine-readable reason.
     pub reason: &'static str,
-    /// In a sentence.
+    /// The human-readable message.
     pub message: String,
 }

@@ -1,11 +1,11 @@
-//! A tree of plain values, for the parts of a document that only the server understands.
+//! A tree of plain values, for the parts of a document that only the server interprets.
 
 use std::collections::BTreeMap;
 
-/// What `spec.servers.configuration` holds: handed to the server as it is.
+/// A value in `spec.servers.configuration`, passed to the server unchanged.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Value {
-    /// Nothing.
+    /// Null.
     Null,
     /// `true` or `false`.
     Bool(bool),
@@ -17,7 +17,7 @@ pub enum Value {
     Text(String),
     /// A list, in order.
     List(Vec<Value>),
-    /// Named values, ordered by name, so that what is rendered from them is always the same.
+    /// A map, sorted by key so that rendering is deterministic.
     Map(BTreeMap<String, Value>),
 }
 

@@ -1,4 +1,4 @@
-//! What a cluster must do after a release, as a client sees it.
+//! Client-side checks that a cluster must pass after a release.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -13,18 +13,18 @@ pub struct Verification {
     pub checks: Vec<Check>,
 }
 
-/// One of them.
+/// A single check.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Check {
-    /// What it shows, in the user's words.
+    /// The user-defined name.
     pub name: String,
-    /// As whom it asks; `None`: without a token.
+    /// How it logs in; `None` for unauthenticated requests.
     pub login: Option<CheckLogin>,
-    /// What is tried.
+    /// The operation to test.
     pub probe: Probe,
-    /// How long the whole of it may take.
+    /// The timeout for the whole check.
     pub within: Duration,
-    /// Where it runs; everywhere if none is named.
+    /// The environments in which it runs; empty means all.
     pub environments: Vec<ClusterName>,
 }
 
@@ -76,7 +76,7 @@ pub enum CheckLogin {
     },
 }
 
-/// What a check tries.
+/// The operation that a check tests.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Probe {
     /// The login alone.
@@ -95,14 +95,14 @@ pub enum Probe {
         /// The key.
         key: String,
     },
-    /// One request, and the answer that is expected. An expected refusal is a check too.
+    /// A request and its expected response, which can be an error.
     Request(ExpectedAnswer),
-    /// The certificate that clients are shown is valid for the cluster's name, and for this long.
+    /// The served certificate is valid for the cluster's host name and does not expire soon.
     ServedCertificate {
-        /// At least.
+        /// The minimum remaining validity.
         valid_for: Duration,
     },
-    /// A name has an address.
+    /// A host name resolves.
     Dns(ExpectedName),
     /// A metric of the leader is within bounds.
     Metric(ExpectedMetric),
@@ -113,20 +113,20 @@ pub enum Probe {
 pub struct ExpectedName {
     /// The name.
     pub name: DnsName,
-    /// The authoritative server that is asked; `None`: the resolver of this machine.
+    /// The authoritative server to query; `None` for the system resolver.
     pub server: Option<NameServer>,
-    /// In which network all its addresses are.
+    /// The network that must contain all resolved addresses.
     pub network: Option<Network>,
 }
 
 /// See [`Probe::Metric`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ExpectedMetric {
-    /// As Prometheus has it. All its series are summed up.
+    /// The Prometheus metric name. All its series are summed.
     pub name: String,
-    /// The least value that passes.
+    /// The lowest value that passes.
     pub least: Option<u32>,
-    /// The greatest.
+    /// The highest value that passes.
     pub most: Option<u32>,
 }
 
@@ -141,6 +141,6 @@ pub struct ExpectedAnswer {
     pub body: Option<String>,
     /// The status code.
     pub status: u16,
-    /// What one of the answer's errors must hold.
+    /// Text that one of the response's errors must contain.
     pub error: Option<String>,
 }

@@ -1,4 +1,4 @@
-//! Which version of a server software.
+//! Server software versions.
 
 use std::fmt;
 
@@ -13,7 +13,7 @@ pub struct Minor {
     minor: u64,
 }
 
-/// Why a text is not a version.
+/// An invalid version.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("is not a version of the form MAJOR.MINOR.PATCH")]
 pub struct VersionError;
@@ -28,7 +28,7 @@ impl Version {
         semver::Version::parse(text).map(Self).map_err(|_| VersionError)
     }
 
-    /// The releases that it is one of.
+    /// Returns its minor release series.
     pub fn minor(&self) -> Minor {
         Minor::new(self.0.major, self.0.minor)
     }
@@ -40,7 +40,7 @@ impl Version {
 }
 
 impl Minor {
-    /// Whether it is a later one of the same major version.
+    /// Returns whether this is a later minor release of the same major version.
     pub fn is_later_than(self, other: Self) -> bool {
         self.major == other.major && self.minor > other.minor
     }

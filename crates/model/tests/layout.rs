@@ -1,4 +1,4 @@
-//! Which addresses a layout gives.
+//! Tests the addresses that a layout assigns.
 
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;

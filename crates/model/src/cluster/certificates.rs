@@ -1,18 +1,18 @@
-//! `spec.certificates`.
+//! Certificate settings (`spec.certificates`).
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use super::{Cluster, FrontTls, ObjectName, Page};
 
-/// Who issues which certificates.
+/// The certificate issuers.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Certificates {
-    /// Between servers, proxy and controllers.
+    /// The issuer for traffic between servers, proxy and controllers.
     pub servers: PrivateCa,
-    /// The authority above the cluster's own certificates, where somebody gives one.
+    /// The user-provided CA that signs the cluster's own, if any.
     pub given: Option<GivenCa>,
-    /// What clients see who come by the cluster's host name.
+    /// The issuer of the certificate for the cluster's host name.
     pub public: Issuer,
 }
 
@@ -21,13 +21,13 @@ pub struct Certificates {
 pub enum Issuer {
     /// The cluster's own certificate authority.
     PrivateCa(PrivateCa),
-    /// An authority that speaks ACME.
+    /// An ACME server.
     Acme(Acme),
-    /// Somebody else, who also renews it.
+    /// A certificate that is issued and renewed externally.
     Existing(Existing),
 }
 
-/// Where somebody else puts a certificate and its key.
+/// The location of an externally managed certificate and its key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Existing {
     /// In two files.
@@ -37,7 +37,7 @@ pub enum Existing {
         /// The key.
         key: PathBuf,
     },
-    /// In a Secret beside the servers.
+    /// In a Secret in the servers' namespace.
     Secret(ObjectName),
 }
 
@@ -48,7 +48,7 @@ pub struct PrivateCa {
     pub lifetime: Duration,
 }
 
-/// The certificate authority of somebody else, with the right to sign below it.
+/// A user-provided CA that may sign intermediate CAs.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GivenCa {
     /// The file with its certificate, PEM.
@@ -57,19 +57,19 @@ pub struct GivenCa {
     pub key: PathBuf,
 }
 
-/// A file in this folder, under its own name.
+/// Returns the path of a file with the same name in this directory.
 pub(super) fn moved(path: &Path, folder: &Path) -> PathBuf {
     path.file_name().map_or_else(|| path.to_owned(), |name| folder.join(name))
 }
 
 impl Acme {
-    /// The files that it names.
+    /// Returns the referenced files.
     fn files(&self) -> impl Iterator<Item = &PathBuf> {
         let account = self.external_account.as_ref().map(|account| &account.key_file);
         self.authority_file.iter().chain(account)
     }
 
-    /// The same with these files in this folder, each under its own name.
+    /// Returns a copy with the files relocated to this directory.
     fn with_files_in(&self, folder: &Path) -> Self {
         let moved = |path: &PathBuf| moved(path, folder);
         Self {
@@ -84,7 +84,7 @@ impl Acme {
 }
 
 impl Cluster {
-    /// The authority that is asked for public certificates.
+    /// Returns the ACME settings, if public certificates use ACME.
     pub fn acme(&self) -> Option<&Acme> {
         match &self.certificates.public {
             Issuer::Acme(acme) => Some(acme),
@@ -92,7 +92,7 @@ impl Cluster {
         }
     }
 
-    /// The certificate that somebody else renews.
+    /// Returns the externally managed certificate, if any.
     pub fn existing_certificate(&self) -> Option<&Existing> {
         match &self.certificates.public {
             Issuer::Existing(existing) => Some(existing),
@@ -100,7 +100,7 @@ impl Cluster {
         }
     }
 
-    /// The files that authorities and DNS providers are spoken to with.
+    /// Returns the credential and CA files for certificate issuers and DNS providers.
     pub fn provider_files(&self) -> Vec<&PathBuf> {
         let acme = self.acme().into_iter().flat_map(Acme::files);
         let given =
@@ -110,7 +110,7 @@ impl Cluster {
         acme.chain(given).chain(dns).collect()
     }
 
-    /// The same cluster with these files in this folder, each under its own name.
+    /// Returns a copy with the provider files relocated to this directory.
     #[must_use]
     pub fn with_provider_files_in(&self, folder: &Path) -> Self {
         let mut cluster = self.clone();
@@ -127,15 +127,15 @@ impl Cluster {
         cluster
     }
 
-    /// Whether what stands before the proxies ends TLS, and shows clients its own certificate.
+    /// Returns whether an Ingress or Gateway terminates TLS in front of the proxies.
     pub fn front_ends_tls(&self) -> bool {
         self.ingress.front.as_ref().is_some_and(|front| front.tls != FrontTls::Passthrough)
     }
 }
 
 impl Certificates {
-    /// How long the proxy's leaf of the private CA is valid. It always has one, for those who come by another name than
-    /// the cluster's host.
+    /// Returns the lifetime of the proxy's certificate from the private CA. The proxy always has one, for clients that
+    /// use a name other than the cluster's host name.
     pub fn private_lifetime(&self) -> Duration {
         match &self.public {
             Issuer::PrivateCa(PrivateCa { lifetime }) => *lifetime,
@@ -144,42 +144,42 @@ impl Certificates {
     }
 }
 
-/// An authority that speaks ACME (RFC 8555), and how it is asked.
+/// ACME (RFC 8555) client settings.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Acme {
-    /// Its directory.
+    /// The directory URL.
     pub directory: Page,
-    /// Whom it may write to.
+    /// The contact address.
     pub email: Option<String>,
-    /// How it is shown that the name is the cluster's.
+    /// The challenge type.
     pub challenge: Challenge,
-    /// Where HTTP-01 is answered.
+    /// The port that serves HTTP-01 challenges.
     pub http_port: u16,
-    /// Certificates (PEM) that the directory's own is believed by, beside those of the system.
+    /// CA certificates (PEM) to trust for the directory URL, in addition to the system's.
     pub authority_file: Option<PathBuf>,
-    /// The account elsewhere that the one there belongs to.
+    /// The external account binding.
     pub external_account: Option<ExternalAccount>,
-    /// Which of its profiles is asked for.
+    /// The certificate profile to request.
     pub profile: Option<String>,
-    /// The common name of the root that the chain is to lead to, where the authority offers several.
+    /// The common name of the preferred root, if the server offers several chains.
     pub preferred_chain: Option<String>,
 }
 
-/// How it is shown that a name is one's own.
+/// An ACME challenge type.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Challenge {
-    /// A record in its zone.
+    /// A TXT record in the zone.
     Dns01,
-    /// A record in its zone that stands there for good, written by a person.
+    /// A permanent TXT record that the user creates.
     DnsPersist01,
-    /// An answer on port 80 there.
+    /// An HTTP response on port 80.
     Http01,
 }
 
-/// An account that somebody has with the authority already (RFC 8555, section 7.3.4).
+/// External account binding credentials (RFC 8555, section 7.3.4).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ExternalAccount {
-    /// Its key's id.
+    /// The key ID.
     pub key_id: String,
     /// The file with the key, base64url.
     pub key_file: PathBuf,

@@ -1,4 +1,4 @@
-//! `spec.dns`.
+//! DNS settings (`spec.dns`).
 
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -7,66 +7,66 @@ use super::certificates::moved;
 use super::{GooglePart, NameServer, ObjectName, Web};
 use crate::DnsName;
 
-/// Names for what runs.
+/// The cluster's DNS settings.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Dns {
-    /// The zone that holds the names of the cluster.
+    /// The zone of the cluster's records.
     pub zone: DnsName,
-    /// The name clients use; lies in `zone`.
+    /// The host name that clients use, within `zone`.
     pub host: DnsName,
-    /// Who answers.
+    /// The provider that hosts the zone.
     pub provider: DnsProvider,
-    /// Which changes are made on their own.
+    /// Which changes are applied automatically.
     pub policy: DnsPolicy,
     /// How records at a provider are marked as the cluster's.
     pub ownership: Ownership,
-    /// Whose names are published there too.
+    /// Other objects to publish records for.
     pub sources: Vec<Source>,
 }
 
-/// Objects of Kubernetes that ask for names.
+/// Kubernetes objects to publish DNS records for.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Source {
-    /// Of which kind.
+    /// The kind of the objects.
     pub kind: SourceKind,
-    /// In which namespaces; empty: in all.
+    /// Their namespaces; empty means all.
     pub namespaces: Vec<ObjectName>,
 }
 
-/// A kind of object that asks for names.
+/// A kind of object to publish DNS records for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum SourceKind {
     /// An Ingress.
     Ingress,
     /// A Service.
     Service,
-    /// A route at a Gateway.
+    /// An HTTPRoute.
     HttpRoute,
 }
 
-/// The marks of records that are the cluster's: those of external-dns' TXT registry.
+/// Settings for ownership records, in the format of the external-dns TXT registry.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Ownership {
-    /// Who the cluster is.
+    /// The owner ID.
     pub id: String,
     /// Whether the document sets `id`. The default is the same for all clusters of one name.
     pub id_is_explicit: bool,
-    /// Before the first part of a name.
+    /// The prefix of the first label of a record name.
     pub prefix: String,
-    /// After it; one of the two is empty.
+    /// The suffix of the first label. At most one of `prefix` and `suffix` is set.
     pub suffix: String,
-    /// In place of a `*`.
+    /// The replacement for `*`.
     pub wildcard: String,
-    /// The file with the key of their texts; `None`: they are in clear.
+    /// The file with the key that encrypts the TXT values; `None` for plain text.
     pub encryption_key_file: Option<PathBuf>,
 }
 
-/// Who answers for the zone.
+/// The provider that hosts the zone.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum DnsProvider {
     /// The authoritative server within Vaultyard.
     Embedded,
-    /// A server that takes dynamic updates (RFC 2136).
+    /// A server that accepts dynamic updates (RFC 2136).
     Rfc2136(Rfc2136),
     /// A zone of Google Cloud DNS.
     GoogleCloudDns(GoogleCloudDns),
@@ -88,7 +88,7 @@ impl fmt::Display for DnsProvider {
 }
 
 impl DnsProvider {
-    /// The file that it is spoken to with.
+    /// Returns the provider's credentials file.
     pub fn key_file(&self) -> Option<&PathBuf> {
         match self {
             Self::Embedded | Self::GoogleCloudDns(_) => None,
@@ -97,7 +97,7 @@ impl DnsProvider {
         }
     }
 
-    /// The same with this file in this folder, under its own name.
+    /// Changes the credentials file's path to this directory.
     pub(super) fn move_key_file(&mut self, folder: &Path) {
         let file = match self {
             Self::Embedded | Self::GoogleCloudDns(_) => None,
@@ -109,7 +109,7 @@ impl DnsProvider {
         }
     }
 
-    /// Those that answer for the zone, as the document names them.
+    /// Returns the authoritative servers listed in the document.
     pub fn name_servers(&self) -> &[NameServer] {
         match self {
             Self::Embedded | Self::GoogleCloudDns(_) => &[],
@@ -124,18 +124,18 @@ impl DnsProvider {
 pub struct GoogleCloudDns {
     /// Its project.
     pub project: GooglePart,
-    /// Its own name; `None`: the nearest above the host.
+    /// The name of the managed zone; `None` for the closest zone that contains the host.
     pub zone: Option<GooglePart>,
-    /// Who sees it.
+    /// The zone's visibility.
     pub visibility: Visibility,
 }
 
-/// Who sees a zone.
+/// The visibility of a zone.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Visibility {
-    /// Everybody.
+    /// Visible on the internet.
     Public,
-    /// Its networks.
+    /// Visible only in its networks.
     Private,
 }
 
@@ -151,26 +151,26 @@ impl fmt::Display for Visibility {
 /// A PowerDNS server.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PowerDns {
-    /// Where its API is.
+    /// The API URL.
     pub address: Web,
     /// The file with the key of the API.
     pub key_file: PathBuf,
-    /// All that answer for the zone; empty means that its own records name them.
+    /// The authoritative servers. If empty, the zone's NS records are used.
     pub name_servers: Vec<NameServer>,
 }
 
-/// A server that takes dynamic updates.
+/// A server that accepts dynamic updates.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Rfc2136 {
     /// The primary, which is sent the updates.
     pub server: NameServer,
-    /// All that answer for the zone; empty means that its own records name them.
+    /// The authoritative servers. If empty, the zone's NS records are used.
     pub name_servers: Vec<NameServer>,
-    /// The file with the key that signs them, as `tsig-keygen` writes it; without one nothing is signed.
+    /// The TSIG key file, in the format of `tsig-keygen`. Without it, updates are not signed.
     pub key_file: Option<PathBuf>,
 }
 
-/// Which changes of records are made without a person.
+/// Which record changes are applied automatically.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum DnsPolicy {
     /// New records only.

@@ -1,44 +1,44 @@
-//! Where servers may go on Kubernetes beside what Vaultyard opens for them.
+//! Additional egress rules for the servers on Kubernetes.
 
 use std::collections::BTreeMap;
 
 use super::Network;
 
-/// One way out.
+/// An egress rule.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Egress {
-    /// Whom it leads to; everybody when there is none.
+    /// The destinations; empty means all.
     pub to: Vec<Peer>,
-    /// The ports there; all when there is none.
+    /// The destination ports; empty means all.
     pub ports: Vec<PeerPort>,
 }
 
-/// Whom one may speak to.
+/// An egress destination.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Peer {
-    /// Who has an address in this network, and in none of the others.
+    /// A CIDR range with exceptions.
     Network {
         /// The network.
         network: Network,
-        /// Those within it.
+        /// The excluded ranges.
         but: Vec<Network>,
     },
     /// Pods with these labels.
     Pods {
-        /// Of namespaces with these labels; of the servers' own without it.
+        /// The namespace selector; `None` for the servers' namespace.
         namespaces: Option<BTreeMap<String, String>>,
-        /// Of the pods themselves; all without it.
+        /// The pod selector; `None` for all pods.
         pods: Option<BTreeMap<String, String>>,
     },
 }
 
-/// Ports there.
+/// A destination port or port range.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PeerPort {
-    /// As Kubernetes writes it.
+    /// The protocol, as Kubernetes spells it.
     pub protocol: &'static str,
-    /// The port, or the first of several.
+    /// The port, or the first port of a range.
     pub first: u16,
-    /// The last of several.
+    /// The last port of the range.
     pub last: Option<u16>,
 }

@@ -1,4 +1,4 @@
-//! `spec.images`: where images come from, and what they must pass.
+//! Image sources and policy (`spec.images`).
 
 use std::fmt;
 use std::path::PathBuf;
@@ -8,46 +8,46 @@ use jiff::Timestamp;
 
 use super::{Page, Repository};
 
-/// Where images come from, and what they must pass.
+/// Image sources and policy.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Images {
-    /// Where all images are copied to and taken from.
+    /// The repository that all images are copied to and pulled from.
     pub mirror: Option<Repository>,
-    /// What is refused; `None`: nothing.
+    /// The image policy; `None` allows all images.
     pub policy: Option<ImagePolicy>,
-    /// How what runs on Kubernetes is held against new advisories; `None`: it is not.
+    /// Periodic checks of the running images; `None` disables them.
     pub watch: Option<ImageWatch>,
 }
 
-/// How what runs on Kubernetes is held against new advisories.
+/// Periodic checks of the images running on Kubernetes against new advisories.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ImageWatch {
-    /// Between two updates of the advisories.
+    /// The interval between advisory updates.
     pub interval: Duration,
-    /// Where an export of them lies; `None`: they come from those who publish them.
+    /// The URL of an advisory export; `None` to fetch from the publishers.
     pub advisories: Option<Page>,
-    /// Whether the images' registries speak no TLS.
+    /// Whether the image registries use HTTP without TLS.
     pub plain_http: bool,
 }
 
-/// Which images are refused.
+/// The policy that images must meet.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ImagePolicy {
-    /// The worst vulnerability that an image may have although a version without it exists.
+    /// The highest severity allowed for a vulnerability that has a fix.
     pub fixable: Severity,
-    /// The worst that it may have as long as there is none.
+    /// The highest severity allowed for a vulnerability that has no fix.
     pub unfixable: Severity,
-    /// For so long after it was published a vulnerability refuses nothing, unless it is known to be exploited.
+    /// How long a vulnerability is tolerated after its publication, unless it is known to be exploited.
     pub grace: Duration,
-    /// What is allowed nevertheless.
+    /// The exceptions.
     pub allowed: Vec<AllowedVulnerability>,
-    /// How old the advisories may be.
+    /// The maximum age of the advisory data.
     pub oldest_advisories: Duration,
-    /// How old an image may be.
+    /// The maximum age of an image.
     pub oldest_image: Option<Duration>,
-    /// Public keys, PEM, of which one must have signed the image; empty: nobody must.
+    /// Public keys (PEM), one of which must have signed the image. If empty, no signature is required.
     pub signers: Vec<PathBuf>,
-    /// Documents (OpenVEX) that say which vulnerabilities do not concern the software.
+    /// OpenVEX documents that state which vulnerabilities do not affect the software.
     pub statements: Vec<PathBuf>,
 }
 
@@ -66,25 +66,25 @@ impl Default for ImagePolicy {
     }
 }
 
-/// A vulnerability that somebody answers for.
+/// A temporary exception for a vulnerability.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct AllowedVulnerability {
-    /// `CVE-2026-1234`, or another name of it.
+    /// The vulnerability's ID or alias, such as `CVE-2026-1234`.
     pub id: String,
-    /// Who answers for it.
+    /// The person or team responsible for the exception.
     pub owner: String,
-    /// Why it may stay.
+    /// The reason for the exception.
     pub reason: String,
-    /// Until when.
+    /// When the exception expires.
     pub expires: Timestamp,
 }
 
-/// How bad a vulnerability is. The order is that of their weight.
+/// The severity of a vulnerability, in ascending order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Severity {
-    /// Nobody has said.
+    /// Not rated.
     Unknown,
-    /// Hardly any harm.
+    /// Negligible impact.
     Negligible,
     /// A CVSS score from 0.1.
     Low,
@@ -97,11 +97,11 @@ pub enum Severity {
 }
 
 impl Severity {
-    /// All of them, the least first.
+    /// All severities, in ascending order.
     pub const ALL: [Self; 6] =
         [Self::Unknown, Self::Negligible, Self::Low, Self::Medium, Self::High, Self::Critical];
 
-    /// In one word, as in documents and tables.
+    /// Returns the name used in documents and tables.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Unknown => "unknown",
@@ -120,7 +120,7 @@ impl fmt::Display for Severity {
     }
 }
 
-/// Whether the platform's account at Google logs in to the registry on this host.
+/// Returns whether the registry on this host accepts the platform's Google credentials.
 pub fn is_registry_of_google(host: &str) -> bool {
     host.ends_with("-docker.pkg.dev") || host == "gcr.io" || host.ends_with(".gcr.io")
 }

@@ -1,5 +1,4 @@
-//! What stands before the proxies on Kubernetes, and who looks at the metrics. On one machine there
-//! is neither: clients speak to the proxy itself.
+//! Ingress, Gateway and monitoring settings for Kubernetes. On one machine, clients connect directly to the proxy.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -8,30 +7,29 @@ use std::time::Duration;
 use super::Proxy;
 use crate::DnsName;
 
-/// The way in for clients.
+/// How clients reach the cluster.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Ingress {
     /// Vaultyard's leader-aware proxy.
     pub proxy: Proxy,
-    /// What stands before it; nothing: clients use the proxy's Service.
+    /// The Ingress or Gateway in front of the proxy. If `None`, clients use the proxy's Service.
     pub front: Option<Front>,
 }
 
 /// An Ingress or a Gateway.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Front {
-    /// Which of them.
+    /// The kind of entry point.
     pub way: Way,
-    /// With which certificate it answers clients. A Gateway of somebody else has its own, so that
-    /// there only [`FrontTls::Passthrough`] says something.
+    /// The certificate served to clients. A shared Gateway has its own, so only [`FrontTls::Passthrough`] affects it.
     pub tls: FrontTls,
-    /// Annotations that a person adds to the Ingress or the Gateway.
+    /// User-defined annotations for the Ingress or Gateway.
     pub annotations: BTreeMap<String, String>,
     /// The settings of Google's load balancer; present exactly when it is one.
     pub google: Option<GoogleLoadBalancer>,
 }
 
-/// By which objects traffic comes in.
+/// The objects that route traffic to the proxies.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Way {
     /// An Ingress of this class.
@@ -44,77 +42,75 @@ pub enum Way {
         /// Its class.
         class: ObjectName,
     },
-    /// Routes at a Gateway that somebody else keeps.
+    /// Routes on a Gateway that Vaultyard does not manage.
     SharedGateway {
         /// The Gateway's name.
         name: ObjectName,
-        /// Its namespace; the cluster's own when there is none.
+        /// Its namespace; `None` for the cluster's.
         namespace: Option<ObjectName>,
-        /// The listener; all that fit when there is none.
+        /// The listener; `None` for all matching listeners.
         listener: Option<ObjectName>,
     },
 }
 
-/// With which certificate clients are answered.
+/// The source of the certificate served to clients.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum FrontTls {
-    /// The one that the proxies have.
+    /// The proxies' certificate.
     OwnCertificate,
-    /// The one in a Secret beside the proxies.
+    /// A Secret in the proxies' namespace.
     Secret(ObjectName),
-    /// Certificates that lie at Google; never empty.
+    /// Certificates stored in Google Cloud; never empty.
     PreShared(Vec<GoogleName>),
-    /// TLS is passed on to the proxies.
+    /// TLS is passed through to the proxies.
     Passthrough,
 }
 
-/// A load balancer of Google.
+/// Google Cloud load balancer settings.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GoogleLoadBalancer {
     /// A reserved address.
     pub static_address: Option<GoogleName>,
-    /// Which versions and ciphers of TLS clients may use.
+    /// The SSL policy, which limits TLS versions and ciphers.
     pub ssl_policy: Option<GoogleName>,
-    /// Which requests Cloud Armor lets in.
+    /// The Cloud Armor security policy.
     pub security_policy: Option<GoogleName>,
-    /// How long requests at a proxy that goes away may take to end, in whole seconds; as long as one
-    /// can take when there is none.
+    /// The drain timeout for a removed proxy, in whole seconds; `None` for the longest a request can take.
     pub connection_draining: Option<Duration>,
 }
 
-/// Which objects of monitoring there are.
+/// The monitoring objects to create.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Monitoring {
-    /// Who collects metrics.
+    /// The metrics collector.
     pub collector: Option<Collector>,
-    /// Whether there are rules for alerts, for that collector.
+    /// Whether to create alert rules for the collector.
     pub alerts: bool,
-    /// Whether there is a dashboard for Grafana.
+    /// Whether to create a Grafana dashboard.
     pub dashboard: bool,
 }
 
-/// Who collects metrics.
+/// A metrics collector.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Collector {
     /// Google Cloud Managed Service for Prometheus, by `PodMonitoring`.
     Google,
-    /// A Prometheus that prometheus-operator keeps, by `PodMonitor`.
+    /// A Prometheus managed by prometheus-operator, configured with a `PodMonitor`.
     Operator {
-        /// Labels by which it picks what it reads.
+        /// The labels that it selects monitors and rules by.
         labels: BTreeMap<String, String>,
-        /// Where it runs; anywhere in the Kubernetes cluster when there is none.
+        /// Its namespace; `None` for any.
         namespace: Option<ObjectName>,
     },
 }
 
-/// The classes of Ingress that GKE serves: a load balancer in front of the internet, and one within
-/// a network.
+/// GKE's Ingress classes: the external and the internal load balancer.
 pub const GOOGLE_INGRESS_CLASSES: [&str; 2] = ["gce", "gce-internal"];
-/// What the names of GKE's Gateway classes begin with.
+/// The prefix of GKE's Gateway class names.
 pub const GOOGLE_GATEWAY_CLASSES: &str = "gke-l7-";
 
 impl Way {
-    /// Whether the class is one of GKE's. A Gateway of somebody else does not tell.
+    /// Returns whether the class is one of GKE's. Always false for a shared Gateway, whose class is unknown.
     pub fn is_of_google(&self) -> bool {
         match self {
             Self::Ingress { class } => GOOGLE_INGRESS_CLASSES.contains(&class.as_str()),
@@ -123,7 +119,7 @@ impl Way {
         }
     }
 
-    /// Whether the load balancer is one that has a global address: GKE's other classes are regional.
+    /// Returns whether the load balancer has a global address. GKE's other classes are regional.
     pub fn is_global(&self) -> bool {
         match self {
             Self::Ingress { class } => class.as_str() == "gce",
@@ -136,12 +132,12 @@ impl Way {
     }
 }
 
-/// The name of an object of Kubernetes: a DNS subdomain (RFC 1123).
+/// A Kubernetes object name: a DNS subdomain (RFC 1123).
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ObjectName(DnsName);
 
 impl ObjectName {
-    /// The name, when it is one.
+    /// Returns the name if it is valid.
     pub fn new(text: &str) -> Option<Self> {
         DnsName::new(text).ok().filter(|_| !text.ends_with('.')).map(Self)
     }
@@ -152,7 +148,7 @@ impl ObjectName {
     }
 }
 
-/// The name of something at Google Compute Engine: a label by RFC 1035.
+/// A Google Compute Engine resource name: an RFC 1035 label.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct GoogleName(String);
 
@@ -160,7 +156,7 @@ impl GoogleName {
     /// The longest name, in characters.
     pub const LONGEST: usize = 63;
 
-    /// The name, when it is one.
+    /// Returns the name if it is valid.
     pub fn new(text: &str) -> Option<Self> {
         let alphanumeric = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit();
         let well_formed = text.starts_with(|c: char| c.is_ascii_lowercase())

@@ -1,5 +1,5 @@
-//! Where the keys of a cluster are kept, and what encrypts them. No secret stands here: passwords,
-//! tokens and identities are files, or what the platform gives to a process.
+//! Key storage and encryption settings. They contain no secrets: passwords, tokens and identities come from files or
+//! from the platform.
 
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -8,10 +8,10 @@ use super::place::{
     AgeRecipient, AwsKey, AwsRegion, Bucket, EnginePath, GoogleKey, Label, Prefix, Web,
 };
 
-/// What encrypts the shares.
+/// How the key shares are encrypted.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Encryption {
-    /// A key-encryption key in a file of its own beside the data: for trials.
+    /// A key-encryption key in a separate file next to the data, for evaluation.
     Local,
     /// A key in Google Cloud KMS.
     GoogleKms {
@@ -22,23 +22,23 @@ pub enum Encryption {
     AwsKms {
         /// Its id, ARN or alias.
         key: AwsKey,
-        /// Where it is.
+        /// The key's region.
         region: AwsRegion,
-        /// Another address than the region's own.
+        /// A custom endpoint.
         endpoint: Option<Web>,
     },
     /// A key in the transit engine of another cluster.
     Transit(Transit),
-    /// The keys of people or machines, of which any one decrypts.
+    /// A set of age keys, any one of which decrypts.
     Age {
-        /// Whom it is encrypted to; never empty.
+        /// The recipients; never empty.
         recipients: Vec<AgeRecipient>,
         /// The file with an identity that decrypts.
         identity_file: PathBuf,
     },
     /// An AES key in a hardware security module.
     Pkcs11 {
-        /// The library that speaks to the module.
+        /// The module's PKCS#11 library.
         module: PathBuf,
         /// The label of the token that holds the key.
         token: Label,
@@ -52,22 +52,22 @@ pub enum Encryption {
 /// The transit engine of another cluster.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Transit {
-    /// Where that cluster answers.
+    /// The address of that cluster.
     pub address: Web,
     /// Where the engine is mounted.
     pub mount: EnginePath,
     /// The name of the key.
     pub key: EnginePath,
-    /// The authority that its certificate comes from; the platform's own when there is none.
+    /// The CA certificate that verifies it; `None` for the system's CAs.
     pub ca_file: Option<PathBuf>,
     /// How Vaultyard gets a token there.
     pub login: TransitLogin,
 }
 
-/// How a token of another cluster is had.
+/// How to obtain a token for another cluster.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum TransitLogin {
-    /// It stands in a file, which somebody else keeps fresh. It is read anew for each use.
+    /// From an externally renewed file, which is read on each use.
     TokenFile(PathBuf),
     /// By the Kubernetes auth method, with the token of a service account.
     Kubernetes {
@@ -80,10 +80,10 @@ pub enum TransitLogin {
     },
 }
 
-/// Where the encrypted shares are kept.
+/// Where the encrypted shares are stored.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Store {
-    /// A folder; the target's own when no path is given. On Kubernetes Secrets.
+    /// A directory, by default the target's own. On Kubernetes, Secrets are used instead.
     Directory {
         /// An absolute path.
         path: Option<PathBuf>,
@@ -92,57 +92,56 @@ pub enum Store {
     GoogleStorage {
         /// Its name.
         bucket: Bucket,
-        /// What the names of all objects begin with.
+        /// The object name prefix.
         prefix: Prefix,
     },
-    /// A bucket of S3 or of a store that speaks its protocol.
+    /// A bucket in S3 or an S3-compatible store.
     S3 {
         /// Its name.
         bucket: Bucket,
-        /// What the names of all objects begin with.
+        /// The object name prefix.
         prefix: Prefix,
-        /// Where it is.
+        /// The bucket's region.
         region: AwsRegion,
-        /// Another address than the region's own.
+        /// A custom endpoint.
         endpoint: Option<Web>,
     },
-    /// Secrets of Kubernetes.
+    /// Kubernetes Secrets.
     KubernetesSecret,
 }
 
-/// Where a pod of a server has the token of its service account for the transit engine of another cluster.
+/// The path in a server pod of the service account token for another cluster's transit engine.
 pub const TRANSIT_TOKEN: &str = "/var/run/secrets/vaultyard.dev/transit/token";
-/// The audience of that token. The API server takes none that was made for somebody else, so that whoever runs the
-/// other cluster cannot read the Secrets of this one with it.
+/// The audience of that token. The API server rejects tokens for other audiences, so the other cluster's operator
+/// cannot use it to read this cluster's Secrets.
 pub const TRANSIT_AUDIENCE: &str = "vault";
 
-/// A file that the document names, and that somebody else provides.
+/// A user-provided file that the document refers to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct KeyFile<'a> {
-    /// The field that names it, below `spec.keys.encryption` or `spec.seal`.
+    /// The field that refers to it, relative to `spec.keys.encryption` or `spec.seal`.
     pub field: &'static str,
-    /// Where it is on one machine.
+    /// Its path on one machine.
     pub path: &'a Path,
 }
 
 impl<'a> KeyFile<'a> {
-    /// What it is called in a Secret of Kubernetes: the last part of its path. `None` when that cannot
-    /// be the name of an entry there.
+    /// Returns its key in a Kubernetes Secret, which is the file name, or `None` if that is not a valid key.
     pub fn entry(&self) -> Option<&'a str> {
         let allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.');
         let name = self.path.file_name()?.to_str()?;
         (name.len() <= 253 && name.chars().all(allowed)).then_some(name)
     }
 
-    /// Where it is once `folder` has it under the name of its [entry](Self::entry); without one, where it was.
+    /// Returns the path of its [entry](Self::entry) in `folder`, or the original path if it has no entry.
     pub(super) fn moved_to(self, folder: &Path) -> PathBuf {
         self.entry().map_or_else(|| self.path.to_owned(), |entry| folder.join(entry))
     }
 }
 
 impl Encryption {
-    /// The files that it takes. Not among them: what a platform puts there by itself, and the library
-    /// of a module, which is a program and comes with the others.
+    /// Returns the files that the user must provide. Excludes the token that the platform mounts and the PKCS#11
+    /// library, which is installed with the binaries.
     pub fn files(&self) -> Vec<KeyFile<'_>> {
         let file = |field, path| KeyFile { field, path };
         match self {
@@ -163,7 +162,7 @@ impl Encryption {
         }
     }
 
-    /// Whether it takes the token that is at [`TRANSIT_TOKEN`].
+    /// Returns whether it uses the token at [`TRANSIT_TOKEN`].
     pub fn takes_transit_token(&self) -> bool {
         let Self::Transit(Transit { login: TransitLogin::Kubernetes { token_file, .. }, .. }) =
             self
@@ -173,8 +172,7 @@ impl Encryption {
         token_file == Path::new(TRANSIT_TOKEN)
     }
 
-    /// The same with its [`Self::files`] in this folder, each under the name of its
-    /// [entry](KeyFile::entry).
+    /// Returns a copy with its [`Self::files`] in this directory, each named after its [entry](KeyFile::entry).
     #[must_use]
     pub fn with_files_in(&self, folder: &Path) -> Self {
         let moved = |path: &PathBuf| match path == Path::new(TRANSIT_TOKEN) {
@@ -208,7 +206,8 @@ impl Encryption {
     }
 }
 
-/// What of it must stay the same while there are keys: who changes more has lost them.
+/// Shows the settings that identify the key: changing any of them makes stored keys unreadable. The text is also
+/// rendered into a pod annotation, so rewording it restarts servers.
 impl fmt::Display for Encryption {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -222,9 +221,8 @@ impl fmt::Display for Encryption {
     }
 }
 
-/// What of it must stay the same while there are keys.
 impl Store {
-    /// Whether it is a service of its own, where nothing goes when a cluster is removed.
+    /// Returns whether the store is an external bucket, whose contents outlive the cluster.
     pub fn is_a_bucket(&self) -> bool {
         matches!(self, Self::GoogleStorage { .. } | Self::S3 { .. })
     }
@@ -233,13 +231,13 @@ impl Store {
 impl fmt::Display for Store {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Directory { path: None } => f.write_str("the state directory's own folder"),
+            Self::Directory { path: None } => f.write_str("the state directory"),
             Self::Directory { path: Some(path) } => write!(f, "{}", path.display()),
             Self::GoogleStorage { bucket, prefix } => write!(f, "gs://{bucket}/{prefix}"),
             Self::S3 { bucket, prefix, region, .. } => {
                 write!(f, "s3://{bucket}/{prefix} in {region}")
             }
-            Self::KubernetesSecret => f.write_str("Secrets of Kubernetes"),
+            Self::KubernetesSecret => f.write_str("Kubernetes Secrets"),
         }
     }
 }

@@ -1,10 +1,10 @@
-//! What a Kubernetes that others use too asks of objects and pods.
+//! Object and pod settings for shared Kubernetes clusters (`spec.kubernetes`).
 
 use std::collections::BTreeMap;
 
 use super::{Egress, ObjectName};
 
-/// What all objects and pods of a cluster have beside what Vaultyard gives them.
+/// User settings for all objects and pods, in addition to Vaultyard's own.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Kubernetes {
     /// Secrets with the credentials of registries.
@@ -17,16 +17,16 @@ pub struct Kubernetes {
     pub servers: Placement,
     /// Where proxies and controllers run.
     pub services: Placement,
-    /// Where the servers may go beside what Vaultyard opens for them.
+    /// Additional egress rules for the servers.
     pub egress: Vec<Egress>,
 }
 
-/// On which nodes pods run, and before whom.
+/// Pod scheduling: node selection and priority.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Placement {
     /// Labels that a node must have.
     pub node_selector: BTreeMap<String, String>,
-    /// Taints of nodes that keep these pods from none.
+    /// The node taints that these pods tolerate.
     pub tolerations: Vec<Toleration>,
     /// The PriorityClass.
     pub priority_class: Option<ObjectName>,
@@ -35,29 +35,29 @@ pub struct Placement {
 /// Which taints are tolerated.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Toleration {
-    /// Those with this key, or all.
+    /// The taint key; `None` matches any.
     pub key: Option<String>,
-    /// Those with this value, or whatever it is.
+    /// The taint value; `None` matches any.
     pub value: Option<String>,
-    /// Those with this effect, or all.
+    /// The taint effect; `None` matches any.
     pub effect: Option<Effect>,
-    /// For how many seconds; for good without it.
+    /// How many seconds the taint is tolerated; `None` means forever.
     pub seconds: Option<u32>,
 }
 
 /// What a taint does to pods that do not tolerate it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Effect {
-    /// None comes.
+    /// New pods are not scheduled.
     NoSchedule,
-    /// None comes while there is room elsewhere.
+    /// New pods are scheduled elsewhere if possible.
     PreferNoSchedule,
-    /// None comes and none stays.
+    /// New pods are not scheduled, and running pods are evicted.
     NoExecute,
 }
 
 impl Effect {
-    /// As Kubernetes writes it.
+    /// Returns the name that Kubernetes uses.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::NoSchedule => "NoSchedule",
@@ -68,7 +68,7 @@ impl Effect {
 }
 
 impl Placement {
-    /// Whether a taint keeps these pods from no node.
+    /// Returns whether these pods tolerate the taint.
     pub fn tolerates(&self, key: &str, value: &str, effect: &str) -> bool {
         let fits = |wanted: Option<&str>, there| wanted.is_none_or(|wanted| wanted == there);
         self.tolerations.iter().any(|it| {
@@ -80,10 +80,10 @@ impl Placement {
 }
 
 impl super::Cluster {
-    /// The label of a copy on which a release is rehearsed, in `spec.kubernetes.commonLabels` on both targets.
+    /// The label that marks a rehearsal cluster, set in `spec.kubernetes.commonLabels` on both targets.
     pub const REHEARSAL: &str = "vaultyard.dev/rehearsal";
 
-    /// Whether it is such a copy: nobody logs in there, and it is destroyed without a question.
+    /// Returns whether this is a rehearsal cluster, which has no user logins and is destroyed without confirmation.
     pub fn is_rehearsal(&self) -> bool {
         self.kubernetes.labels.contains_key(Self::REHEARSAL)
     }

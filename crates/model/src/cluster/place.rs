@@ -1,4 +1,4 @@
-//! Names of things that belong to others: buckets, keys, regions, addresses.
+//! Validated names of external resources: buckets, keys, regions and addresses.
 
 use std::fmt;
 use std::net::IpAddr;
@@ -6,7 +6,7 @@ use std::net::IpAddr;
 use crate::address::Host;
 use crate::{Address, DnsName};
 
-/// A checked text: the type, what it is, and the check.
+/// Defines a validated string type from its documentation, name and check.
 macro_rules! text {
     ($(#[doc = $doc:literal])+ $name:ident, $check:expr) => {
         $(#[doc = $doc])+
@@ -14,7 +14,7 @@ macro_rules! text {
         pub struct $name(String);
 
         impl $name {
-            /// The text, when it is one.
+            /// Returns the value if the text is valid.
             pub fn new(text: &str) -> Option<Self> {
                 let check: fn(&str) -> bool = $check;
                 check(text).then(|| Self(text.to_owned()))
@@ -35,7 +35,7 @@ macro_rules! text {
 }
 
 text! {
-    /// The name of a bucket: what Google Cloud Storage allows, of which S3 allows a part.
+    /// A bucket name by the rules of Google Cloud Storage, which are a superset of S3's.
     Bucket, |text| {
         let ends = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit();
         (3..=222).contains(&text.len())
@@ -57,7 +57,7 @@ text! {
     }
 }
 text! {
-    /// A [`Repository`], and behind it maybe a tag, a digest or both.
+    /// A [`Repository`] with an optional tag, digest or both.
     ImageReference, |text| {
         let (name, digest) = text.split_once("@sha256:").unzip();
         let name = name.unwrap_or(text);
@@ -73,14 +73,14 @@ text! {
     Checksum, |text| text.len() == 64 && text.chars().all(|c| matches!(c, '0'..='9' | 'a'..='f'))
 }
 text! {
-    /// The name of a plugin. It becomes a part of a file's name and of a URL.
+    /// A plugin name. It is used in a file name and in a URL.
     PluginName, |text| {
         let allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_');
         (1..=63).contains(&text.len()) && text.chars().all(allowed)
     }
 }
 text! {
-    /// A folder within a bucket, without a slash at its ends.
+    /// An object name prefix in a bucket, without a leading or trailing slash.
     Prefix, |text| text.len() <= 200 && is_path(text)
 }
 text! {
@@ -96,7 +96,7 @@ text! {
             let allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_');
             (1..=63).contains(&part.len()) && part.chars().all(allowed)
         };
-        // The projects of an old kind of customers carry a domain: example.com:project.
+        // Legacy projects are domain-scoped: example.com:project.
         let project_allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '.' | ':');
         !project.is_empty()
             && project.chars().all(project_allowed)
@@ -104,9 +104,9 @@ text! {
     }
 }
 text! {
-    /// A project, a location, a key ring or a key of Google Cloud KMS, by its own name.
+    /// The short name of a Google Cloud project, location, key ring or key.
     GooglePart, |text| {
-        // The projects of an old kind of customers carry a domain: example.com:project.
+        // Legacy projects are domain-scoped: example.com:project.
         let allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.' | ':');
         (1..=63).contains(&text.len()) && text.chars().all(allowed)
     }
@@ -119,21 +119,21 @@ text! {
     }
 }
 text! {
-    /// A tenant, a vault or a key of Azure Key Vault, by its own name.
+    /// The short name of an Azure tenant, vault or key.
     AzurePart, |text| {
         let allowed = |c: char| c.is_ascii_alphanumeric() || c == '-';
         (1..=127).contains(&text.len()) && text.chars().all(allowed)
     }
 }
 text! {
-    /// A region of AWS, or the word that another store has for one.
+    /// A region of AWS or of an S3-compatible store.
     AwsRegion, |text| {
         let allowed = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
         (1..=32).contains(&text.len()) && text.chars().all(allowed)
     }
 }
 text! {
-    /// A mount, key or role of a Vault or OpenBao server, without a slash at its ends.
+    /// A mount, key or role of a Vault or OpenBao server, without a leading or trailing slash.
     EnginePath, |text| text.len() <= 200 && is_path(text)
 }
 text! {
@@ -141,7 +141,7 @@ text! {
     Label, |text| (1..=255).contains(&text.len()) && !text.chars().any(char::is_control)
 }
 text! {
-    /// A public key of age.
+    /// An age public key.
     AgeRecipient, |text| {
         let rest = text.strip_prefix("age1");
         let allowed = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit();
@@ -149,7 +149,7 @@ text! {
     }
 }
 
-/// Segments of harmless characters, with single slashes between them.
+/// Returns whether the text consists of safe path segments separated by single slashes.
 fn is_path(text: &str) -> bool {
     let allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.');
     text.split('/').all(|segment| {
@@ -158,23 +158,23 @@ fn is_path(text: &str) -> bool {
 }
 
 impl Prefix {
-    /// The prefix of a cluster whose document names none.
+    /// Returns the default prefix for a cluster's keys.
     pub fn of(cluster: &crate::ClusterName) -> Self {
         Self(cluster.as_str().to_owned())
     }
 
-    /// The same for its snapshots. They are apart, so that who may remove those may remove no key.
+    /// Returns the default prefix for snapshots. It is separate, so that permission to delete them need not cover keys.
     pub fn of_snapshots(cluster: &crate::ClusterName) -> Self {
         Self(format!("{cluster}/snapshots"))
     }
 
-    /// The folder of a pipeline's releases.
+    /// Returns the default prefix for a pipeline's releases.
     pub fn of_releases(pipeline: &crate::ClusterName) -> Self {
         Self(format!("{pipeline}/releases"))
     }
 }
 
-/// Scheme, host and port of a service. Without TLS only on this machine: what goes there is secret.
+/// The scheme, host and port of a service. Plain HTTP is allowed only on loopback, because requests carry secrets.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Web {
     tls: bool,
@@ -187,8 +187,8 @@ impl Web {
         Self::parse(text).filter(|web| web.tls || web.is_this_machine())
     }
 
-    /// The address of an emulator, which holds nothing that is secret. It may be without TLS on other
-    /// machines too, and without a scheme it is.
+    /// Parses the address of an emulator, which holds no secrets. Plain HTTP is allowed for any host, and is the
+    /// default scheme.
     pub fn of_emulator(text: &str) -> Option<Self> {
         if text.contains("://") {
             Self::parse(text)
@@ -207,12 +207,12 @@ impl Web {
         Some(Self { tls, address: host_and_port(rest, if tls { 443 } else { 80 })? })
     }
 
-    /// Whether it speaks TLS.
+    /// Returns whether it uses TLS.
     pub fn tls(&self) -> bool {
         self.tls
     }
 
-    /// Where it listens.
+    /// Returns the host and port.
     pub fn address(&self) -> &Address {
         &self.address
     }
@@ -253,12 +253,12 @@ pub(super) fn host_and_port(text: &str, default: u16) -> Option<Address> {
     Some(Address { host, port })
 }
 
-/// A page of a service that speaks TLS: `https://acme.example/directory`.
+/// An HTTPS URL: `https://acme.example/directory`.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Page(String);
 
 impl Page {
-    /// Reads it.
+    /// Parses the URL.
     pub fn new(text: &str) -> Option<Self> {
         let rest = text.strip_prefix("https://")?;
         let (place, path) = rest.split_once('/').unwrap_or((rest, ""));
@@ -267,19 +267,19 @@ impl Page {
         path.chars().all(plain).then(|| Self(text.to_owned()))
     }
 
-    /// The whole of it.
+    /// Returns the full URL.
     pub fn as_str(&self) -> &str {
         &self.0
     }
 
-    /// The port on which it is.
+    /// Returns the port.
     pub fn port(&self) -> u16 {
         let place = self.0.strip_prefix("https://").and_then(|rest| rest.split('/').next());
         place.and_then(|place| host_and_port(place, 443)).map_or(443, |address| address.port)
     }
 }
 
-/// Where a DNS server answers: on port 53 unless another one is given.
+/// The address of a DNS server. The default port is 53.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct NameServer(Address);
 
@@ -312,7 +312,7 @@ impl ImageReference {
         self.0.split('/').next().unwrap_or_default()
     }
 
-    /// Its whole name: with this tag, unless it has a tag or a digest.
+    /// Returns the full reference, adding this tag unless it already has a tag or digest.
     pub fn or_tagged(&self, tag: &str) -> String {
         let has_one = self.0.rsplit('/').next().is_some_and(|last| last.contains(':'));
         if has_one { self.0.clone() } else { format!("{self}:{tag}") }

@@ -1,4 +1,4 @@
-//! Programs that the servers start: for a login method, a secret engine, a database or their seal.
+//! Server plugins: auth methods, secrets engines, databases and seals.
 
 use std::fmt;
 use std::path::PathBuf;
@@ -9,47 +9,47 @@ use crate::Version;
 /// An entry of `spec.servers.plugins`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Plugin {
-    /// What it is for.
+    /// The plugin type.
     pub kind: PluginKind,
     /// The type of its mounts, or of the seal.
     pub name: PluginName,
     /// Its own version.
     pub version: Version,
-    /// Of the program.
+    /// The checksum of the binary.
     pub checksum: Checksum,
-    /// Where the program comes from.
+    /// The source of the binary.
     pub source: PluginSource,
-    /// What it is started with.
+    /// The command-line arguments.
     pub arguments: Vec<String>,
-    /// What it finds in its environment, each as `NAME=value`.
+    /// The environment variables, each as `NAME=value`.
     pub environment: Vec<String>,
 }
 
-/// What a plugin is for.
+/// A plugin type.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum PluginKind {
-    /// A login method.
+    /// An auth method.
     Auth,
-    /// A secret engine.
+    /// A secrets engine.
     Secret,
-    /// A kind of database, for the engine `database`.
+    /// A database plugin for the `database` secrets engine.
     Database,
-    /// A seal. It is in no catalog: a server needs it before it can read one.
+    /// A seal. It is not in the catalog, because a server needs it before it can read the catalog.
     Kms,
 }
 
-/// Where the program of a plugin comes from.
+/// The source of a plugin binary.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum PluginSource {
-    /// A file of this machine.
+    /// A local file.
     File(PathBuf),
     /// A file in an image.
     Image {
         /// The image.
         name: ImageReference,
-        /// The name of the file, if the document says it.
+        /// The file name, if the document specifies it.
         file: Option<String>,
-        /// Whether its registry speaks no TLS.
+        /// Whether the registry uses HTTP without TLS.
         plain_http: bool,
     },
 }
@@ -57,36 +57,36 @@ pub enum PluginSource {
 /// An entry of the servers' catalog that is not built in.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Registered {
-    /// What it is for.
+    /// The plugin type.
     pub kind: PluginKind,
     /// The type of its mounts.
     pub name: String,
-    /// With a `v` in front; empty where it has none.
+    /// The version with a `v` prefix; empty if unversioned.
     pub version: String,
-    /// SHA-256 of the program.
+    /// The SHA-256 checksum of the binary.
     pub checksum: String,
-    /// The name of the program in the servers' folder of plugins.
+    /// The name of the binary in the servers' plugin directory.
     pub file: String,
 }
 
 impl Plugin {
-    /// Its version as servers and registries write it.
+    /// Returns the version with the `v` prefix that servers and registries use.
     pub fn tag(&self) -> String {
         format!("v{}", self.version)
     }
 
-    /// The name of its program in the servers' folder. The catalog does not tell the environment of an entry, so the name changes with
-    /// all that is registered. Catalogs keep these names: their form stays.
+    /// Returns the binary's name in the plugin directory. The catalog does not report an entry's environment, so the
+    /// name hashes everything that is registered. Catalogs store these names, so the format must not change.
     pub fn file(&self) -> String {
         let lists = [&self.arguments, &self.environment].map(|list| list.join("\0"));
         let all = [self.checksum.as_str(), &lists[0], &lists[1]].join("\n");
-        // FNV-1a. The checksum itself is checked apart.
+        // FNV-1a. The checksum itself is verified separately.
         let mix = |hash: u64, byte| (hash ^ u64::from(byte)).wrapping_mul(0x100_0000_01b3);
         let hash = all.bytes().fold(0xcbf2_9ce4_8422_2325, mix);
         format!("{}-{}-{}-{hash:016x}", self.kind, self.name, self.tag())
     }
 
-    /// What the catalog says of it once it is there.
+    /// Returns the catalog entry expected after registration.
     pub fn registered(&self) -> Registered {
         Registered {
             kind: self.kind,
@@ -99,7 +99,7 @@ impl Plugin {
 }
 
 impl Registered {
-    /// Whether a document has brought it, and not a person.
+    /// Returns whether Vaultyard registered it from a document, as opposed to a user.
     pub fn is_delivered(&self) -> bool {
         let Self { kind, name, version, file, .. } = self;
         let hash = file.strip_prefix(&format!("{kind}-{name}-{version}-"));
@@ -108,10 +108,10 @@ impl Registered {
 }
 
 impl PluginKind {
-    /// Those that the catalog has.
+    /// The types that are registered in the catalog.
     pub const REGISTERED: [Self; 3] = [Self::Auth, Self::Secret, Self::Database];
 
-    /// The entry that declares OpenBao's own plugin of this name, with capitals for what people look up.
+    /// Returns a template entry for the official OpenBao plugin of this name, with uppercase placeholders.
     pub fn entry_for(self, name: &str) -> String {
         let image = match (self, name) {
             (Self::Secret, "openldap") => "secrets-ldap".to_owned(),

@@ -1,47 +1,46 @@
-//! Which of the servers' own settings a server that runs takes over when it gets SIGHUP. Each says where that is
-//! written down; OpenBao and Vault are alike in it. For every other setting a server is started anew.
+//! The server settings that a running server reloads on SIGHUP, each with its source. OpenBao and Vault behave alike.
+//! Every other setting requires a restart.
 //!
-//! `log_requests_level` is none of them, although both documentations say so: by SIGHUP a server comes from one level to
-//! another, but never to none (`Core.ReloadLogRequestsLevel` heeds neither `off` nor a key that is gone).
+//! `log_requests_level` is excluded, although both document it as reloadable: SIGHUP can change the level but cannot
+//! turn it off (`Core.ReloadLogRequestsLevel` ignores both `off` and a removed key).
 
 use crate::Value;
 
-/// A top-level key of a server's configuration that SIGHUP is enough for.
+/// A top-level server setting that SIGHUP reloads.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Reloaded {
     /// Its name, lower case.
     pub name: &'static str,
-    /// The values that a server starts with. Of any other one a running server only says in its log that it goes on as
-    /// before, and ends when it is started again.
+    /// The valid values. A running server logs and ignores any other value, then fails at its next start.
     pub values: &'static [&'static str],
 }
 
-/// All of them.
+/// All reloadable settings.
 pub const RELOADED: [Reloaded; 1] = [
-    // Both documentations, "Vault Configuration"/"OpenBao Configuration", "log_level": it can be changed by SIGHUP.
+    // "log_level" in "Vault Configuration" and "OpenBao Configuration" documents it as reloadable by SIGHUP.
     Reloaded {
         name: "log_level",
         values: &["trace", "debug", "notice", "info", "warn", "warning", "error", "err"],
     },
 ];
 
-/// The rule for a key; servers compare keys without regard to case.
+/// Looks up a reloadable setting case-insensitively, as the servers do.
 pub fn reloaded(key: &str) -> Option<&'static Reloaded> {
     RELOADED.iter().find(|it| it.name.eq_ignore_ascii_case(key))
 }
 
-/// How a server comes from one of its configurations, as documents say them, to another.
+/// The action required to apply a change of the declared server configuration.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ConfigurationChange {
     /// They are the same.
     None,
-    /// It takes the other one over while it runs.
+    /// The running server reloads it.
     Reload,
-    /// It is started anew.
+    /// The server must restart.
     Restart,
 }
 
-/// How a server comes from one to the other.
+/// Returns the action required to change from one configuration to the other.
 pub fn configuration_change(one: &Value, other: &Value) -> ConfigurationChange {
     if one == other {
         return ConfigurationChange::None;
@@ -52,7 +51,7 @@ pub fn configuration_change(one: &Value, other: &Value) -> ConfigurationChange {
     }
 }
 
-/// The keys for which a server is started anew, in order, with their values.
+/// Returns the settings that require a restart, sorted by key.
 fn restarting(configuration: &Value) -> Vec<(&str, &Value)> {
     let Value::Map(all) = configuration else { return Vec::new() };
     let all = all.iter().map(|(key, value)| (key.as_str(), value));

@@ -1,31 +1,31 @@
-//! What the container of a server is given on Kubernetes.
+//! Resource requests and limits of a server's container on Kubernetes.
 
 use std::fmt;
 
 /// Requests and limits of one server.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Resources {
-    /// What a node keeps for it.
+    /// The reserved resources.
     pub requests: Requests,
-    /// What it may take at most; nothing here is below the request.
+    /// The maximum resources; never below the requests.
     pub limits: Limits,
 }
 
-/// What a node keeps for one server.
+/// The resource requests of one server.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Requests {
-    /// Its share of the processors.
+    /// The CPU request.
     pub cpu: Cpu,
     /// In bytes.
     pub memory: u64,
 }
 
-/// What one server may take at most.
+/// The resource limits of one server.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Limits {
-    /// Its share of the processors; without one it takes what is free.
+    /// The CPU limit; `None` for unlimited.
     pub cpu: Option<Cpu>,
-    /// In bytes. Kubernetes ends a server that takes more.
+    /// In bytes. Kubernetes kills a server that exceeds it.
     pub memory: u64,
 }
 
@@ -38,13 +38,12 @@ impl Default for Resources {
     }
 }
 
-/// An amount of processing, in thousandths of a processor.
+/// A CPU quantity, in millicores.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Cpu(u32);
 
 impl Cpu {
-    /// Reads Kubernetes' quantities of processing: `500m`, `2` or `0.5`. Kubernetes itself knows no
-    /// smaller part than a thousandth.
+    /// Parses a Kubernetes CPU quantity: `500m`, `2` or `0.5`. Kubernetes supports no precision finer than `1m`.
     pub fn new(text: &str) -> Option<Self> {
         let whole = |digits: &str| {
             let number = !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit());
@@ -63,13 +62,13 @@ impl Cpu {
         whole(processors)?.checked_mul(1000)?.checked_add(part).map(Self)
     }
 
-    /// The amount in thousandths of a processor.
+    /// Returns the quantity in millicores.
     pub fn thousandths(self) -> u32 {
         self.0
     }
 }
 
-/// As Kubernetes shows it, so that what is written and what is read back are the same text.
+/// Uses Kubernetes' canonical form, so that a written value reads back unchanged.
 impl fmt::Display for Cpu {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match (self.0 / 1000, self.0 % 1000) {

@@ -1,5 +1,4 @@
-//! What opens the servers by itself. No secret stands here: a token is a file, and a cloud knows its
-//! machines and accounts.
+//! Auto-unseal settings. They contain no secrets: tokens come from files, and cloud credentials from the platform.
 
 mod services;
 
@@ -9,7 +8,7 @@ use std::path::{Path, PathBuf};
 use super::keys::KeyFile;
 use super::place::{AwsKey, AwsRegion, AzurePart, EnginePath, GooglePart, KmipServer, Label, Web};
 
-/// A seal of the server software, which asks it for its key whenever it starts.
+/// A seal, which decrypts a server's root key at each start.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Seal {
     /// The transit engine of another cluster.
@@ -28,10 +27,10 @@ pub enum Seal {
     Static(StaticSeal),
 }
 
-/// The transit engine of another cluster, as the server asks it.
+/// A seal that uses the transit engine of another cluster.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TransitSeal {
-    /// Where that cluster answers.
+    /// The address of that cluster.
     pub address: Web,
     /// Where the engine is mounted.
     pub mount_path: EnginePath,
@@ -41,13 +40,13 @@ pub struct TransitSeal {
     pub namespace: Option<EnginePath>,
     /// The file with the token, which the server reads when it starts.
     pub token_file: PathBuf,
-    /// Whether the server leaves the token as it is, because somebody else keeps it alive.
+    /// Whether the server skips token renewal, because the token is renewed externally.
     pub disable_renewal: bool,
-    /// The authority that its certificate comes from; the platform's own when there is none.
+    /// The CA certificate that verifies that cluster; `None` for the system's CAs.
     pub tls_ca_cert: Option<PathBuf>,
 }
 
-/// A key in Google Cloud KMS, as the server asks for it.
+/// A seal that uses a key in Google Cloud KMS.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GoogleSeal {
     /// The project.
@@ -58,22 +57,22 @@ pub struct GoogleSeal {
     pub key_ring: GooglePart,
     /// The key.
     pub crypto_key: GooglePart,
-    /// The file with credentials; those of the platform when there is none.
+    /// The credentials file; `None` for the platform's credentials.
     pub credentials: Option<PathBuf>,
 }
 
-/// A key in AWS KMS, as the server asks for it.
+/// A seal that uses a key in AWS KMS.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct AwsSeal {
-    /// Where it is.
+    /// The key's region.
     pub region: AwsRegion,
     /// Its id, ARN or alias.
     pub kms_key_id: AwsKey,
-    /// Another address than the region's own.
+    /// A custom endpoint.
     pub endpoint: Option<Web>,
 }
 
-/// A key in Azure Key Vault, as the server asks for it.
+/// A seal that uses a key in Azure Key Vault.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct AzureSeal {
     /// The tenant.
@@ -95,7 +94,7 @@ pub struct Pkcs11Seal {
     pub key_label: Label,
     /// The file with the PIN.
     pub pin_file: PathBuf,
-    /// How it encrypts; the best that the key can do when there is none.
+    /// The encryption mechanism; `None` for the best that the key supports.
     pub mechanism: Option<Label>,
 }
 
@@ -106,44 +105,44 @@ pub struct KmipSeal {
     pub endpoint: KmipServer,
     /// The key.
     pub kms_key_id: Label,
-    /// The certificate that is shown there.
+    /// The client certificate.
     pub client_cert: PathBuf,
     /// Its private key.
     pub client_key: PathBuf,
-    /// The authority of the server's certificate; the platform's own when there is none.
+    /// The CA certificate that verifies the server; `None` for the system's CAs.
     pub ca_cert: Option<PathBuf>,
     /// The name in the server's certificate, if it is not its host's.
     pub server_name: Option<Label>,
-    /// How it encrypts.
+    /// The encryption algorithm.
     pub encrypt_alg: Option<Label>,
 }
 
 /// A key in a file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StaticSeal {
-    /// The one that encrypts.
+    /// The key used for encryption.
     pub current: StaticKey,
-    /// The one before, which still decrypts.
+    /// The previous key, used only for decryption.
     pub previous: Option<StaticKey>,
 }
 
 /// One key of a [`StaticSeal`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StaticKey {
-    /// What is noted beside all that it encrypts.
+    /// The key ID, which is stored with every ciphertext.
     pub id: Label,
-    /// Where it is.
+    /// The key file.
     pub file: PathBuf,
 }
 
 impl Seal {
-    /// Whether it is the `former` one with the next key.
+    /// Returns whether this is a key rotation of the `former` static seal.
     pub fn is_rotation_of(&self, former: &Self) -> bool {
         let (Self::Static(new), Self::Static(old)) = (self, former) else { return false };
         new.previous.as_ref().is_some_and(|previous| previous.id == old.current.id)
     }
 
-    /// The word that the server's configuration has for it.
+    /// Returns the seal type used in the server configuration.
     pub fn kind(&self) -> &'static str {
         match self {
             Self::Transit(_) => "transit",
@@ -156,7 +155,7 @@ impl Seal {
         }
     }
 
-    /// The files that it names, each with its field below `spec.seal`.
+    /// Returns the referenced files, each with its field relative to `spec.seal`.
     pub fn files(&self) -> Vec<KeyFile<'_>> {
         let file = |field, path| KeyFile { field, path };
         match self {
@@ -181,7 +180,7 @@ impl Seal {
         }
     }
 
-    /// The same with its [`Self::files`] in this folder, each under the name of its [entry](KeyFile::entry).
+    /// Returns a copy with its [`Self::files`] in this directory, each named after its [entry](KeyFile::entry).
     #[must_use]
     pub fn with_files_in(&self, folder: &Path) -> Self {
         let moved = |path: &PathBuf| KeyFile { field: "", path }.moved_to(folder);
@@ -217,7 +216,7 @@ impl Seal {
     }
 }
 
-/// What of it must stay the same while there is data: who changes more cannot open it.
+/// Shows the settings that identify the seal's key: changing any of them makes existing data unreadable.
 impl fmt::Display for Seal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

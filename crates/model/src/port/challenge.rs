@@ -1,47 +1,47 @@
-//! How an authority is shown that a name is the cluster's own. Certificates know nothing of DNS or HTTP: they say what must be
-//! found, and wait until it can be.
+//! The port for ACME challenges. It keeps certificate code independent of DNS and HTTP: that code specifies the
+//! responses and waits until they are published.
 
 use async_trait::async_trait;
 
 use crate::DnsName;
 
-/// What must be found for one name (RFC 8555, section 8).
+/// The challenge response for one name (RFC 8555, section 8).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Proof {
-    /// The name that is to be certified. That of a wildcard is without `*.`.
+    /// The name to validate, without `*.` for a wildcard.
     pub host: DnsName,
-    /// The token of the authority, by which HTTP-01 asks.
+    /// The challenge token, which is part of the HTTP-01 request path.
     pub token: String,
-    /// What HTTP-01 gets.
+    /// The key authorization, which is the HTTP-01 response body.
     pub authorization: String,
-    /// What the TXT record of DNS-01 says.
+    /// The value of the DNS-01 TXT record.
     pub digest: String,
 }
 
-/// Why something cannot be found yet.
+/// An error from publishing or removing challenge responses.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ChallengeError {
-    /// It may work when it is tried again.
+    /// A retry may succeed.
     #[error("{0}")]
     Retryable(String),
-    /// It will not work until somebody changes something.
+    /// A retry will fail until an operator intervenes.
     #[error("{0}")]
     Fatal(String),
 }
 
-/// Where proofs are put.
+/// Publishes challenge responses.
 #[async_trait]
 pub trait Challenges: Send + Sync {
-    /// Puts them where the authority looks, beside others that are there. Returns when it would find each of them wherever it
-    /// may ask.
+    /// Publishes the responses in addition to any existing ones. Returns once each is visible wherever the ACME server
+    /// may query.
     ///
     /// # Errors
-    /// [`ChallengeError`], kinds apart. Some may then be there: who gives up withdraws all.
+    /// [`ChallengeError`]. Some responses may have been published, so a caller that gives up must withdraw all.
     async fn present(&self, proofs: &[Proof]) -> Result<(), ChallengeError>;
 
-    /// Takes them away again; one that is not there is gone already.
+    /// Removes the responses, ignoring any that are absent.
     ///
     /// # Errors
-    /// [`ChallengeError`], kinds apart.
+    /// [`ChallengeError`], retryable or fatal.
     async fn withdraw(&self, proofs: &[Proof]) -> Result<(), ChallengeError>;
 }

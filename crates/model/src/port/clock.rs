@@ -1,14 +1,14 @@
-//! Time and randomness, as arguments.
+//! The ports for time and randomness.
 
 use jiff::Timestamp;
 
 /// The wall clock.
 pub trait Clock: Send + Sync {
-    /// The present time.
+    /// Returns the current time.
     fn now(&self) -> Timestamp;
 }
 
-/// A source of unpredictable bytes, fit for keys.
+/// A cryptographically secure source of random bytes.
 pub trait Random: Send + Sync {
     /// Fills the buffer.
     ///

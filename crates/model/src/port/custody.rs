@@ -1,18 +1,17 @@
-//! Who encrypts the unseal keys, and where they are kept. Shaped by what cloud services offer:
-//! every call goes over a network, can fail for a moment or for good, and objects are created
-//! only where none is.
+//! The ports for encrypting and storing the unseal keys. They are modelled on cloud services: every call is remote and
+//! can fail temporarily or permanently, and objects are created only if absent.
 
 use async_trait::async_trait;
 
 use crate::Secret;
 
-/// Why a custody call failed.
+/// An error from key encryption or storage.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CustodyError {
-    /// It may work when it is tried again: no connection, throttled, a 5xx.
+    /// A retry may succeed: no connection, throttling, a 5xx status.
     #[error("{0}")]
     Retryable(String),
-    /// It will not work until somebody changes something: no permission, no such key, damaged.
+    /// A retry will fail until an operator intervenes: permission denied, no such key, corrupt data.
     #[error("{0}")]
     Fatal(String),
 }
@@ -27,68 +26,68 @@ impl CustodyError {
 /// A key-encryption key: a KMS key, an HSM, a file.
 #[async_trait]
 pub trait KeyEncryption: Send + Sync {
-    /// How it is kept, for `status` and `keys`.
+    /// Describes the key's location, for `status` and `keys`.
     fn describe(&self) -> Custody;
 
     /// Encrypts a data key (32 bytes). `context` is authenticated, not encrypted, and must be
     /// given again to [`unwrap_key`](Self::unwrap_key).
     ///
     /// # Errors
-    /// [`CustodyError`], kinds apart.
+    /// [`CustodyError`], retryable or fatal.
     async fn wrap_key(&self, key: &Secret, context: &[u8]) -> Result<WrappedKey, CustodyError>;
 
-    /// Decrypts what [`wrap_key`](Self::wrap_key) gave, also with an older version of the key.
+    /// Decrypts the output of [`wrap_key`](Self::wrap_key), even if an older key version produced it.
     ///
     /// # Errors
     /// [`CustodyError`]; `Fatal` when the context or the bytes were changed.
     async fn unwrap_key(&self, key: &WrappedKey, context: &[u8]) -> Result<Secret, CustodyError>;
 }
 
-/// Where the text of a key-encryption key is kept.
+/// The storage of a key-encryption key's text.
 #[async_trait]
 pub trait KeyText: Send + Sync {
-    /// What and where it is, for people.
+    /// Describes the location for users.
     fn location(&self) -> String;
 
-    /// The text as it stands there now; `None` when there is none.
+    /// Reads the current text; `None` if there is none.
     ///
     /// # Errors
-    /// [`CustodyError`], kinds apart.
+    /// [`CustodyError`], retryable or fatal.
     async fn read(&self) -> Result<Option<Secret>, CustodyError>;
 }
 
 /// A data key under a key-encryption key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct WrappedKey {
-    /// Which key, and which version of it: a KMS resource name, or `local/<fingerprint>`.
+    /// The wrapping key and its version: a KMS resource name, or `local/<fingerprint>`.
     pub key_id: String,
-    /// The encrypted data key; its form is the encryption's own.
+    /// The encrypted data key, in a format specific to the encryption.
     pub bytes: Vec<u8>,
 }
 
-/// How safe a place for keys is.
+/// The location and exposure of a key-encryption key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Custody {
-    /// What and where, without a secret: `file /…/key-encryption.key`.
+    /// A description without secrets: `file /…/key-encryption.key`.
     pub location: String,
-    /// Whether somebody who copies the disk has both the encrypted keys and what opens them.
+    /// Whether a copy of the disk contains both the encrypted keys and the key that decrypts them.
     pub key_beside_data: bool,
 }
 
-/// A place for small objects that are created once and never overwritten.
+/// A store for small objects that are created once and never overwritten.
 #[async_trait]
 pub trait KeyStore: Send + Sync {
-    /// What and where, without a secret.
+    /// Describes the store without revealing secrets.
     fn describe(&self) -> String;
 
-    /// Creates the object, and only where none with this name is. When this returns `Created`,
+    /// Creates the object if it does not exist. When this returns `Created`,
     /// the object has reached durable storage.
     ///
     /// # Errors
     /// [`CustodyError`]; after `Retryable` the object may or may not be there.
     async fn create(&self, name: &ObjectName, bytes: &[u8]) -> Result<Create, CustodyError>;
 
-    /// Reads the object; `None` when the store says that there is none.
+    /// Reads the object; `None` if the store reports that it does not exist.
     ///
     /// # Errors
     /// [`CustodyError`]; an unreadable store is an error, never `None`.
@@ -101,12 +100,12 @@ pub trait KeyStore: Send + Sync {
     async fn discard_probe(&self, probe: &str) -> Result<(), CustodyError>;
 }
 
-/// What became of a create.
+/// The outcome of a create.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Create {
-    /// It stands, in this version (an object store's generation; 1 in a folder).
+    /// Created with this version: an object store's generation, or 1 in a directory.
     Created(u64),
-    /// Something with this name was there already, and still is.
+    /// An object with this name already exists and is unchanged.
     Exists,
 }
 
@@ -126,11 +125,11 @@ pub enum ObjectName {
     Probe(String),
     /// The intent of the n-th attempt to initialise, counted from 1.
     Intent(u32),
-    /// The encrypted keys that the n-th attempt brought.
+    /// The encrypted keys from the n-th attempt.
     Keys(u32),
-    /// The encrypted keys that the n-th rekey made, counted from 1 over all attempts.
+    /// The encrypted keys from the n-th rekey, counted from 1 over all attempts.
     Rekey(u32),
-    /// Says that the keys of the n-th rekey were proven to be the cluster's.
+    /// Records that the keys of the n-th rekey were verified as the cluster's.
     Rekeyed(u32),
     /// The n-th record of which cluster instance owns the store. The last one counts.
     Owner(u32),

@@ -1,4 +1,4 @@
-//! What holds a server: its process and its disk.
+//! The port for a server's process and disk.
 
 use async_trait::async_trait;
 use jiff::Timestamp;
@@ -10,15 +10,14 @@ use crate::usage::Usage;
 /// the sidecar that shares the pod's processes and volume.
 #[async_trait]
 pub trait Host: Send + Sync {
-    /// How its process is.
+    /// Returns the state of the process.
     fn process(&self) -> ProcessSeen;
 
-    /// How its process last ended, unless that was wanted for its own sake: by itself, or because of
-    /// how it lived. `None` also where nobody tells.
+    /// Returns the last unplanned termination: the process exited on its own or was stopped because it was unhealthy.
+    /// Also `None` if the host does not report terminations.
     fn last_end(&self) -> Option<LastEnd>;
 
-    /// When the server's log last said that it won an election; `None` when it does not say so, or
-    /// cannot be read.
+    /// Returns when the server last logged an election win; `None` if it has not, or if the log is unreadable.
     fn election_won(&self) -> Option<Timestamp>;
 
     /// Returns the last error in the server's log.
@@ -27,17 +26,16 @@ pub trait Host: Send + Sync {
     /// Returns what the running process has used so far.
     fn usage(&self) -> Option<Usage>;
 
-    /// Ends the process with this signal; it is started again at once. Returns when it has ended.
+    /// Stops the process with this signal and waits for it to exit. It is restarted immediately.
     ///
     /// # Errors
-    /// A [`HostError`] that says why it could not be ended.
+    /// [`HostError`] if the process could not be stopped.
     async fn restart(&self, signal: Signal, why: &str) -> Result<(), HostError>;
 
-    /// The same, but only for the process with this id. One that has ended already has another in
-    /// its place, which is left alone.
+    /// Like [`Self::restart`], but only for this process ID. If it has already exited, its replacement is left alone.
     ///
     /// # Errors
-    /// A [`HostError`] that says why it could not be ended.
+    /// [`HostError`] if the process could not be stopped.
     async fn restart_process(&self, pid: u32, signal: Signal, why: &str) -> Result<(), HostError>;
 
     /// Stops the server, removes its data (never the records of its volume, see
@@ -45,36 +43,36 @@ pub trait Host: Send + Sync {
     /// is allowed.
     ///
     /// # Errors
-    /// A [`HostError`]; the data may then be gone in part, and the call can be repeated.
+    /// [`HostError`]. The data may be partly removed, and the call can be retried.
     async fn wipe(&self, why: &str) -> Result<(), HostError>;
 
-    /// Sends SIGHUP: certificates and the audit file are opened anew, and some settings taken over.
+    /// Sends SIGHUP, which reloads certificates and some settings and reopens the audit file.
     ///
     /// # Errors
     /// A [`HostError`] when there is no process.
     async fn reload(&self) -> Result<(), HostError>;
 
-    /// Room left on the disk that holds the data, in bytes.
+    /// Returns the free space on the data disk, in bytes.
     ///
     /// # Errors
     /// A [`HostError`] with the file system's error.
     fn free_bytes(&self) -> Result<u64, HostError>;
 }
 
-/// How a process is ended.
+/// The signal that stops a process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Signal {
     /// SIGTERM: an active server hands leadership over. In-flight requests are cut.
     Terminate,
-    /// SIGKILL: for a server that does not answer any more.
+    /// SIGKILL: for an unresponsive server.
     Kill,
 }
 
-/// Why a host could not do it.
+/// A failed host operation.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{what}: {why}")]
 pub struct HostError {
-    /// What was tried.
+    /// The attempted operation.
     pub what: String,
     /// Why it failed.
     pub why: String,

@@ -1,5 +1,5 @@
-//! Loops that keep something true: one round at a time, each saying what it did, what it waits
-//! for and when it wants to be asked again. The engine owns the timer, the keeper the work.
+//! Reconcilers. Each round reports what it did, what it is waiting for and when to run next. The engine owns the timer;
+//! the reconciler does the work.
 
 use std::time::Duration;
 
@@ -8,61 +8,60 @@ use jiff::Timestamp;
 
 use crate::status::ControllerStatus;
 
-/// Something that is kept true round by round: a server unsealed, certificates fresh, the first
-/// root token gone.
+/// A reconciler for one invariant, such as an unsealed server, fresh certificates or a revoked initial root token.
 #[async_trait]
 pub trait Keeper: Send {
-    /// One round, at most one step. `now` is when it begins.
+    /// Runs one round, performing at most one step. `now` is its start time.
     async fn round(&mut self, now: Timestamp) -> Round;
 
-    /// What its condition says while all is well, where that is more than that it is.
+    /// Returns details for the condition's message in the healthy state, if any.
     fn found(&self) -> Option<String> {
         None
     }
 }
 
-/// What one round brought.
+/// The result of one reconcile round.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Round {
     /// The name of the step that was done, if one was.
     pub did: Option<&'static str>,
-    /// Why it is not as it should be yet; `None` when all is well.
+    /// Why the desired state is not reached yet; `None` if it is.
     pub waiting: Option<Waiting>,
-    /// When the next round is due; zero for at once.
+    /// The delay until the next round; zero for immediately.
     pub next: Duration,
 }
 
-/// What a keeper waits for.
+/// What a reconciler is waiting for.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Waiting {
-    /// The keeper's typed reason, as a sentence for people.
+    /// The reconciler's reason, formatted for users.
     pub reason: String,
-    /// Whether it cannot go on without a person.
+    /// Whether an operator must intervene.
     pub stuck: bool,
 }
 
-/// What a keeper last reported.
+/// A reconciler's latest status.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Report {
-    /// When a round last found all well.
+    /// When a round last found the desired state.
     pub last_success: Option<Timestamp>,
-    /// What it waits for; `None` when all is well.
+    /// What it is waiting for; `None` in the desired state.
     pub waiting: Option<Waiting>,
-    /// Whether a round has ended at all.
+    /// Whether any round has completed.
     pub begun: bool,
     /// See [`Keeper::found`].
     pub found: Option<String>,
 }
 
 impl Report {
-    /// What is not as it should be: also that the first round has not ended yet.
+    /// Returns why the reconciler is not ready, including that its first round has not completed.
     pub fn lacks(&self) -> Option<Waiting> {
         let not_begun =
-            || Waiting { reason: "it has not been looked at yet".to_owned(), stuck: false };
+            || Waiting { reason: "it has not been checked yet".to_owned(), stuck: false };
         if self.begun { self.waiting.clone() } else { Some(not_begun()) }
     }
 
-    /// The keeper as a line of `status`.
+    /// Converts the report to an entry of `status`.
     pub fn status(&self, name: &'static str) -> ControllerStatus {
         ControllerStatus {
             name,

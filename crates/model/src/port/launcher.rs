@@ -1,7 +1,7 @@
-//! What starts server processes, for a supervisor that decides when.
+//! The port that starts server processes for a supervisor.
 //!
-//! A [`Host`](super::host::Host) holds one server for good; a launcher only makes the processes
-//! that a host has one after another. It restarts nothing by itself.
+//! A [`Host`](super::host::Host) represents one server for its whole life; a launcher only starts that host's
+//! successive processes. It never restarts one automatically.
 
 use async_trait::async_trait;
 use jiff::Timestamp;
@@ -11,31 +11,31 @@ use crate::ServerName;
 use crate::observed::Exit;
 use crate::usage::Usage;
 
-/// Starts the servers of one cluster and looks after their folders.
+/// Starts the servers of one cluster and manages their directories.
 #[async_trait]
 pub trait Launcher: Send + Sync {
-    /// Starts the server's process. Its folder, configuration and certificates must be in place.
-    /// Returns when the process exists, which says nothing of whether it answers.
+    /// Starts the server's process. Its directory, configuration and certificates must be in place. Returns once the
+    /// process exists, which does not mean that it responds.
     ///
     /// # Errors
     /// [`HostError`] when nothing was started: a file is missing, the audit file cannot be
-    /// written, the data belongs to another server, or the program cannot be executed.
+    /// written, the data belongs to another server, or the binary cannot be executed.
     async fn launch(&self, server: &ServerName) -> Result<Box<dyn Running>, HostError>;
 
     /// Removes the server's raft data and nothing else: the records of its
-    /// [`Volume`](super::volume::Volume) stay. The process must have ended.
+    /// [`Volume`](super::volume::Volume) stay. The process must have exited.
     ///
     /// # Errors
-    /// [`HostError`]; the data may then be gone in part, and the call can be repeated.
+    /// [`HostError`]. The data may be partly removed, and the call can be retried.
     async fn remove_data(&self, server: &ServerName) -> Result<(), HostError>;
 
-    /// Room left on the disk that holds the server's data, in bytes.
+    /// Returns the free space on the server's data disk, in bytes.
     ///
     /// # Errors
     /// [`HostError`] with the file system's error.
     fn free_bytes(&self, server: &ServerName) -> Result<u64, HostError>;
 
-    /// When the server's log last said that it won an election; `None` when it does not say so.
+    /// Returns when the server last logged an election win, if ever.
     fn election_won(&self, server: &ServerName) -> Option<Timestamp>;
 
     /// Returns the last error in the server's log.
@@ -44,11 +44,11 @@ pub trait Launcher: Send + Sync {
     /// Returns what the process with this id has used so far.
     fn usage(&self, pid: u32) -> Option<Usage>;
 
-    /// Sets the server's audit file aside when it has grown past the limit, and has the server
-    /// open a new one. Says whether it did.
+    /// Rotates the server's audit file if it exceeds the size limit, and makes the server open a new one. Returns
+    /// whether it was rotated.
     ///
     /// # Errors
-    /// [`HostError`]; the server then goes on writing to the file it has.
+    /// [`HostError`]. The server then continues to write to its current file.
     async fn rotate_audit(
         &self,
         server: &ServerName,
@@ -56,7 +56,7 @@ pub trait Launcher: Send + Sync {
     ) -> Result<bool, HostError>;
 }
 
-/// One process that was started. Dropping it kills the process: nothing runs that nobody watches.
+/// A started process. Dropping it kills the process, so that nothing runs unsupervised.
 #[async_trait]
 pub trait Running: Send + Sync {
     /// Its process id.
@@ -65,25 +65,23 @@ pub trait Running: Send + Sync {
     /// When it was started.
     fn since(&self) -> Timestamp;
 
-    /// Returns when the process has ended and says how. May be awaited by several, at the same
-    /// time or one after another; all get the same answer.
+    /// Waits until the process exits. It can be awaited repeatedly or concurrently, always with the same result.
     async fn wait(&self) -> Exit;
 
-    /// Sends a signal; nothing is sent once the process has ended, so that a process id that was
-    /// given to somebody else is never hit.
+    /// Sends a signal. Nothing is sent after the process has exited, so a reused process ID is never signalled.
     ///
     /// # Errors
-    /// [`HostError`] when the process has ended or the kernel refuses.
+    /// [`HostError`] if the process has exited or the kernel refuses.
     fn signal(&self, signal: SignalKind) -> Result<(), HostError>;
 }
 
 /// The signals that Vaultyard sends to a server.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum SignalKind {
-    /// SIGTERM: hand leadership over and end.
+    /// SIGTERM: hand over leadership and exit.
     Terminate,
-    /// SIGKILL: end now.
+    /// SIGKILL: exit immediately.
     Kill,
-    /// SIGHUP: open certificates and the audit file anew.
+    /// SIGHUP: reload certificates and reopen the audit file.
     Hangup,
 }

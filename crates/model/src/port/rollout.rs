@@ -1,5 +1,5 @@
-//! What can change the servers of a cluster, one at a time: by ending one and starting it as the document
-//! says, by having one more, or one less. In which order, and when, is decided elsewhere.
+//! The port that changes a cluster's servers one at a time: it replaces, adds or removes a server. The caller decides
+//! the order and timing.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,90 +9,89 @@ use jiff::{SignedDuration, Timestamp};
 use super::host::HostError;
 use crate::{ServerName, Version};
 
-/// In what a server is not as the document says.
+/// How a server differs from the document.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Stale {
-    /// In what it is told when it starts. Also in its version, where that never unsealed it and the
-    /// document says again what it was before: nothing was written by it.
+    /// Its startup configuration differs. Also used for a reverted version change, if the server was never unsealed
+    /// under the new version and so wrote nothing.
     Configuration,
-    /// In its version, whatever else.
+    /// Its version differs, and possibly its configuration too.
     Version,
 }
 
-/// A change of the servers' version, and the snapshot that it is bound to, unless none was wanted.
+/// A change of the servers' version and the snapshot taken before it, if any.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct VersionChange {
-    /// From these versions.
+    /// The previous versions.
     pub from: BTreeSet<Version>,
-    /// To this version.
+    /// The target version.
     pub towards: Version,
-    /// The name of the snapshot from before it; `None` where a person wanted none.
+    /// The name of the snapshot from before the change; `None` if the user opted out.
     pub snapshot: Option<String>,
-    /// When that was taken, or would have been.
+    /// When the snapshot was taken or skipped.
     pub taken: Timestamp,
-    /// Whether a server of the new version may have led: then what it has written is there.
+    /// Whether a server of the new version may have been the leader, and so may have written data.
     pub led: bool,
 }
 
-/// So long after it was begun a snapshot counts as one from just before a change that has not begun; a large one must
-/// have come to its bucket meanwhile.
+/// How long after its start a snapshot still covers a change that has not begun. This allows time to upload a large
+/// snapshot to its bucket.
 const FRESH: SignedDuration = SignedDuration::from_mins(30);
 
 impl VersionChange {
-    /// Whether its snapshot is the one from before a change that has `begun` or begins `now`. That none was wanted counts
-    /// for another beginning only where none is `wanted` again.
+    /// Returns whether the snapshot covers a change that has `begun` or begins `now`. A skipped snapshot covers a new
+    /// start only if none is `wanted` this time either.
     pub fn covers(&self, begun: bool, wanted: bool, now: Timestamp) -> bool {
         let of_use = self.snapshot.is_some() || !wanted;
         begun || of_use && now.duration_since(self.taken) < FRESH
     }
 
-    /// Whether the old version `wanted` could lead again, since the new one has written nothing yet.
+    /// Returns whether a rollback to the old version `wanted` is safe, because the new one has written nothing yet.
     pub fn leads_back_to(&self, wanted: &Version) -> bool {
         !self.led && self.from.contains(wanted)
     }
 }
 
-/// How far a rollout is.
+/// The progress of a rollout.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Standing {
-    /// Which document this is about; a person who asks once more gets a new number.
+    /// The generation of the document. It also changes when the user requests the rollout again.
     pub generation: u64,
-    /// The version that the document says.
+    /// The declared version.
     pub version: Version,
-    /// The servers that the document asks for.
+    /// The declared servers.
     pub servers: BTreeSet<ServerName>,
-    /// Those that stand and were started otherwise than the document says.
+    /// The existing servers that were started with outdated settings.
     pub stale: BTreeMap<ServerName, Stale>,
-    /// Whether there is a snapshot from before this change of version, or none is wanted.
+    /// Whether a snapshot from before this version change exists, or none is required.
     pub snapshot: bool,
-    /// Those that cannot lead any more: a server of a later version has, and has written what they cannot read.
+    /// The servers that cannot become the leader, because a newer leader has written data that they cannot read.
     pub unfit: BTreeSet<ServerName>,
-    /// Why no server may be ended now, whatever else is true.
+    /// An error that blocks stopping any server.
     pub hindrance: Option<String>,
 }
 
-/// The servers of one cluster, as what changes them.
+/// The operations that change the servers of one cluster.
 #[async_trait]
 pub trait Rollout: Send + Sync {
-    /// How far it is now.
+    /// Returns the current progress.
     ///
     /// # Errors
-    /// [`HostError`] when that cannot be told.
+    /// [`HostError`] if it cannot be determined.
     async fn standing(&self) -> Result<Standing, HostError>;
 
-    /// Takes the snapshot to which this change of version is bound.
+    /// Takes the snapshot for this version change.
     ///
     /// # Errors
-    /// [`HostError`] when there is none; the call can be repeated.
+    /// [`HostError`] if no snapshot was taken. The call can be retried.
     async fn take_snapshot(&self) -> Result<(), HostError>;
 
-    /// Ends the server and starts it as the document says, if that still says `version`. Requests are
-    /// held while one that `leads` goes, until another one leads. Returns when it is sure that it goes, and
-    /// that whoever asks next sees that: how the next one fares is seen as ever.
+    /// Restarts the server with the declared settings, if the document still specifies `version`. If it `leads`,
+    /// requests are held until there is a new leader. Returns once the termination is certain and visible to the next
+    /// query; the replacement is observed as usual.
     ///
     /// # Errors
-    /// [`HostError`] when it could not be ended, or must not be any more: what it was decided by has
-    /// changed meanwhile.
+    /// [`HostError`] if the server could not be stopped, or if the state behind the decision has changed.
     async fn replace(
         &self,
         server: &ServerName,
@@ -100,23 +99,22 @@ pub trait Rollout: Send + Sync {
         version: &Version,
     ) -> Result<(), HostError>;
 
-    /// Has this server stand too: it is started, joins the others and is unsealed, as is seen then.
+    /// Adds this server. Later observations show it starting, joining and being unsealed.
     ///
     /// # Errors
-    /// [`HostError`] when it cannot be had; the call can be repeated.
+    /// [`HostError`] if it cannot be added. The call can be retried.
     async fn add(&self, server: &ServerName) -> Result<(), HostError>;
 
-    /// Takes this server, which does not lead, out of raft, ends it for good and removes its data.
+    /// Removes this standby from raft, stops it permanently and deletes its data.
     ///
     /// # Errors
-    /// [`HostError`] when it must not go any more, or is still there in part; the call can be repeated.
+    /// [`HostError`] if the removal is not allowed or is incomplete. The call can be retried.
     async fn remove(&self, server: &ServerName) -> Result<(), HostError>;
 
-    /// Notes that this server was seen to be what the document says, unsealed. Until then it can be
-    /// taken back to what it was before.
+    /// Records that this server was observed unsealed and up to date. Until then it can be reverted.
     ///
     /// # Errors
-    /// [`HostError`] when that cannot be kept; the call can be repeated.
+    /// [`HostError`] if the record cannot be saved. The call can be retried.
     async fn note_well(&self, server: &ServerName) -> Result<(), HostError>;
 }
 

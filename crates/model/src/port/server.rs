@@ -1,4 +1,4 @@
-//! The API of one server, as far as it needs no token, and what a login adds.
+//! The ports for the server API: unauthenticated calls to one server, and authenticated calls to the cluster.
 
 use std::collections::BTreeMap;
 
@@ -7,13 +7,13 @@ use async_trait::async_trait;
 use crate::observed::{Health, LeaderSeen, Peer, SealStatus};
 use crate::{Secret, ServerName};
 
-/// Why a call did not bring what was asked for. What matters is what is known of its effect.
+/// A failed API call, classified by what is known about its effect.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CallError {
     /// No connection, or no TLS: nothing was sent.
     #[error("cannot be reached: {0}")]
     Unreachable(String),
-    /// Sent, and no whole answer came: it may or may not have been done.
+    /// The request was sent but got no complete response, so it may or may not have taken effect.
     #[error("did not answer: {0}")]
     NoAnswer(String),
     /// Answered with an error.
@@ -24,21 +24,21 @@ pub enum CallError {
         /// The `errors` of the body.
         errors: Vec<String>,
     },
-    /// Answered with something that is not understood.
-    #[error("gave an answer that is not understood: {0}")]
+    /// The response could not be parsed.
+    #[error("returned a malformed response: {0}")]
     Malformed(String),
 }
 
-/// What the shares of a cluster are good for.
+/// The kind of a cluster's key shares.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum KeyKind {
     /// They unseal a server.
     Unseal,
-    /// They unseal nothing: the servers' own seal does. They bring root tokens.
+    /// They generate root tokens. The servers' seal does the unsealing.
     Recovery,
 }
 
-/// What `PUT sys/init` gives, once.
+/// The one-time response of `PUT sys/init`.
 pub struct InitialKeys {
     /// The shares, base64, in order.
     pub shares: Vec<Secret>,
@@ -46,7 +46,7 @@ pub struct InitialKeys {
     pub root_token: Secret,
 }
 
-/// One server, asked without a token.
+/// The unauthenticated API of one server.
 #[async_trait]
 pub trait Server: Send + Sync {
     /// `GET sys/health`.
@@ -68,7 +68,7 @@ pub trait Server: Send + Sync {
     async fn leader(&self) -> Result<LeaderSeen, CallError>;
 
     /// `PUT sys/init`. Anything but `Ok` leaves the outcome unknown, whatever the status says. `kind`
-    /// follows from the server's configuration; it refuses the other one.
+    /// must match the server's configuration, or the server rejects the call.
     ///
     /// # Errors
     /// [`CallError`].
@@ -79,29 +79,29 @@ pub trait Server: Send + Sync {
         threshold: u8,
     ) -> Result<InitialKeys, CallError>;
 
-    /// Has a server without data ask this leader, by the URL of its API, to take it in; the leader is
-    /// believed by its certificate from this authority (PEM). It takes part once it is unsealed.
+    /// Makes a server without data join the leader at this API URL, verifying the leader with this CA certificate
+    /// (PEM). The server participates once it is unsealed.
     ///
     /// # Errors
-    /// [`CallError`]; also when the leader did not answer it.
+    /// [`CallError`], including when the leader did not respond to the server.
     async fn join(&self, leader: &str, authority: &str) -> Result<(), CallError>;
 
-    /// Forgets shares that somebody has begun to give.
+    /// Discards the shares submitted so far.
     ///
     /// # Errors
     /// [`CallError`].
     async fn reset_unseal(&self) -> Result<SealStatus, CallError>;
 
-    /// Gives one share.
+    /// Submits one share.
     ///
-    /// `migrate` is to be what [`SealStatus::migration`] says; the server refuses the other.
+    /// `migrate` must equal [`SealStatus::migration`], or the server rejects the call.
     ///
     /// # Errors
     /// [`CallError`]; 400 on the last share when one of them was wrong.
     async fn unseal(&self, share: &Secret, migrate: bool) -> Result<SealStatus, CallError>;
 }
 
-/// The cluster, asked and told with Vaultyard's own login.
+/// The cluster's API, authenticated as Vaultyard.
 #[async_trait]
 pub trait Operator: Send + Sync {
     /// The raft configuration, from the leader.
@@ -110,8 +110,8 @@ pub trait Operator: Send + Sync {
     /// [`CallError`].
     async fn peers(&self) -> Result<Vec<Peer>, CallError>;
 
-    /// How many voters there are in the raft configuration, also those that are no server of this
-    /// cluster and so no [`Peer`]: what a majority is counted from.
+    /// Counts the voters in the raft configuration, which determines quorum. Includes nodes that are not servers of
+    /// this cluster and so have no [`Peer`].
     ///
     /// # Errors
     /// [`CallError`].
@@ -119,20 +119,20 @@ pub trait Operator: Send + Sync {
         Ok(self.peers().await?.iter().filter(|peer| peer.voter).count())
     }
 
-    /// Reads the probe secret at the server that is believed to lead. `NoAnswer` is what a wedged
-    /// server gives; every answer means that it lives.
+    /// Reads the probe secret from the presumed leader. A deadlocked server yields `NoAnswer`; any response shows that
+    /// it is alive.
     ///
     /// # Errors
     /// [`CallError`].
     async fn probe(&self, leader: &ServerName) -> Result<(), CallError>;
 
-    /// Has the leader commit something of no meaning, so that it shows whom it reaches.
+    /// Makes the leader commit a dummy write, to reveal which followers it reaches.
     ///
     /// # Errors
     /// [`CallError`].
     async fn advance(&self) -> Result<(), CallError>;
 
-    /// The secret at this path of Vaultyard's own mount, as the leader has it, if there is one.
+    /// Reads the secret at this path in Vaultyard's own mount from the leader, if it exists.
     ///
     /// # Errors
     /// [`CallError`].

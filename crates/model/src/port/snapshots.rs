@@ -1,5 +1,5 @@
-//! Where snapshots are kept when that is no folder of ours. Shaped by what object stores offer: objects
-//! are created only where none is, and are sent and read piece by piece, since one has gigabytes.
+//! The port for external snapshot storage. It is modelled on object stores: objects are created only if absent, and are
+//! transferred in chunks, because a snapshot can be gigabytes in size.
 
 use std::io;
 
@@ -7,11 +7,11 @@ use async_trait::async_trait;
 
 use super::custody::CustodyError;
 
-/// The size of a piece, in bytes: of an object that is sent, all but the last one are as large. Both S3 (at
-/// least 5 MiB) and Cloud Storage (a multiple of 256 KiB) take it.
+/// The size in bytes of every upload chunk but the last. It satisfies both S3 (at least 5 MiB) and Cloud Storage (a
+/// multiple of 256 KiB).
 pub const PIECE: usize = 8 * 1024 * 1024;
 
-/// An object that is there.
+/// A stored object.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Stored {
     /// Its name within the store.
@@ -20,36 +20,36 @@ pub struct Stored {
     pub bytes: u64,
 }
 
-/// What an object is made of.
+/// The content of an object, as a sequence of chunks.
 #[async_trait]
 pub trait Pieces: Send {
-    /// Of how many bytes, all pieces together.
+    /// Returns the total size in bytes.
     fn length(&self) -> u64;
 
     /// The next piece, of [`PIECE`] bytes unless it is the last; `None` after that.
     ///
     /// # Errors
-    /// Why it cannot be read.
+    /// The I/O error.
     async fn next(&mut self) -> io::Result<Option<Vec<u8>>>;
 }
 
-/// A place for snapshots. Names are letters, digits, `-` and `.`.
+/// A store for snapshots. Names consist of letters, digits, `-` and `.`.
 #[async_trait]
 pub trait SnapshotStore: Send + Sync {
-    /// What and where, without a secret.
+    /// Describes the store without revealing secrets.
     fn describe(&self) -> String;
 
-    /// All objects that are there.
+    /// Lists all objects.
     ///
     /// # Errors
-    /// [`CustodyError`]; a store that is not there is an error, never an empty one.
+    /// [`CustodyError`]. A missing store is an error, never an empty list.
     async fn list(&self) -> Result<Vec<Stored>, CustodyError>;
 
-    /// At most `length` bytes of an object, from this one on; none from its end on. `None` when the store
-    /// says that there is no such object.
+    /// Reads at most `length` bytes of an object at offset `from`, or no bytes past its end. Returns `None` if the
+    /// store reports that the object does not exist.
     ///
     /// # Errors
-    /// [`CustodyError`], kinds apart.
+    /// [`CustodyError`], retryable or fatal.
     async fn read(
         &self,
         name: &str,
@@ -57,16 +57,15 @@ pub trait SnapshotStore: Send + Sync {
         length: usize,
     ) -> Result<Option<Vec<u8>>, CustodyError>;
 
-    /// Creates an object, and only where none with this name is; whether none was. When this returns true,
-    /// all of it has reached durable storage.
+    /// Creates an object if it does not exist. Returns true if it was created and has fully reached durable storage.
     ///
     /// # Errors
-    /// [`CustodyError`]; after `Retryable` the object may or may not be there, but never a part of it.
+    /// [`CustodyError`]. After `Retryable` the object may or may not exist, but it is never partial.
     async fn create(&self, name: &str, pieces: &mut dyn Pieces) -> Result<bool, CustodyError>;
 
-    /// Removes an object. One that is not there is no error.
+    /// Removes an object. A missing object is not an error.
     ///
     /// # Errors
-    /// [`CustodyError`], kinds apart.
+    /// [`CustodyError`], retryable or fatal.
     async fn remove(&self, name: &str) -> Result<(), CustodyError>;
 }

@@ -1,18 +1,18 @@
-//! The records that the unsealer keeps on a server's own volume, beside the server's data.
+//! The records that the unsealer stores on a server's volume, next to the server's data.
 
 use async_trait::async_trait;
 
 use super::custody::CustodyError;
 
-/// One of the records.
+/// An unsealer record.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Record {
     /// The intent to initialise this server: the same bytes as in the store.
     Intent,
-    /// The encrypted answer of `sys/init`, until the store is proven to have it.
+    /// The encrypted response of `sys/init`, held until it is verified in the store.
     Answer,
-    /// Says that the keys of this server's intent are proven to be in the store, and that the
-    /// server may have been unsealed since. From here on it may hold data.
+    /// Records that the keys of this server's intent were verified in the store. From then on the server may have been
+    /// unsealed and may hold data.
     Released,
 }
 
@@ -36,13 +36,13 @@ pub trait Volume: Send + Sync {
     /// Reads a record; `None` when it is not there.
     ///
     /// # Errors
-    /// [`CustodyError`] when it cannot be told.
+    /// [`CustodyError`] if its existence or content cannot be determined.
     async fn read(&self, record: Record) -> Result<Option<Vec<u8>>, CustodyError>;
 
-    /// Writes a record as a whole: to a temporary name, fsync, rename, fsync of the folder.
+    /// Writes a record atomically: write a temporary file, fsync, rename, fsync the directory.
     ///
     /// # Errors
-    /// [`CustodyError`]; the record then is what it was before.
+    /// [`CustodyError`]. The record is then unchanged.
     async fn write(&self, record: Record, bytes: &[u8]) -> Result<(), CustodyError>;
 
     /// Removes a record; nothing happens when it is not there.

@@ -1,4 +1,4 @@
-//! A zone at whoever answers for it: read as a whole, and changed by whole sets of records.
+//! The port for a DNS zone at a provider. Zones are read in full and changed by whole record sets.
 
 pub mod text;
 
@@ -11,13 +11,12 @@ use async_trait::async_trait;
 use crate::name::NameError;
 use crate::{Address, DnsName};
 
-/// A name that a record can have: lower case, without the final dot. Unlike the name of a host it may hold `_`, and begin with
-/// `*`.
+/// A record name: lowercase, without the trailing dot. Unlike a host name, it may contain `_` and begin with `*`.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct RecordName(String);
 
 impl RecordName {
-    /// Checks the text. Names beyond ASCII are written as DNS has them (`xn--...`).
+    /// Validates the text. Non-ASCII names must be in Punycode (`xn--...`).
     ///
     /// # Errors
     /// [`NameError`] for the first label that is wrong.
@@ -44,7 +43,7 @@ impl RecordName {
         Ok(Self(text))
     }
 
-    /// The name of a host, which records can have too.
+    /// Converts a host name to a record name.
     pub fn of(host: &DnsName) -> Self {
         Self(host.as_str().to_owned())
     }
@@ -54,7 +53,7 @@ impl RecordName {
         &self.0
     }
 
-    /// Whether this name is `zone` or lies below it.
+    /// Returns whether this name is `zone` or a subdomain of it.
     pub fn is_in(&self, zone: &Self) -> bool {
         self.0 == zone.0 || self.0.strip_suffix(&zone.0).is_some_and(|rest| rest.ends_with('.'))
     }
@@ -66,14 +65,14 @@ impl fmt::Display for RecordName {
     }
 }
 
-/// The kinds of records that are kept.
+/// The managed record types.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum RecordKind {
-    /// An address of IP version 4.
+    /// An IPv4 address.
     A,
-    /// An address of IP version 6.
+    /// An IPv6 address.
     Aaaa,
-    /// Another name for the whole of it.
+    /// An alias for another name.
     Cname,
     /// A text.
     Txt,
@@ -83,7 +82,7 @@ impl RecordKind {
     /// All of them.
     pub const ALL: [Self; 4] = [Self::A, Self::Aaaa, Self::Cname, Self::Txt];
 
-    /// As zones write it.
+    /// Returns the name used in zone files.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::A => "A",
@@ -93,7 +92,7 @@ impl RecordKind {
         }
     }
 
-    /// The kind that is written so.
+    /// Parses a record type case-insensitively.
     pub fn named(text: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|kind| kind.as_str().eq_ignore_ascii_case(text))
     }
@@ -112,18 +111,18 @@ pub struct RecordSet {
     pub name: RecordName,
     /// The kind.
     pub kind: RecordKind,
-    /// For how many seconds they may be remembered.
+    /// The TTL, in seconds.
     pub ttl: u32,
-    /// What they say: addresses, a name without the final dot, texts without quotes.
+    /// The values: addresses, a name without the trailing dot, or unquoted strings.
     pub values: BTreeSet<String>,
 }
 
-/// What is to become of a zone: all of it, or nothing.
+/// An atomic change to a zone.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ZoneChange {
-    /// Sets that go. Each is there as it is written here.
+    /// The record sets to remove. Each must exist exactly as given.
     pub remove: Vec<RecordSet>,
-    /// Sets that come. Of their names and kinds there is none that does not go.
+    /// The record sets to add. Any existing set with the same name and type must be in `remove`.
     pub add: Vec<RecordSet>,
 }
 
@@ -137,13 +136,13 @@ impl ZoneChange {
 /// Why a zone cannot be read or changed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ZoneError {
-    /// It may work when it is tried again.
+    /// A retry may succeed.
     #[error("{0}")]
     Retryable(String),
-    /// It will not work until somebody changes something.
+    /// A retry will fail until an operator intervenes.
     #[error("{0}")]
     Fatal(String),
-    /// The zone is not as the change expects it any more. Nothing was changed.
+    /// The zone does not match the change's preconditions. Nothing was changed.
     #[error("{0}")]
     Moved(String),
 }
@@ -151,7 +150,8 @@ pub enum ZoneError {
 /// A zone.
 #[async_trait]
 pub trait DnsZone: Send + Sync {
-    /// Who answers for it, where the provider knows; none of what only its own networks can ask. `None`: the zone's NS records say.
+    /// Returns the authoritative servers if the provider knows them, or an empty list for a private zone. `None` means
+    /// that the zone's NS records apply.
     ///
     /// # Errors
     /// [`ZoneError`]
@@ -159,22 +159,22 @@ pub trait DnsZone: Send + Sync {
         Ok(None)
     }
 
-    /// Every set of the kinds that are kept, sorted.
+    /// Returns all record sets of the managed types, sorted.
     ///
     /// # Errors
-    /// [`ZoneError`]; never a part of the zone.
+    /// [`ZoneError`]. A partial zone is never returned.
     async fn records(&self) -> Result<Arc<[RecordSet]>, ZoneError>;
 
-    /// The sets of one name, as the zone has them at this moment.
+    /// Returns the current record sets for one name.
     ///
     /// # Errors
     /// [`ZoneError`]
     async fn named(&self, name: &RecordName) -> Result<Vec<RecordSet>, ZoneError>;
 
-    /// Makes the whole change, or none of it.
+    /// Applies the change atomically.
     ///
     /// # Errors
-    /// [`ZoneError`]; [`ZoneError::Moved`] where what is to go is not there so, or what is to come is there already.
+    /// [`ZoneError`]; [`ZoneError::Moved`] if a set to remove is missing or differs, or a set to add already exists.
     async fn change(&self, change: &ZoneChange) -> Result<(), ZoneError>;
 }
 

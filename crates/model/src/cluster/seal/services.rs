@@ -1,16 +1,16 @@
-//! Where a server must connect to for its seal. The names are the defaults of the clouds' Go libraries, in their public regions.
+//! The endpoints that a server contacts for its seal: the defaults of the clouds' Go SDKs in their public regions.
 
 use super::{AwsSeal, Seal};
 use crate::Address;
 use crate::cluster::place::host_and_port;
 
-/// Where a machine asks who it is, in all three clouds.
+/// The instance metadata service, in all three clouds.
 const METADATA: &str = "169.254.169.254:80";
-/// The same for EKS Pod Identity.
+/// The EKS Pod Identity agent.
 const POD_IDENTITY: &str = "169.254.170.23:80";
 
 impl Seal {
-    /// The service that has the key. Where a module of PKCS#11 connects to is not known.
+    /// Returns the service that holds the key. The endpoint of a PKCS#11 module is unknown.
     pub fn service(&self) -> Option<Address> {
         match self {
             Self::Transit(transit) => Some(transit.address.address().clone()),
@@ -25,7 +25,7 @@ impl Seal {
         }
     }
 
-    /// That, and where the server logs in for it.
+    /// Returns the key service and the endpoints used to authenticate to it.
     pub fn services(&self) -> Vec<Address> {
         let logins: &[&str] = match self {
             Self::Gcpckms(_) => &[

@@ -1,11 +1,11 @@
-//! Values as zone files and the APIs of DNS providers write them (RFC 1035, section 5.1): names end in a dot, texts are quoted, in
-//! parts of 255 bytes.
+//! Record values in the format of zone files and DNS provider APIs (RFC 1035, section 5.1): names end in a dot, and TXT
+//! values are quoted in chunks of 255 bytes.
 
 use std::fmt::Write;
 
 use super::{RecordKind, RecordName};
 
-/// The longest part of a text.
+/// The maximum length of a TXT chunk.
 const LONGEST_PART: usize = 255;
 
 /// Writes a value.
@@ -38,7 +38,7 @@ fn quoted(part: &[u8]) -> String {
     text + "\""
 }
 
-/// Reads one; `None` where it is none of this kind.
+/// Parses a value. Returns `None` if it is invalid for this record type.
 pub fn read(kind: RecordKind, text: &str) -> Option<String> {
     match kind {
         RecordKind::A => text.parse::<std::net::Ipv4Addr>().ok().map(|it| it.to_string()),
