@@ -1,4 +1,4 @@
-//! Approvals: who says, with an SSH signature, that an environment may get a release, and whether that is enough.
+//! Approvals: SSH-signed statements that allow a release into an environment, and their evaluation.
 
 mod judge;
 mod judgement;

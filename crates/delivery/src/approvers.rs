@@ -1,4 +1,4 @@
-//! Who may approve a release: a file as git and `ssh-keygen -Y verify` use it for allowed signers.
+//! The approvers file, in the allowed signers format of git and `ssh-keygen -Y verify`.
 //!
 //! Each line names a person and one of their keys; ssh-keygen(1) describes it in its section ALLOWED SIGNERS:
 //!
@@ -7,9 +7,9 @@
 //! bob@example.com,robert valid-before="20270101Z" ssh-rsa AAAA... Bob's laptop
 //! ```
 //!
-//! It is read as OpenSSH reads it, with these differences. A time without `Z` counts as UTC, and not as a local time. A day that
-//! is in no calendar is a fault. Capitals in names are the same letters. A certificate authority is refused. A key whose line
-//! has only patterns such as `*@example.com` approves nothing, since it could be anybody's.
+//! Parsing follows OpenSSH, with these differences. A time without `Z` is UTC, not local time. An impossible date is an
+//! error. Names are case-insensitive. Certificate authorities are rejected. A key whose line has only patterns such as
+//! `*@example.com` approves nothing, because it identifies no person.
 
 mod fault;
 mod line;
@@ -24,10 +24,10 @@ pub use fault::{Fault, LineFault};
 use line::Line;
 use patterns::Patterns;
 
-/// No file has more bytes; 300 persons with the longest usual keys have room.
+/// The maximum file size, enough for 300 approvers with the largest common keys.
 pub const MOST_BYTES: usize = 256 * 1024;
 
-/// The keys of those who may approve.
+/// The approvers' keys.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Approvers {
     keys: Vec<Approver>,
@@ -38,11 +38,11 @@ pub struct Approvers {
 pub(crate) struct Approver {
     /// Its number, from 1.
     pub(crate) line: usize,
-    /// The names that it gives in full.
+    /// The principals that are not patterns.
     pub(crate) names: Vec<String>,
     /// The same number for all keys of one person.
     pub(crate) person: usize,
-    /// In small letters.
+    /// The principal patterns, in lowercase.
     patterns: Patterns,
     namespaces: Option<Patterns>,
     valid_after: Option<Timestamp>,
@@ -54,13 +54,13 @@ pub(crate) struct Approver {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ApproversError {
     /// It is too long.
-    #[error("the approvers' file has {bytes} bytes; at most {MOST_BYTES} are allowed")]
+    #[error("the approvers file has {bytes} bytes; at most {MOST_BYTES} are allowed")]
     TooLong {
-        /// So long.
+        /// The actual size.
         bytes: usize,
     },
-    /// All lines that are wrong.
-    #[error("the approvers' file is wrong in {}", list(.0))]
+    /// One or more lines are invalid.
+    #[error("the approvers file is invalid at {}", list(.0))]
     Lines(Vec<Fault>),
 }
 
@@ -72,7 +72,7 @@ impl Approvers {
     /// Reads the text of a file.
     ///
     /// # Errors
-    /// All faults of all lines.
+    /// All errors in all lines.
     pub fn read(text: &str) -> Result<Self, ApproversError> {
         if text.len() > MOST_BYTES {
             return Err(ApproversError::TooLong { bytes: text.len() });
@@ -95,7 +95,7 @@ impl Approvers {
         Ok(Self { keys })
     }
 
-    /// The name of the person who has this key, as the file writes it first.
+    /// Returns the first name listed for this key.
     #[must_use]
     pub fn name_of(&self, key: &KeyData) -> Option<&str> {
         self.lines_of(key).find_map(|it| it.names.first()).map(String::as_str)
@@ -106,7 +106,7 @@ impl Approvers {
         self.keys.iter()
     }
 
-    /// The lines with this key. All of them are of one person.
+    /// Returns the lines with this key. They all belong to one person.
     pub(crate) fn lines_of(&self, key: &KeyData) -> impl Iterator<Item = &Approver> {
         self.keys.iter().filter(move |it| it.key == *key)
     }
@@ -122,12 +122,12 @@ impl Approver {
         Self { line, names, person: 0, patterns, namespaces, valid_after, valid_before, key }
     }
 
-    /// Whether the key may sign for somebody of this name.
+    /// Returns whether the key may sign as this principal.
     pub(crate) fn is_of(&self, name: &str) -> bool {
         self.patterns.match_text(&name.to_lowercase())
     }
 
-    /// Whether the key may sign what belongs to this namespace.
+    /// Returns whether the key may sign in this namespace.
     pub(crate) fn is_for(&self, namespace: &str) -> bool {
         self.namespaces.as_ref().is_none_or(|it| it.match_text(namespace))
     }
@@ -148,7 +148,7 @@ impl Approver {
     }
 }
 
-/// Lines are of one person when they have the same key or a name in common, or when others connect them in this way.
+/// Groups lines into people: lines that share a key or a name, directly or transitively, belong to the same person.
 fn number_persons(keys: &mut [Approver]) {
     let mut parents: Vec<usize> = (0..keys.len()).collect();
     let (mut by_key, mut by_name) = (HashMap::new(), HashMap::new());
@@ -167,7 +167,7 @@ fn number_persons(keys: &mut [Approver]) {
 /// The first line of the person to whom the line `at` belongs.
 fn first_of(parents: &mut [usize], mut at: usize) -> usize {
     while parents[at] != at {
-        // Each search makes the next one shorter.
+        // Path compression.
         parents[at] = parents[parents[at]];
         at = parents[at];
     }

@@ -1,4 +1,4 @@
-//! JSON in its one canonical form (RFC 8785), and the digest by which it is known.
+//! Canonical JSON (RFC 8785) and content digests.
 
 use std::fmt;
 use std::str::FromStr;
@@ -14,9 +14,9 @@ const DIGITS: usize = 64;
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Digest(String);
 
-/// Why a text is no digest.
+/// An invalid digest.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("is no digest; one is written sha256: and 64 digits of 0-9a-f")]
+#[error("is not a digest; expected sha256: followed by 64 lowercase hexadecimal digits")]
 pub struct NoDigest;
 
 impl Digest {
@@ -28,13 +28,13 @@ impl Digest {
         Self(digits.fold(ALGORITHM.to_owned(), |text, digits| text + &digits))
     }
 
-    /// With `sha256:`.
+    /// Returns the digest, including `sha256:`.
     #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
     }
 
-    /// The first digits, which people tell releases apart by.
+    /// Returns the first 12 digits, which identify a release to users.
     #[must_use]
     pub fn short(&self) -> &str {
         self.0.get(ALGORITHM.len()..ALGORITHM.len() + 12).unwrap_or_default()
@@ -82,7 +82,7 @@ impl<'de> Deserialize<'de> for Digest {
 /// The canonical text of a value.
 ///
 /// # Errors
-/// When it has no form in JSON, such as a map whose keys are no texts.
+/// If the value cannot be represented in JSON, such as a map with non-string keys.
 pub fn text<T: Serialize>(value: &T) -> Result<String, serde_json::Error> {
     serde_json_canonicalizer::to_string(value)
 }

@@ -1,28 +1,28 @@
-//! What comes next for a release, in each environment of its pipeline.
+//! Determines the next step for a release in each environment of its pipeline.
 //!
-//! For each environment the first row that fits counts:
+//! For each environment, the first matching row applies:
 //!
-//! | The environment | What comes next |
+//! | The environment | Next step |
 //! |---|---|
-//! | is frozen | it waits for a person to resume it |
-//! | has the wanted release: runs it verified, or has rehearsed it with success | done |
-//! | was interrupted with the wanted release | that step goes on, windows or not |
-//! | was interrupted with another release | the wanted one takes its place if no row below makes it wait; if one does, the step goes on |
-//! | has seen the release fail, or has left it for an earlier one | it waits for a person to promote it anew |
-//! | comes after one that does not have the release (any more), or has a rehearsal that does not | it waits for that one |
-//! | lacks approvals | it waits for them |
-//! | is promoted by hand, and nobody has done so | it waits for a person |
-//! | comes after one that has not run the release for long enough | it waits until then |
-//! | is outside of its windows, or in a freeze | it waits until it opens |
-//! | is none of these | the release is applied, or rehearsed |
+//! | is frozen | wait for an operator to resume it |
+//! | runs the desired release verified, or has rehearsed it successfully | done |
+//! | was interrupted with the desired release | resume that step, regardless of windows |
+//! | was interrupted with another release | switch to the desired one, or resume the step if a row below would wait |
+//! | had the release fail or rolled back | wait for an operator to promote it again |
+//! | has a predecessor or rehearsal that lacks the release | wait for that environment |
+//! | lacks approvals | wait for them |
+//! | requires manual promotion, which has not happened | wait for an operator |
+//! | has a predecessor that has not run the release long enough | wait for the soak time |
+//! | is outside its windows, or in a freeze | wait until it opens |
+//! | matches none of these | apply or rehearse the release |
 //!
-//! What an environment comes after is what its `after` names, its rehearsals, and what those come after: a release that was rolled back in
-//! acceptance does not reach production by way of a rehearsal that it passed before.
+//! An environment's predecessors are its `after` list and its rehearsals, transitively. A release that was rolled back
+//! in acceptance therefore cannot reach production through a rehearsal that it passed earlier.
 //!
-//! An interrupted rehearsal of another release is not brought to an end: its result would be of no use.
+//! An interrupted rehearsal of another release is abandoned, because its result would be useless.
 //!
-//! What people have to do stands before what time does, so that they can do it in the meantime. Of all steps the interrupted ones come
-//! first, then those of the environments in their order; one is carried out at a time ([`first_step`]).
+//! Manual gates are reported before time gates, so that operators can act while they wait. Steps run one at a time
+//! ([`first_step`]): interrupted steps first, then the environments in order.
 
 mod why;
 
@@ -38,54 +38,54 @@ use crate::window::may_change;
 
 pub use why::Why;
 
-/// What is known of one environment.
+/// The known state of one environment.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Situation {
-    /// What its log says.
+    /// The state derived from its log.
     pub standing: Standing,
-    /// Whether the wanted release has the approvals that it needs here, by the policy that counts; else what is missing, for people.
+    /// Whether the desired release has the approvals that the active policy requires here, or else what is missing.
     pub approvals: Result<(), String>,
-    /// When a person last promoted the wanted release here by hand. What was said before it failed here does not count after that.
+    /// When an operator last promoted the desired release here. A promotion before a failure does not count after it.
     pub promoted: Option<Timestamp>,
 }
 
 impl Default for Situation {
-    /// Nothing was done there, and nobody has looked for approvals: so there are none.
+    /// Returns an environment with no history and no approvals.
     fn default() -> Self {
-        let approvals = Err("nobody has looked for any".to_owned());
+        let approvals = Err("they have not been checked".to_owned());
         Self { standing: Standing::default(), approvals, promoted: None }
     }
 }
 
-/// What comes next in one environment.
+/// The next step in one environment.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Stage {
-    /// Its name.
+    /// The environment's name.
     pub environment: ClusterName,
-    /// The release that is to be applied, verified or rehearsed: the wanted one, unless a step with another one was interrupted.
+    /// The release to apply, verify or rehearse: the desired one, unless a step with another one was interrupted.
     pub release: Digest,
-    /// What is to be done.
+    /// The action to take.
     pub next: Next,
-    /// Whether something was interrupted here, so that this step comes before all others.
+    /// Whether a step was interrupted here, which gives this one priority over all others.
     pub goes_on: bool,
 }
 
 /// See [`Stage::next`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Next {
-    /// Nothing: the release is here.
+    /// Nothing to do: the environment has the release.
     Done,
-    /// The release is applied, from the beginning or from where that was interrupted.
+    /// Apply the release, or resume applying it.
     Apply,
-    /// The checks run.
+    /// Run the checks.
     Verify,
-    /// A copy is made of the other environment, the release tried on it, and the copy destroyed.
+    /// Copy the rehearsed environment, test the release on the copy, and destroy it.
     Rehearse,
-    /// Nothing, for now.
+    /// Wait.
     Wait(Why),
 }
 
-/// What comes next in each environment, in the pipeline's order. One of which nothing is known counts as [`Situation::default`].
+/// Returns the next step for each environment, in pipeline order. An unknown one counts as [`Situation::default`].
 #[must_use]
 pub fn course(
     pipeline: &Pipeline,
@@ -98,7 +98,7 @@ pub fn course(
     pipeline.environments.iter().map(|environment| course.stage(environment)).collect()
 }
 
-/// What is to be done now: one step at most. `None` when all is done or waits.
+/// Returns the step to run next, or `None` if every environment is done or waiting.
 #[must_use]
 pub fn first_step(stages: &[Stage]) -> Option<&Stage> {
     let is_step = |stage: &&Stage| !matches!(stage.next, Next::Done | Next::Wait(_));
@@ -106,7 +106,7 @@ pub fn first_step(stages: &[Stage]) -> Option<&Stage> {
     interrupted.or_else(|| stages.iter().find(is_step))
 }
 
-/// Whether every environment that is no rehearsal has the release. The stages are those of [`course`] for this pipeline.
+/// Returns whether every permanent environment has the release. `stages` must come from [`course`] for this pipeline.
 #[must_use]
 pub fn has_arrived(pipeline: &Pipeline, stages: &[Stage]) -> bool {
     let mut lasting = pipeline.environments.iter().filter(|it| it.rehearsal.is_none());
@@ -157,7 +157,7 @@ impl Course<'_> {
         }
     }
 
-    /// Whether it has the wanted release, and nothing speaks against taking it further.
+    /// Returns whether the environment has the desired release and does not block its promotion.
     fn has(&self, environment: &Environment) -> bool {
         let standing = &self.situation(&environment.name).standing;
         let has = match environment.rehearsal {
@@ -171,7 +171,7 @@ impl Course<'_> {
         has && standing.frozen.is_none()
     }
 
-    /// Whether the wanted release may be applied or rehearsed here now.
+    /// Checks whether the desired release may be applied or rehearsed here.
     fn may_begin(&self, environment: &Environment) -> Result<(), Why> {
         let situation = self.situation(&environment.name);
         self.is_not_refused(&environment.name)?;
@@ -192,7 +192,7 @@ impl Course<'_> {
         may_change(environment, self.now).map_err(Why::Closed)
     }
 
-    /// What must have the release before this one gets it, in the pipeline's order.
+    /// Returns the environment's transitive predecessors, in pipeline order.
     fn all_before(&self, environment: &Environment) -> Vec<&Environment> {
         let environments = &self.pipeline.environments;
         let mut found = BTreeSet::new();
@@ -208,7 +208,7 @@ impl Course<'_> {
         environments.iter().filter(|it| found.contains(&it.name)).collect()
     }
 
-    /// Whether the release has not failed here, or a person has promoted it since.
+    /// Checks that the release has not failed here, or was promoted again since.
     fn is_not_refused(&self, name: &ClusterName) -> Result<(), Why> {
         let situation = self.situation(name);
         let Some(refusal) = situation.standing.refused.get(self.wanted) else { return Ok(()) };
@@ -223,7 +223,7 @@ impl Course<'_> {
         })
     }
 
-    /// Why one that does not have the release keeps others from it.
+    /// Returns the reason that an environment without the release blocks its successors.
     fn missing(&self, name: &ClusterName) -> Why {
         match self.is_not_refused(name) {
             Err(failed @ Why::RehearsalFailed { .. }) => failed,
@@ -231,7 +231,7 @@ impl Course<'_> {
         }
     }
 
-    /// Whether the release has run for long enough in those before, all of which have it. A rehearsal does not run on.
+    /// Checks the soak time in the predecessors, which all have the release. Rehearsals have no soak time.
     fn has_soaked(&self, environment: &Environment, before: &[&Environment]) -> Result<(), Why> {
         let lasting = before.iter().filter(|it| it.rehearsal.is_none());
         let ends = lasting.filter_map(|before| {
@@ -248,7 +248,7 @@ impl Course<'_> {
     }
 }
 
-/// What is left of an interrupted step. A rehearsal begins anew, since the copy is of no use to anybody.
+/// Returns how to resume an interrupted step. A rehearsal restarts, because its partial copy is useless.
 fn go_on(interrupted: &Interrupted, begin: Next) -> Next {
     match interrupted.step {
         Step::Verify if begin == Next::Apply => Next::Verify,

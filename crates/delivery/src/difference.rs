@@ -1,20 +1,20 @@
-//! What a release changes in the document of an environment, for those who approve it.
+//! The changes that a release makes to an environment's document, for review by approvers.
 
 use serde::Serialize;
 use serde_json::Value;
 
-/// A field that differs. `None` stands for one that is not there.
+/// A changed field. `None` means that the field is absent.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Difference {
-    /// Where: `spec.servers.version`.
+    /// The field path, such as `spec.servers.version`.
     pub path: String,
-    /// What it is now.
+    /// The current value.
     pub before: Option<Value>,
-    /// What it becomes.
+    /// The new value.
     pub after: Option<Value>,
 }
 
-/// All fields in which two documents differ, in the order of their names. A list counts as one value.
+/// Returns the fields that differ between two documents, sorted by name. A list counts as one value.
 #[must_use]
 pub fn differences(before: &Value, after: &Value) -> Vec<Difference> {
     let mut found = Vec::new();
@@ -32,7 +32,7 @@ fn compare(
         return;
     }
     let fields = |value: Option<&Value>| value.and_then(Value::as_object).cloned();
-    // A field that comes or goes with fields of its own is told by these.
+    // An added or removed object is reported field by field.
     let (one, other) = match (before, after) {
         (Some(Value::Object(_)) | None, Some(Value::Object(_)) | None) => {
             (fields(before).unwrap_or_default(), fields(after).unwrap_or_default())

@@ -1,5 +1,5 @@
-//! Releases on their way from one environment to the next: what a release is, who has approved it, what comes next, and the log
-//! of what was done. Everything here is pure.
+//! Delivery of releases through a pipeline: the release format, approvals, the next step, and the release log.
+//! Everything here is pure.
 
 pub mod approval;
 pub mod approvers;

@@ -1,7 +1,7 @@
-//! The release log of one environment: what was done there, one line of canonical JSON for each event.
+//! The release log of one environment: one line of canonical JSON per event.
 //!
-//! Every line names the digest of the line before it, so nothing can be changed, left out or put in between without notice. What
-//! was cut off at the end is noticed by who has noted the digest of the last line elsewhere ([`Log::holds`]).
+//! Each line contains the digest of the previous line, so modification, deletion and insertion are detectable.
+//! Truncation is detectable if the last line's digest is recorded elsewhere ([`Log::holds`]).
 
 mod entry;
 mod signature;
@@ -17,21 +17,21 @@ pub use entry::{Approved, Entry, Event, FORMAT};
 pub use signature::{NotSigned, Untrusted};
 pub use standing::{Cause, Interrupted, Refusal, Standing, Step};
 
-/// By how much a clock may be set back between two lines: those who correct it by NTP stay far below.
+/// How far the clock may go back between two lines. NTP corrections are far smaller.
 pub const TOLERANCE: SignedDuration = SignedDuration::from_mins(5);
 
-/// Why a text is no log.
+/// An invalid log.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum LogError {
-    /// Vaultyard ended in the middle of writing the last line. All lines before it are in order.
+    /// Vaultyard exited while writing the last line. All earlier lines are valid.
     #[error(
-        "the last line is unfinished, as a crash leaves it; the first {whole} bytes are whole, and the rest can be cut off"
+        "the last line is incomplete, probably after a crash; the first {whole} bytes are intact, and the rest can be truncated"
     )]
     Unfinished {
-        /// How many bytes are whole.
+        /// The length of the intact prefix.
         whole: usize,
     },
-    /// Something else than Vaultyard has written there, or a disk has lost something.
+    /// The log was modified outside Vaultyard or corrupted on disk.
     #[error("line {line} {problem}")]
     Broken {
         /// Counted from 1.
@@ -41,68 +41,67 @@ pub enum LogError {
     },
 }
 
-/// What can be wrong with a line.
+/// An error in a line.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Problem {
-    /// No JSON, or JSON that is no entry.
-    #[error("is no entry of a release log: {0}")]
+    /// The line is not JSON, or not an entry.
+    #[error("is not a release log entry: {0}")]
     NotAnEntry(String),
     /// A newer Vaultyard wrote it.
     #[error(
-        "has format {0}, and this version of Vaultyard reads {FORMAT}; use the one that wrote it"
+        "has format {0}, but this version of Vaultyard supports only {FORMAT}; use the version that wrote it"
     )]
     Format(u32),
-    /// The same entry is written in another way, or has fields that nobody knows.
-    #[error("is not in the canonical form; it was changed after it was written")]
+    /// The entry is formatted differently or has unknown fields.
+    #[error("is not in canonical form; it was changed after it was written")]
     NotCanonical,
-    /// Its number does not follow.
+    /// The sequence number is out of order.
     #[error(
-        "has the sequence {found}, and {expected} is due; lines are missing, doubled or in another order"
+        "has sequence number {found}, expected {expected}; lines are missing, duplicated or reordered"
     )]
     Sequence {
-        /// What is due.
+        /// The expected sequence number.
         expected: u64,
-        /// What is there.
+        /// The actual sequence number.
         found: u64,
     },
-    /// It does not follow the line before.
-    #[error("does not name the digest of the line before it; one of the two was changed")]
+    /// The hash chain is broken.
+    #[error("does not contain the digest of the previous line; one of the two was changed")]
     Previous,
-    /// It is another environment's.
-    #[error("belongs to the log of {found}, and this is the log of {expected}")]
+    /// The line belongs to another environment.
+    #[error("belongs to the log of {found}, not of {expected}")]
     Environment {
-        /// Whose log is read.
+        /// The log's environment.
         expected: String,
-        /// Whose line it is.
+        /// The line's environment.
         found: String,
     },
-    /// It was written before the lines before it.
-    #[error("is of {found}, and a line before it is of {latest}")]
+    /// The line's timestamp is earlier than a preceding one.
+    #[error("is dated {found}, but an earlier line is dated {latest}")]
     Time {
         /// The latest time before it.
         latest: Timestamp,
-        /// Its own.
+        /// The line's timestamp.
         found: Timestamp,
     },
 }
 
-/// A log whose lines are all in order.
+/// A validated log.
 #[derive(Debug, Clone)]
 pub struct Log {
     environment: String,
     entries: Vec<Entry>,
-    /// Of the line of each entry.
+    /// The digest of each entry's line.
     digests: Vec<Digest>,
     latest: Timestamp,
 }
 
 impl Log {
-    /// Reads the log of this environment. An empty one has no lines. Bytes are taken as well as text, since a crash can leave half
-    /// a character.
+    /// Parses this environment's log, which may be empty. Accepts bytes, because a crash can leave a partial character.
     ///
     /// # Errors
-    /// [`LogError::Broken`] for the first line that is wrong; [`LogError::Unfinished`] when there is none but for the last, which
-    /// has no end.
+    /// [`LogError::Broken`] for the first invalid line, or else [`LogError::Unfinished`] if the last line has no
+    /// newline.
     pub fn read(environment: &ClusterName, text: impl AsRef<[u8]>) -> Result<Self, LogError> {
         let text = text.as_ref();
         let whole = text.iter().rposition(|byte| *byte == b'\n').map_or(0, |end| end + 1);
@@ -121,10 +120,10 @@ impl Log {
         Ok(log)
     }
 
-    /// Adds a line that [`Self::next`] has made, once it is written.
+    /// Adds a line from [`Self::next`] after it has been written.
     ///
     /// # Errors
-    /// [`LogError::Broken`] when it does not follow.
+    /// [`LogError::Broken`] if it is not a valid next line.
     pub fn push(&mut self, line: impl AsRef<[u8]>) -> Result<(), LogError> {
         let line = line.as_ref();
         let line = line.strip_suffix(b"\n").unwrap_or(line);
@@ -137,7 +136,7 @@ impl Log {
         Ok(())
     }
 
-    /// The entry of a line, if it may follow.
+    /// Parses a line and checks that it is a valid next entry.
     fn entry(&self, line: &[u8]) -> Result<Entry, Problem> {
         let entry = parse(line)?;
         if canonical::text(&entry).ok().as_deref().map(str::as_bytes) != Some(line) {
@@ -159,13 +158,13 @@ impl Log {
         Ok(entry)
     }
 
-    /// The next entry, and the line to append with its newline. The line counts once it is on the disk; then [`Self::push`] it.
+    /// Returns the next entry and its line, including the newline. Call [`Self::push`] once the line is on disk.
     ///
-    /// A clock that was set back by more than [`TOLERANCE`] gives the entry the latest time in the log: without that, a clock that
-    /// was once wrong would keep everybody from rolling back until its time has come.
+    /// If the clock went back by more than [`TOLERANCE`], the entry gets the latest time in the log. Otherwise one
+    /// future timestamp would block rollbacks until that time.
     ///
     /// # Errors
-    /// When the event has no form in JSON, which none of [`Event`] should cause.
+    /// If the event cannot be represented in JSON, which no [`Event`] should cause.
     pub fn next(
         &self,
         at: Timestamp,
@@ -192,19 +191,19 @@ impl Log {
         &self.entries
     }
 
-    /// The digest of the last line: note it elsewhere, and nobody can cut off the end without notice.
+    /// Returns the digest of the last line. Recording it elsewhere makes truncation detectable.
     #[must_use]
     pub fn head(&self) -> Option<Digest> {
         self.digests.last().cloned()
     }
 
-    /// Whether a line has this digest. If the head that was noted earlier has none, the end was cut off or all was written anew.
+    /// Returns whether a line has this digest. If a recorded head is missing, the log was truncated or rewritten.
     #[must_use]
     pub fn holds(&self, head: &Digest) -> bool {
         self.digests.contains(head)
     }
 
-    /// What follows from the entries.
+    /// Returns the environment state derived from the entries.
     #[must_use]
     pub fn standing(&self) -> Standing {
         Standing::after(&self.entries)
@@ -219,7 +218,7 @@ impl Log {
     }
 }
 
-/// The format is looked at first: a newer one may have events that cannot be read here.
+/// Parses an entry. A format mismatch takes precedence, because a newer format may have unknown events.
 fn parse(line: &[u8]) -> Result<Entry, Problem> {
     #[derive(Deserialize)]
     struct Versioned {

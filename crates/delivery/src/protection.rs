@@ -1,4 +1,4 @@
-//! What a cluster itself knows of approvals, so that it follows no other document than an approved one, whoever declares it.
+//! Approval enforcement inside a cluster, so that it accepts only approved documents, regardless of who applies them.
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -8,35 +8,35 @@ use crate::approval::{Signed, enough};
 use crate::canonical::Digest;
 use crate::release::{Images, Policy, Release};
 
-/// To so many releases a cluster can go back without new approvals.
+/// The number of past releases that a cluster can roll back to without new approvals.
 const REMEMBERED: usize = 32;
 
-/// What a cluster is shown. Anybody may write one: only its signatures count.
+/// The evidence presented to a cluster. Any client can write one, so only its signatures are trusted.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Permit {
-    /// Which environment the cluster is.
+    /// The cluster's environment.
     pub environment: String,
-    /// The canonical text of the release that it is to run.
+    /// The canonical text of the release to run.
     pub release: String,
-    /// The approvals of that.
+    /// The release's approvals.
     pub approvals: Vec<Signed>,
     /// The approvals of [`maintenance`].
     pub maintenance: Vec<Signed>,
-    /// Where it would go back to. Only a cluster that is not protected yet believes it.
+    /// The rollback target. Only a cluster that is not yet protected trusts it.
     pub last_good: Option<Digest>,
 }
 
-/// What a protected cluster keeps.
+/// The state that a protected cluster stores.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Protection {
-    /// Whose it is.
+    /// The pipeline's name.
     pub pipeline: String,
-    /// Which environment it is.
+    /// The cluster's environment.
     pub environment: String,
-    /// That of the release that was accepted last.
+    /// The policy of the last accepted release.
     policy: Policy,
-    /// The releases that were accepted, and when; the last one first.
+    /// The accepted releases and their acceptance times, newest first.
     accepted: Vec<(Digest, Timestamp)>,
 }
 
@@ -47,25 +47,25 @@ pub struct Permitted {
     pub document: Value,
     /// Its images.
     pub images: Option<Images>,
-    /// What counts from now on; `None` where the release wants no approvals.
+    /// The new protection state; `None` if the release requires no approvals.
     pub protection: Option<Protection>,
 }
 
-/// What is approved, in the place of a release, to let people change an environment of this pipeline by hand for a time.
+/// Returns the digest that approvers sign, instead of a release's, to temporarily allow manual changes.
 #[must_use]
 pub fn maintenance(pipeline: &str) -> Digest {
     Digest::of(format!("maintenance of {pipeline}").as_bytes())
 }
 
 impl Permit {
-    /// Judges it by what was accepted before.
+    /// Evaluates the permit against the previous protection state.
     ///
     /// # Errors
-    /// Why it allows nothing, for people.
+    /// A message that explains why the permit is rejected.
     pub fn judge(&self, before: Option<&Protection>, now: Timestamp) -> Result<Permitted, String> {
         let (mut release, digest) = Release::read(&self.release).map_err(|why| why.to_string())?;
         let name = format!("{}-{}", release.pipeline, digest.short());
-        // What was approved for acceptance is not for production, whatever the permit calls the cluster.
+        // Use the stored environment, so that a permit cannot pass off acceptance approvals as production ones.
         let environment = before.map_or(&self.environment, |it| &it.environment).clone();
         let content = release.environments.remove(&environment);
         let content = content.ok_or_else(|| format!("{name} has no environment {environment}"))?;
@@ -80,7 +80,7 @@ impl Permit {
             let used = known.map(|place| before.accepted[place].1);
             let of = (&digest, environment.as_str(), release.author.as_deref());
             match (known, enough(of, &before.policy, &self.approvals, used, now)) {
-                // One that is gone back to does not bring its approvers back.
+                // Rolling back to a release does not restore its approvers.
                 (Some(0), _) | (Some(_), Err(_)) => return Ok(permitted(Some(before.clone()))),
                 (None, Err(missing)) => return Err(format!("approvals of {name}: {missing}")),
                 (_, Ok(_)) => accepted.clone_from(&before.accepted),
@@ -100,7 +100,7 @@ impl Permit {
 }
 
 impl Protection {
-    /// Whether the approvers let people change the cluster by hand now.
+    /// Returns whether the approvers currently allow manual changes to the cluster.
     #[must_use]
     pub fn is_in_maintenance(&self, permit: &Permit, now: Timestamp) -> bool {
         let of = (&maintenance(&self.pipeline), self.environment.as_str(), None);

@@ -1,4 +1,4 @@
-//! A release: what each environment of a pipeline is to be, as one text that is known by its digest.
+//! Releases: the desired state of every environment of a pipeline, as one text identified by its digest.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -10,13 +10,14 @@ use crate::canonical::{self, Digest};
 
 /// The format of releases that this version writes and reads.
 pub const FORMAT: u8 = 1;
-/// No release has more bytes.
+/// The maximum size of a release.
 pub const MOST_BYTES: usize = 4 * 1024 * 1024;
-/// Canonical JSON has no other numbers than those of JavaScript. Beyond 2^53 they have gaps, and two documents would have one
-/// digest.
+/// Canonical JSON uses JavaScript numbers, which lose precision beyond 2^53. Two different documents could then have
+/// the same digest.
 const LARGEST_NUMBER: f64 = 9_007_199_254_740_992.0;
 
-/// What was written at one moment for all environments, with the verdicts on its images. When that was is no part of it, so the same content is the same release.
+/// The documents of all environments at one moment, with the image policy verdicts. It has no timestamp, so the same
+/// content is the same release.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Release {
@@ -24,18 +25,18 @@ pub struct Release {
     pub format: u8,
     /// The name of the pipeline.
     pub pipeline: String,
-    /// Who wrote it: a name as in the approvers' file, such as an e-mail address. This person's approvals do not count.
+    /// The author's name in the approvers file, such as an email address. The author's approvals do not count.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub author: Option<String>,
-    /// By the names of the environments.
+    /// The content for each environment, by name.
     pub environments: BTreeMap<String, Content>,
     /// The text of the document with the checks.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub verification: Option<String>,
-    /// What runs in pods. `None` where the clusters run on one machine.
+    /// The container images. `None` if the clusters run on one machine.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub images: Option<Images>,
-    /// The document of the pipeline: a freeze that is lifted, or a rehearsal that is dropped, makes another release.
+    /// The pipeline document, so that lifting a freeze or dropping a rehearsal creates a new release.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub definition: Option<Value>,
 }
@@ -44,31 +45,31 @@ pub struct Release {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Images {
-    /// Vaultyard's own.
+    /// The Vaultyard image.
     pub vaultyard: String,
-    /// The servers'.
+    /// The server image.
     pub server: String,
 }
 
-/// What one environment is to be.
+/// The desired state of one environment.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Content {
     /// The document of its cluster, after the overlay was applied.
     pub document: Value,
-    /// Who must approve the release that comes after this one. `None` where nobody must.
+    /// The approval policy for the next release. `None` if no approvals are required.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub policy: Option<Policy>,
-    /// What the document's policy for images said when the release was made; none without a policy.
+    /// The image policy's verdicts at release creation; empty without a policy.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub verdicts: Vec<Verdict>,
 }
 
-/// What a policy said of one image, or of the servers' program.
+/// The image policy's verdict on one image or on the server binary.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Verdict {
-    /// The image with its digest, or the program with its version.
+    /// The image with its digest, or the binary with its version.
     pub of: String,
     /// Why it is refused; `None` where it has passed.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -92,45 +93,45 @@ impl fmt::Display for Verdict {
     }
 }
 
-/// Who must approve a release before an environment gets it.
+/// The approvals that a release needs for an environment.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Policy {
-    /// How many persons, at least one; 0 is judged as 1.
+    /// The number of approvers required; 0 is treated as 1.
     pub required: u8,
-    /// For how long an approval holds at most.
+    /// The maximum validity of an approval.
     pub valid_for_seconds: u64,
     /// The text of the file with their SSH keys; see [`crate::approvers`].
     pub approvers: String,
 }
 
-/// Why something is no release.
+/// An invalid release.
 #[derive(Debug, thiserror::Error)]
 pub enum ReleaseError {
     /// It is too long.
     #[error("the release has {bytes} bytes; at most {MOST_BYTES} are allowed")]
     TooLong {
-        /// So long.
+        /// The actual size.
         bytes: usize,
     },
     /// Another version of Vaultyard wrote it.
-    #[error("the release has format {found}, and this version of Vaultyard knows only {FORMAT}")]
+    #[error("the release has format {found}, but this version of Vaultyard supports only {FORMAT}")]
     Format {
         /// Its format.
         found: u64,
     },
-    /// It is something else, or a part is missing.
-    #[error("the text is no release")]
+    /// The text is malformed or incomplete.
+    #[error("the text is not a valid release")]
     NoRelease(#[source] serde_json::Error),
-    /// It holds what a release holds, written in another way than Vaultyard writes it.
-    #[error("the release was edited after it was made; make a new one instead")]
+    /// The text is not in canonical form.
+    #[error("the release was edited after it was created; create a new one instead")]
     Edited,
-    /// A number would come back as another one.
+    /// A number would lose precision.
     #[error(
         "the number {number} at {place} is too large for a release: beyond 2^53 it would be rounded"
     )]
     Number {
-        /// The path of fields that leads there.
+        /// The path of the field.
         place: String,
         /// As it was given.
         number: String,
@@ -138,7 +139,7 @@ pub enum ReleaseError {
 }
 
 impl Release {
-    /// Its canonical text, of which the digest is made.
+    /// Returns the canonical text, from which the digest is computed.
     ///
     /// # Errors
     /// When [`Release::read`] would not give back the same release.
@@ -155,7 +156,7 @@ impl Release {
         Ok(text)
     }
 
-    /// What it is known by.
+    /// Returns the digest that identifies the release.
     ///
     /// # Errors
     /// Those of [`Release::text`].
@@ -163,7 +164,7 @@ impl Release {
         Ok(Digest::of(self.text()?.as_bytes()))
     }
 
-    /// How people name it: the pipeline, and the first digits of the digest.
+    /// Returns the display name: the pipeline name and the short digest.
     ///
     /// # Errors
     /// Those of [`Release::text`].
@@ -174,7 +175,7 @@ impl Release {
     /// Reads what [`Release::text`] wrote, byte for byte.
     ///
     /// # Errors
-    /// When it is too long, of another format, no release at all, or was edited.
+    /// If the text is too long, of another format, malformed or edited.
     pub fn read(text: &str) -> Result<(Self, Digest), ReleaseError> {
         check_length(text)?;
         let release: Self = serde_json::from_str(text).map_err(|error| unreadable(text, error))?;
@@ -190,7 +191,7 @@ fn check_length(text: &str) -> Result<(), ReleaseError> {
     if bytes > MOST_BYTES { Err(ReleaseError::TooLong { bytes }) } else { Ok(()) }
 }
 
-/// A release of a later format may have fields that this version does not know. That it is later says more than their names.
+/// Converts a parse error. A later format may have unknown fields, so a format mismatch is reported in preference.
 fn unreadable(text: &str, error: serde_json::Error) -> ReleaseError {
     #[derive(Deserialize)]
     struct AnyFormat {
@@ -204,7 +205,7 @@ fn unreadable(text: &str, error: serde_json::Error) -> ReleaseError {
     }
 }
 
-/// The first number that canonical JSON does not keep, and the path to it.
+/// Returns the path and value of the first number that canonical JSON would round.
 fn rounded_number(value: &Value) -> Option<(String, String)> {
     let below = |step: String, value| {
         let (path, number) = rounded_number(value)?;

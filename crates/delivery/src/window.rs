@@ -1,4 +1,4 @@
-//! When an environment may change: in its windows, and never in a freeze. All times are UTC.
+//! Deployment windows and freezes. All times are UTC.
 
 use std::fmt;
 
@@ -10,9 +10,9 @@ use vaultyard_model::pipeline::{Environment, Freeze, Window};
 /// Why an environment may not change now.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub struct Closed {
-    /// What keeps it closed.
+    /// The reason.
     pub because: Because,
-    /// When it may change next, if ever.
+    /// The next time that changes are allowed, if any.
     pub opens: Option<Timestamp>,
 }
 
@@ -23,7 +23,7 @@ pub enum Because {
     Windows,
     /// There is a freeze.
     Freeze {
-        /// Why.
+        /// The reason for the freeze.
         reason: String,
     },
 }
@@ -35,16 +35,16 @@ impl fmt::Display for Closed {
             Because::Freeze { reason } => write!(formatter, "a freeze is in force ({reason})")?,
         }
         match self.opens {
-            Some(opens) => write!(formatter, "; it may change from {opens} on"),
-            None => formatter.write_str("; it never opens, so look at its windows"),
+            Some(opens) => write!(formatter, "; changes are allowed from {opens}"),
+            None => formatter.write_str("; no window ever opens, so check its windows"),
         }
     }
 }
 
-/// Whether the environment may change now. Windows and freezes begin at their first moment and are over at their last.
+/// Checks whether the environment may change at `now`. Windows and freezes include their start and exclude their end.
 ///
 /// # Errors
-/// [`Closed`] with the reason, and when it opens next. A freeze counts for more than a window.
+/// [`Closed`] with the reason and the next opening. A freeze takes precedence over a window.
 pub fn may_change(environment: &Environment, now: Timestamp) -> Result<(), Closed> {
     let opens = next_open(environment, now);
     if opens == Some(now) {
@@ -57,8 +57,8 @@ pub fn may_change(environment: &Environment, now: Timestamp) -> Result<(), Close
     Err(Closed { because, opens })
 }
 
-/// The first moment from this one on at which it may change. Each turn but the last leaves a freeze behind for good, or finds the
-/// beginning of a window within one, so there are at most two turns for each freeze, and one more.
+/// Returns the first time at or after `from` at which changes are allowed. Each iteration but the last skips a freeze
+/// or finds a window start, so there are at most two iterations per freeze, plus one.
 fn next_open(environment: &Environment, from: Timestamp) -> Option<Timestamp> {
     let mut moment = from;
     loop {
@@ -84,7 +84,7 @@ fn is_in_window(environment: &Environment, moment: Timestamp) -> bool {
     environment.windows.iter().any(|window| {
         days.iter().flatten().filter(|day| window.days.contains(&day.weekday())).any(|day| {
             let last_day = if window.until > window.from { Ok(*day) } else { day.tomorrow() };
-            // Where there is no next day, the window is open to the end of all time.
+            // If there is no representable next day, the window never closes.
             let end = last_day.ok().and_then(|day| at(day, window.until));
             at(*day, window.from).is_some_and(|begin| begin <= moment)
                 && end.is_none_or(|end| moment < end)
@@ -92,7 +92,7 @@ fn is_in_window(environment: &Environment, moment: Timestamp) -> bool {
     })
 }
 
-/// The first beginning after this moment, at most a week away.
+/// Returns the window's first start after this moment, at most a week away.
 fn next_begin(window: &Window, moment: Timestamp) -> Option<Timestamp> {
     let today = Offset::UTC.to_datetime(moment).date();
     std::iter::successors(Some(today), |day| day.tomorrow().ok())

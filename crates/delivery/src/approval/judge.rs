@@ -1,4 +1,4 @@
-//! Whether the approvals of a release are enough for an environment.
+//! Evaluates whether a release has enough approvals for an environment.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -13,13 +13,13 @@ use crate::approvers::{Approver, Approvers};
 use crate::canonical::Digest;
 use crate::release::Policy;
 
-/// The clocks of two machines may differ by so much.
+/// The tolerated clock skew between machines.
 const CLOCK_DIFFERENCE: SignedDuration = SignedDuration::from_mins(5);
 
-/// Judges the approvals of a release for an environment: N persons out of those in the policy's file, none of them the author.
+/// Evaluates a release's approvals for an environment: the policy requires N distinct approvers, excluding the author.
 ///
-/// The order of the approvals changes nothing. Of several by one person, the one that holds longest counts. With no author
-/// given, nobody is left out.
+/// The order of the approvals does not matter. If one person gave several, the one that expires last counts. Without
+/// an author, no approver is excluded.
 #[must_use]
 pub fn judge(
     release: &Digest,
@@ -50,7 +50,7 @@ pub fn judge(
             Err(refusal) => refused.push(refusal),
         }
     }
-    // The sort is stable, so what is equal here stays in the order of the texts.
+    // The sort is stable, so ties stay ordered by their text.
     valid.sort_by_key(|(person, it)| (*person, Reverse(it.until)));
     let (mut accepted, mut persons) = (Vec::new(), BTreeSet::new());
     for (person, approval) in valid {
@@ -67,11 +67,11 @@ pub fn judge(
     Judgement { accepted, refused, missing: required.saturating_sub(count), obstacle }
 }
 
-/// The same as an answer: who has approved, or what is missing, for people. Approvals up to `used` have let the release in before,
-/// and do not bring it back after another one.
+/// Like [`judge()`], but returns the accepted approvals or a message about what is missing. Approvals created up to
+/// `used` already admitted the release once, and cannot restore it after another release.
 ///
 /// # Errors
-/// They are not enough.
+/// The approvals are insufficient.
 pub fn enough(
     (release, environment, author): (&Digest, &str, Option<&str>),
     policy: &Policy,
@@ -79,7 +79,7 @@ pub fn enough(
     used: Option<Timestamp>,
     now: Timestamp,
 ) -> Result<Vec<Accepted>, String> {
-    // What cannot be read is refused with its reason.
+    // Keep unreadable approvals, so that they are refused with a reason.
     let is_used =
         |it: &Signed| Statement::read(&it.statement).is_ok_and(|it| Some(it.made) <= used);
     let fresh: Vec<_> = approvals.iter().filter(|it| !is_used(it)).cloned().collect();
@@ -92,7 +92,7 @@ pub fn enough(
     }
     let mut missing = format!("{} of {} missing", judged.missing, policy.required.max(1));
     for Refused { who, why } in judged.refused {
-        missing += &format!("; that of {who} does not count: {why}");
+        missing += &format!("; the approval by {who} does not count: {why}");
     }
     Err(missing)
 }
@@ -107,7 +107,7 @@ pub fn unattainable(policy: &Policy, now: Timestamp) -> Option<Obstacle> {
     too_few(approvers.lines().filter(|line| line.has_begun(now)), policy.required.max(1), now)
 }
 
-/// Returns an obstacle if these lines name fewer than `required` persons who can approve.
+/// Returns an obstacle if these lines name fewer than `required` eligible approvers.
 fn too_few<'a>(
     lines: impl Iterator<Item = &'a Approver>,
     required: u8,
@@ -120,19 +120,19 @@ fn too_few<'a>(
     (persons < usize::from(required)).then_some(Obstacle::TooFewPersons { required, persons })
 }
 
-/// What every approval is held against.
+/// The context in which each approval is evaluated.
 struct Case<'a> {
     release: &'a Digest,
     environment: &'a str,
     policy: &'a Policy,
     approvers: &'a Approvers,
-    /// The persons whose keys may sign for the author.
+    /// The approvers whose keys may sign as the author.
     authors: BTreeSet<usize>,
     now: Timestamp,
 }
 
 impl Case<'_> {
-    /// The person, and what their approval says.
+    /// Validates an approval and returns it with its signer's number.
     fn examine(&self, approval: &Signed) -> Result<(usize, Accepted), Refused> {
         let Some(signature) = approval.read_signature() else {
             return Err(Refused { who: "unknown".to_owned(), why: Refusal::Signature });
@@ -144,7 +144,7 @@ impl Case<'_> {
 
         let statement =
             Statement::read(&approval.statement).map_err(|error| refuse(error.into()))?;
-        // Only keys of the file are computed with: a stranger's could be made to take long.
+        // Verify only with listed keys: an unknown key could be crafted to make verification slow.
         let person = self.approvers.lines_of(key).next().map(|line| line.person);
         let person = person.ok_or_else(|| refuse(Refusal::UnknownKey))?;
         approval.verify(&signature).map_err(|broken| {
@@ -157,7 +157,7 @@ impl Case<'_> {
         if self.authors.contains(&person) {
             return Err(refuse(Refusal::Author));
         }
-        // A key may stand in several lines, and one that allows it is enough. Else the first says why not.
+        // A key may appear on several lines, and one that allows it is enough. Otherwise report the first error.
         let answers = self.approvers.lines_of(key).map(|line| self.check_line(line, &statement));
         let answer =
             answers.reduce(|first, next| if next.is_ok() { first.or(next) } else { first });
@@ -165,7 +165,7 @@ impl Case<'_> {
         Ok((person, Accepted { principal, fingerprint, reason: statement.reason, until }))
     }
 
-    /// Whether the statement is for this release and environment.
+    /// Checks that the statement is for this release and environment, and is not dated in the future.
     fn check_scope(&self, statement: &Statement) -> Result<(), Refusal> {
         if statement.release != *self.release {
             return Err(Refusal::OtherRelease { release: statement.release.clone() });
@@ -180,7 +180,7 @@ impl Case<'_> {
         Ok(())
     }
 
-    /// The signer's name and the end of the approval, if this line allows it.
+    /// Returns the signer's name and the approval's expiry, if this line allows the approval.
     fn check_line(
         &self,
         approver: &Approver,
@@ -195,8 +195,8 @@ impl Case<'_> {
         if !approver.is_for(NAMESPACE) {
             return Err(Refusal::KeyNotForApprovals { line });
         }
-        // When it was made is only the signer's word. So the key must be valid now as well: whoever finds an old one could write
-        // any date.
+        // The signer chooses the creation time, so a leaked expired key could backdate an approval. Require the key to
+        // be valid at the current time too.
         let moments = [statement.made, self.now];
         if !moments.iter().all(|at| approver.has_begun(*at) && approver.has_not_ended(*at)) {
             return Err(Refusal::KeyNotValid { line });
@@ -212,11 +212,11 @@ impl Case<'_> {
         Ok((name.clone(), until))
     }
 
-    /// The approval holds for as long as its statement says, and never longer than the policy allows.
+    /// Returns the approval's expiry: the earlier of the statement's and the policy's limit.
     fn end_of(&self, statement: &Statement) -> Timestamp {
         let seconds = i64::try_from(self.policy.valid_for_seconds).unwrap_or(i64::MAX);
         let by_policy = statement.made.checked_add(SignedDuration::from_secs(seconds));
-        // A time that cannot be written is later than any other.
+        // An overflow means later than any other time.
         statement.until.min(by_policy.unwrap_or(Timestamp::MAX))
     }
 }

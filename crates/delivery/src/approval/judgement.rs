@@ -1,4 +1,4 @@
-//! What approvals are worth: which of them count, why others do not, and what is missing.
+//! The result of evaluating approvals: which count, why the others do not, and how many are missing.
 
 use jiff::Timestamp;
 
@@ -7,36 +7,36 @@ use super::statement::StatementError;
 use crate::approvers::ApproversError;
 use crate::canonical::Digest;
 
-/// What all approvals together are worth.
+/// The result of evaluating a release's approvals.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Judgement {
-    /// Those that count: one for each person, by their names.
+    /// The approvals that count: one per person, sorted by name.
     pub accepted: Vec<Accepted>,
-    /// Those that do not count.
+    /// The approvals that do not count.
     pub refused: Vec<Refused>,
-    /// How many persons must still approve.
+    /// The number of approvals still required.
     pub missing: u8,
-    /// Why no approval could ever be enough, if that is so. Somebody must change the policy then.
+    /// Why the policy can never be satisfied, if so. The policy must then be changed.
     pub obstacle: Option<Obstacle>,
 }
 
 /// An approval that counts.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Accepted {
-    /// The person's name, as in the approvers' file.
+    /// The approver's name in the approvers file.
     pub principal: String,
     /// The SHA-256 fingerprint of their key, as ssh-keygen shows it.
     pub fingerprint: String,
     /// Why they approved.
     pub reason: String,
-    /// The moment at which it no longer counts: the earliest that the statement, the policy and the key allow.
+    /// The expiry: the earliest limit of the statement, the policy and the key.
     pub until: Timestamp,
 }
 
 /// An approval that does not count.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Refused {
-    /// To whom the key that it names belongs; its fingerprint, if it is nobody's. That this person has made it is not proven.
+    /// The owner of the claimed key, or its fingerprint if it is not listed. The signer's identity is not verified.
     pub who: String,
     /// Why it does not count.
     pub why: Refusal,
@@ -45,102 +45,102 @@ pub struct Refused {
 /// Why an approval does not count.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Refusal {
-    /// The statement cannot be read, or is not as it was written.
+    /// The statement is invalid or was edited.
     #[error(transparent)]
     Statement(#[from] StatementError),
-    /// The signature is no signature, or one of something else.
-    #[error("the signature is wrong: it was not made of this statement with this key")]
+    /// The signature is malformed or does not match.
+    #[error("the signature is not valid for this statement and key")]
     Signature,
     /// The signature was made for another purpose.
     #[error(
         "it was signed for the namespace {found:?}; sign with ssh-keygen -Y sign -n {NAMESPACE}"
     )]
     SignedForNamespace {
-        /// For which.
+        /// The signature's namespace.
         found: String,
     },
-    /// Nobody in the file has this key.
-    #[error("it is signed with a key that is not in the approvers' file")]
+    /// The key is not listed.
+    #[error("it is signed with a key that is not in the approvers file")]
     UnknownKey,
     /// It approves another release.
     #[error("it is for another release, {release}")]
     OtherRelease {
-        /// For which.
+        /// The approved release.
         release: Digest,
     },
     /// It approves the release for another environment.
     #[error("it is for another environment, {environment}")]
     OtherEnvironment {
-        /// For which.
+        /// The approved environment.
         environment: String,
     },
-    /// It does not hold any longer.
+    /// The approval has expired.
     #[error("it expired at {at}")]
     Expired {
-        /// When.
+        /// The expiry time.
         at: Timestamp,
     },
-    /// No clock is so wrong.
+    /// The creation time is further ahead than clock skew can explain.
     #[error(
-        "it was made in the future, at {made}; set the clock of the machine where it was signed"
+        "it is dated in the future, at {made}; correct the clock of the machine that signed it"
     )]
     Future {
-        /// When.
+        /// The creation time.
         made: Timestamp,
     },
     /// The key was not valid when it signed, or is not valid now.
-    #[error("its key is not valid at this time (line {line} of the approvers' file)")]
+    #[error("its key is not valid at this time (line {line} of the approvers file)")]
     KeyNotValid {
         /// The line of the key.
         line: usize,
     },
-    /// The key is for other things.
+    /// The key is restricted to other namespaces.
     #[error(
-        "its key may not sign for the namespace {NAMESPACE} (line {line} of the approvers' file)"
+        "its key may not sign for the namespace {NAMESPACE} (line {line} of the approvers file)"
     )]
     KeyNotForApprovals {
         /// The line of the key.
         line: usize,
     },
     /// The statement names a person to whom the key does not belong.
-    #[error("its key is not the one of {principal} (line {line} of the approvers' file)")]
+    #[error("its key does not belong to {principal} (line {line} of the approvers file)")]
     OtherPrincipal {
-        /// Who is named.
+        /// The claimed principal.
         principal: String,
         /// The line of the key.
         line: usize,
     },
-    /// The key is of everybody who matches a pattern.
+    /// The key's line has only wildcard principals.
     #[error(
-        "line {line} of the approvers' file names nobody in full, so its key could be anybody's"
+        "line {line} of the approvers file has only name patterns, so its key identifies no approver"
     )]
     NobodyNamed {
         /// The line of the key.
         line: usize,
     },
-    /// Nobody approves what is their own.
+    /// Self-approval is not allowed.
     #[error("the author of a release cannot approve it")]
     Author,
-    /// The person has approved with another key, or for another time.
-    #[error("the same person has approved already")]
+    /// The person has another approval, with a different key or validity period.
+    #[error("the same person has already approved")]
     SamePerson,
 }
 
-/// Why no approval could ever be enough.
+/// Why a policy can never be satisfied.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Obstacle {
-    /// Nobody can be told from anybody.
+    /// The approvers file is invalid.
     #[error(transparent)]
     Approvers(#[from] ApproversError),
-    /// The policy asks for more persons than there are.
+    /// The policy requires more approvers than exist.
     #[error(
-        "the policy asks for approvals by {required}, and the approvers' file has only {persons} who \
-         can give one; the author does not count"
+        "the policy requires more approvals ({required}) than the approvers file has eligible \
+ approvers ({persons}); the author does not count"
     )]
     TooFewPersons {
-        /// So many must.
+        /// The number of approvals required.
         required: u8,
-        /// So many can: persons with a name and a key that is not out of date and may sign approvals, but for the author.
+        /// The number of named approvers, excluding the author, with an unexpired key that may sign approvals.
         persons: usize,
     },
 }

@@ -1,4 +1,4 @@
-//! Statements with their SSH signatures, as `ssh-keygen -Y sign` makes them.
+//! Statements with SSH signatures, in the format of `ssh-keygen -Y sign`.
 
 use serde::{Deserialize, Serialize};
 use ssh_key::private::KeypairData;
@@ -6,41 +6,41 @@ use ssh_key::{HashAlg, LineEnding, PrivateKey, PublicKey, SshSig};
 
 use super::statement::{Statement, StatementError};
 
-/// What such signatures are for. One that was made for anything else, such as a commit, approves nothing.
+/// The signature namespace. A signature for any other purpose, such as a commit, approves nothing.
 pub const NAMESPACE: &str = "vaultyard-approval";
-/// No signature has more bytes; one by the longest RSA key that is supported has a quarter.
+/// The maximum signature size: four times that of the largest supported RSA key.
 const MOST_BYTES: usize = 16 * 1024;
 
-/// A statement and its signature, both as texts, since what was signed are bytes.
+/// A statement and its signature, both stored as text because the signature covers the exact bytes.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Signed {
-    /// What [`Statement::text`] gave.
+    /// The output of [`Statement::text`].
     pub statement: String,
-    /// What `ssh-keygen -Y sign -n vaultyard-approval -f KEY` writes for it, or [`sign`].
+    /// The output of `ssh-keygen -Y sign -n vaultyard-approval -f KEY` or of [`sign`].
     pub signature: String,
 }
 
-/// Why something was not signed.
+/// An error from signing a statement.
 #[derive(Debug, thiserror::Error)]
 pub enum SignError {
-    /// What is to be signed would be refused.
-    #[error("nothing was signed, since the statement would be refused")]
+    /// The statement is invalid.
+    #[error("cannot sign an invalid statement")]
     Statement(#[from] StatementError),
     /// The key is locked.
     #[error("the SSH key is encrypted; decrypt it with its passphrase first")]
     Encrypted,
     /// The key is in a device that OpenSSH talks to.
     #[error(
-        "a hardware key signs by ssh-keygen only: ssh-keygen -Y sign -n {NAMESPACE} -f KEY STATEMENT"
+        "cannot sign with a hardware key directly; run ssh-keygen -Y sign -n {NAMESPACE} -f KEY STATEMENT"
     )]
     Hardware,
     /// The library cannot sign with this key.
-    #[error("the SSH key does not sign")]
+    #[error("cannot sign with the SSH key")]
     Key(#[source] ssh_key::Error),
 }
 
-/// Why a signature does not hold.
+/// Why a signature failed verification.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Broken {
     OtherNamespace(String),
@@ -50,7 +50,7 @@ pub(super) enum Broken {
 /// Signs a statement.
 ///
 /// # Errors
-/// When the statement would be refused, or the key is encrypted, in a device, or of a type that is not supported.
+/// If the statement is invalid, or the key is encrypted, hardware-backed or of an unsupported type.
 pub fn sign(statement: &Statement, key: &PrivateKey) -> Result<Signed, SignError> {
     let statement = statement.text()?;
     match key.key_data() {
@@ -68,8 +68,8 @@ pub fn sign(statement: &Statement, key: &PrivateKey) -> Result<Signed, SignError
 }
 
 impl Signed {
-    /// The signature with the key that it names. `None` unless it is written as ssh-keygen writes it, so that one signature
-    /// has one text; only the line break at its end may be missing.
+    /// Parses the signature. Returns `None` unless it is formatted exactly as ssh-keygen does, so that each signature
+    /// has one representation. Only the trailing newline is optional.
     pub(super) fn read_signature(&self) -> Option<SshSig> {
         if self.signature.len() > MOST_BYTES {
             return None;
@@ -80,7 +80,7 @@ impl Signed {
         is_same.then_some(signature)
     }
 
-    /// Whether the key that the signature names has signed the statement, for this purpose.
+    /// Verifies that the signature's embedded key signed the statement in the approval namespace.
     ///
     /// As in `ssh-keygen -Y verify`, a hardware key need not have been touched.
     pub(super) fn verify(&self, signature: &SshSig) -> Result<(), Broken> {

@@ -1,4 +1,4 @@
-//! What a person signs.
+//! The statement that an approver signs.
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -7,84 +7,84 @@ use crate::canonical::{self, Digest};
 
 /// The format of statements that this version writes and reads.
 pub const FORMAT: u8 = 1;
-/// No statement has more bytes.
+/// The maximum size of a statement.
 const MOST_BYTES: usize = 16 * 1024;
 const MOST_CHARACTERS_OF_REASON: usize = 500;
 
-/// That an environment may get a release, in the words of the person who says so.
+/// An approver's statement that a release may be deployed to an environment.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Statement {
     /// Always [`FORMAT`].
     pub format: u8,
-    /// Which release.
+    /// The approved release.
     pub release: Digest,
-    /// Which environment.
+    /// The approved environment.
     pub environment: String,
-    /// Who says it: a name as in the approvers' file. Without one, it is the one to whom the key belongs there.
+    /// The approver's name in the approvers file. Defaults to the owner of the signing key.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub principal: Option<String>,
-    /// Why: one line of 1 to 500 characters.
+    /// The reason: one line of 1 to 500 characters.
     pub reason: String,
-    /// When it was made.
+    /// The creation time.
     pub made: Timestamp,
-    /// Until when it holds, unless the policy or the key ends it before.
+    /// The expiry. The policy or the key's validity can shorten it.
     pub until: Timestamp,
 }
 
-/// Why something is no statement.
+/// An invalid statement.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum StatementError {
     /// It is too long.
     #[error("the statement has {bytes} bytes; at most {MOST_BYTES} are allowed")]
     TooLong {
-        /// So long.
+        /// The actual size.
         bytes: usize,
     },
     /// Another version of Vaultyard wrote it.
-    #[error("the statement has format {found}, and this version of Vaultyard knows only {FORMAT}")]
+    #[error("the statement has format {found}, but this version of Vaultyard supports only {FORMAT}")]
     Format {
         /// Its format.
         found: u64,
     },
-    /// It is something else, or a part is missing.
-    #[error("the text is no statement of an approval: {why}")]
+    /// The text is malformed or incomplete.
+    #[error("invalid approval statement: {why}")]
     NoStatement {
-        /// What is wrong, and where.
+        /// The parser's message.
         why: String,
     },
-    /// It holds what a statement holds, written in another way than Vaultyard writes it.
-    #[error("the statement was edited after it was made")]
+    /// The text is not in canonical form.
+    #[error("the statement was edited after it was created")]
     Edited,
     /// There is no reason.
-    #[error("the reason is empty; say why the release may go on")]
+    #[error("the reason is empty; state why the release is approved")]
     NoReason,
     /// The reason is too long.
     #[error(
         "the reason has {characters} characters; at most {MOST_CHARACTERS_OF_REASON} are allowed"
     )]
     LongReason {
-        /// So long.
+        /// The actual length.
         characters: usize,
     },
-    /// A text could look like something else where it is shown.
+    /// A field could be displayed misleadingly.
     #[error("the {field} must be one line, without control characters")]
     NotOneLine {
-        /// Which text.
+        /// The field name.
         field: &'static str,
     },
-    /// It never holds.
-    #[error("the approval ends at {until}, which is not after {made}, when it was made")]
+    /// The approval is never valid.
+    #[error("the approval's expiry ({until}) must be after its creation ({made})")]
     Times {
-        /// When it was made.
+        /// The creation time.
         made: Timestamp,
-        /// When it ends.
+        /// The expiry.
         until: Timestamp,
     },
 }
 
 impl Statement {
-    /// Its canonical text, which is signed as it is, with no line break at its end.
+    /// Returns the canonical text to sign, without a trailing newline.
     ///
     /// # Errors
     /// When [`Statement::read`] would refuse it.
@@ -98,7 +98,7 @@ impl Statement {
     /// Reads what [`Statement::text`] wrote, byte for byte.
     ///
     /// # Errors
-    /// When it is too long, of another format, no statement at all, or was edited.
+    /// If the text is too long, of another format, malformed or edited.
     pub fn read(text: &str) -> Result<Self, StatementError> {
         check_length(text)?;
         let statement: Self =
@@ -134,7 +134,7 @@ impl Statement {
     }
 }
 
-/// Besides line breaks, what moves the cursor or turns the direction of writing could show a reader another text.
+/// Rejects line breaks, and control and bidirectional characters that could disguise the text.
 fn is_one_line(text: &str) -> bool {
     let misleads =
         |c: char| c.is_control() || matches!(c, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
@@ -150,7 +150,7 @@ fn no_statement(error: &serde_json::Error) -> StatementError {
     StatementError::NoStatement { why: error.to_string() }
 }
 
-/// A statement of a later format may have fields that this version does not know. That it is later says more than their names.
+/// Converts a parse error. A later format may have unknown fields, so a format mismatch is reported in preference.
 fn unreadable(text: &str, error: &serde_json::Error) -> StatementError {
     #[derive(Deserialize)]
     struct AnyFormat {

@@ -1,11 +1,11 @@
-//! What can be wrong in an approvers' file.
+//! Errors in an approvers file.
 
 use std::fmt;
 
-/// The names of one key have no more bytes, so that comparing them stays cheap.
+/// The maximum size of a line's principals, which keeps matching cheap.
 pub(super) const MOST_BYTES_OF_NAMES: usize = 1024;
 
-/// What is wrong with one line.
+/// An error and its line number.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Fault {
     /// Its number, from 1.
@@ -20,35 +20,35 @@ impl fmt::Display for Fault {
     }
 }
 
-/// What is wrong with a line.
+/// An error in a line.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum LineFault {
-    /// It could play tricks on a terminal.
-    #[error("it holds a control character")]
+    /// Control characters could manipulate a terminal.
+    #[error("it contains a control character")]
     ControlCharacter,
-    /// A text in quotes has no end.
-    #[error("a quote is open at its end")]
+    /// A quoted string is not closed.
+    #[error("unterminated quote")]
     OpenQuote,
-    /// Nobody is named.
+    /// The line has no principal.
     #[error(
-        "it names nobody; it begins with the names of the key's owner, such as ann@example.com"
+        "no principal; start the line with the names of the key's owner, such as ann@example.com"
     )]
     NoPrincipal,
     /// There are too many names.
-    #[error("its names have more than {MOST_BYTES_OF_NAMES} bytes")]
+    #[error("its names exceed {MOST_BYTES_OF_NAMES} bytes")]
     LongPrincipals,
     /// Nothing follows the names or the options.
     #[error(
-        "it has no key; after the names comes a key as in a .pub file, such as ssh-ed25519 AAAA..."
+        "no key; follow the names with a public key as in a .pub file, such as ssh-ed25519 AAAA..."
     )]
     NoKey,
-    /// The base64 after the type is damaged, or of another type.
-    #[error("its key is damaged: {why}")]
+    /// The key data is corrupt or does not match the key type.
+    #[error("invalid key: {why}")]
     DamagedKey {
-        /// What the library for SSH keys says.
+        /// The SSH library's error message.
         why: String,
     },
-    /// Nobody could verify what this key signs.
+    /// Signatures of this key type cannot be verified.
     #[error(
         "keys of the type {kind} are not supported; use ssh-ed25519, ecdsa-sha2-nistp256, \
          ecdsa-sha2-nistp384, ssh-rsa, or a hardware key"
@@ -60,7 +60,7 @@ pub enum LineFault {
     /// It is too weak, or too slow.
     #[error("its RSA key has {bits} bits; 2048 to 8192 are supported")]
     RsaSize {
-        /// So many.
+        /// The key size.
         bits: u32,
     },
     /// `cert-authority`: keys that the file does not name could approve.
@@ -68,13 +68,13 @@ pub enum LineFault {
         "certificate authorities (cert-authority) are not supported; name the key of each approver"
     )]
     Authority,
-    /// A comma too many.
-    #[error("a comma among its options has nothing before or after it")]
+    /// A stray comma.
+    #[error("stray comma in the options")]
     NoOption,
     /// No such option is known. Most often it is a name that follows a comma and a space.
     #[error(
-        "the option {name:?} is unknown; there are namespaces, valid-after and valid-before, \
-         and no space between names"
+        "unknown option {name:?}; the options are namespaces, valid-after and valid-before, \
+ and names must not be separated by spaces"
     )]
     UnknownOption {
         /// As it was written.
@@ -92,8 +92,8 @@ pub enum LineFault {
         /// Its name.
         name: &'static str,
     },
-    /// The value is no point in time.
-    #[error("{value:?} is no time; write YYYYMMDD, YYYYMMDDHHMM or YYYYMMDDHHMMSS, and Z for UTC")]
+    /// The value is not a valid time.
+    #[error("invalid time {value:?}; use YYYYMMDD, YYYYMMDDHHMM or YYYYMMDDHHMMSS, with Z for UTC")]
     Time {
         /// As it was written.
         value: String,

@@ -1,4 +1,4 @@
-//! One line of an approvers' file: ssh-keygen(1), section ALLOWED SIGNERS.
+//! Parses one line of an approvers file; see ssh-keygen(1), section ALLOWED SIGNERS.
 
 use jiff::Timestamp;
 use jiff::civil::DateTime;
@@ -12,7 +12,7 @@ use super::patterns::Patterns;
 /// Shorter RSA keys are too weak (NIST SP 800-57); longer ones would make every signature slow to verify.
 const BITS_OF_RSA: std::ops::RangeInclusive<u32> = 2048..=8192;
 
-/// A key, whose it is, and when and for what it is good.
+/// A key with its principals, validity period and namespaces.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Line {
     pub(super) principals: String,
@@ -25,7 +25,7 @@ pub(super) struct Line {
 /// Reads a line that is neither empty nor a comment.
 ///
 /// # Errors
-/// All faults of the line.
+/// All errors in the line.
 pub(super) fn read(line: &str) -> Result<Line, Vec<LineFault>> {
     if line.contains(|c: char| c.is_control() && c != '\t') {
         return Err(vec![LineFault::ControlCharacter]);
@@ -52,7 +52,7 @@ pub(super) fn read(line: &str) -> Result<Line, Vec<LineFault>> {
     }
 }
 
-/// The first word, and what follows it. A part in quotes may hold spaces, and ends the word.
+/// Splits off the first word. A quoted part may contain spaces, and ends the word.
 fn split_principals(line: &str) -> Option<(String, &str)> {
     let end = line.find([' ', '\t', '"']).unwrap_or(line.len());
     let (word, rest) = line.split_at(end);
@@ -66,12 +66,12 @@ fn split_principals(line: &str) -> Option<(String, &str)> {
     Some((word, rest.trim_start_matches([' ', '\t'])))
 }
 
-/// No option begins like the type of a key.
+/// Returns whether the text starts with a key type. No option name has these prefixes.
 fn begins_with_key(text: &str) -> bool {
     ["ssh-", "ecdsa-", "sk-"].iter().any(|beginning| text.starts_with(beginning))
 }
 
-/// Splits at the first separator that stands outside quotes, and leaves it out. `None` when a quote stays open.
+/// Splits at the first unquoted separator, dropping it. Returns `None` if a quote is unterminated.
 fn split_outside_quotes<'a>(text: &'a str, separators: &[char]) -> Option<(&'a str, &'a str)> {
     let (mut is_quoted, mut is_escaped) = (false, false);
     for (at, letter) in text.char_indices() {
@@ -138,7 +138,7 @@ fn set<T>(
     read: impl FnOnce(&str) -> Result<T, LineFault>,
 ) -> Result<(), LineFault> {
     let quoted = value.strip_prefix('"').and_then(|it| it.strip_suffix('"'));
-    // Within the quotes, another one stands after a backslash.
+    // Inner quotes must be escaped with a backslash.
     let is_one_text = |it: &&str| !it.replace("\\\"", "").contains('"');
     let quoted = quoted.filter(is_one_text).ok_or(LineFault::NoValue { name })?;
     let value = quoted.replace("\\\"", "\"");
@@ -148,8 +148,8 @@ fn set<T>(
     }
 }
 
-/// A time as OpenSSH writes it. One without Z is a local time there; here it counts as UTC, so that it is the same moment on
-/// every machine.
+/// Parses an OpenSSH timestamp. OpenSSH treats one without Z as local time; here it is UTC, so that it means the same
+/// on every machine.
 fn read_time(value: &str) -> Result<Timestamp, LineFault> {
     let fault = || LineFault::Time { value: value.to_owned() };
     let upper = value.to_ascii_uppercase();
@@ -165,7 +165,7 @@ fn read_time(value: &str) -> Result<Timestamp, LineFault> {
         .map_err(|_| fault())
 }
 
-/// The type and the base64. What follows them is a comment.
+/// Parses the key type and base64 data. The rest of the line is a comment.
 fn read_key(text: &str) -> Result<KeyData, LineFault> {
     let mut words = text.split([' ', '\t']).filter(|word| !word.is_empty());
     let (Some(kind), Some(base64)) = (words.next(), words.next()) else {

@@ -1,4 +1,4 @@
-//! Lists of patterns as OpenSSH has them: ssh_config(5), section PATTERNS.
+//! OpenSSH pattern lists; see ssh_config(5), section PATTERNS.
 
 /// A text matches when one of the patterns does, and none of those that begin with `!`.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -8,7 +8,7 @@ pub(super) struct Patterns {
 }
 
 impl Patterns {
-    /// Reads them, separated by commas. Empty ones match nothing and are left out.
+    /// Parses a comma-separated list. Empty patterns match nothing and are dropped.
     pub(super) fn new(list: &str) -> Self {
         let given = || list.split(',').filter(|it| !it.is_empty());
         Self {
@@ -17,13 +17,13 @@ impl Patterns {
         }
     }
 
-    /// Whether they match this text, in which capitals are other letters.
+    /// Returns whether the list matches the text, case-sensitively.
     pub(super) fn match_text(&self, text: &str) -> bool {
         let any = |patterns: &[String]| patterns.iter().any(|it| matches(it, text));
         any(&self.wanted) && !any(&self.excluded)
     }
 
-    /// Those that are the one text they match.
+    /// Returns the literal patterns that are not excluded.
     pub(super) fn texts(&self) -> impl Iterator<Item = &str> {
         let texts = self.wanted.iter().filter(|it| !it.contains(['*', '?']));
         texts.map(String::as_str).filter(|it| self.match_text(it))
@@ -32,8 +32,8 @@ impl Patterns {
 
 /// Whether the whole of `text` matches: `?` is one character, `*` any number of them.
 ///
-/// After a mismatch only the last `*` takes one character more, since an earlier one could gain nothing by it. So the time
-/// grows with the product of both lengths, and not with a power of the number of stars.
+/// On a mismatch only the last `*` consumes another character, because backtracking to an earlier one cannot help. The
+/// running time is therefore the product of both lengths, not exponential in the number of stars.
 fn matches(pattern: &str, text: &str) -> bool {
     let (mut pattern, mut text) = (pattern.chars(), text.chars());
     let mut last_star = None;

@@ -20,7 +20,7 @@ fn only(text: &str) -> Approver {
 #[track_caller]
 fn check_fault(line: &str, expected: &str) {
     let error = Approvers::read(&format!("# Approvers\n{line}\n")).unwrap_err();
-    assert_eq!(error.to_string(), format!("the approvers' file is wrong in line 2: {expected}"));
+    assert_eq!(error.to_string(), format!("the approvers file is invalid at line 2: {expected}"));
 }
 
 #[test]
@@ -79,8 +79,8 @@ fn each_fault_says_what_is_wrong() {
     let unquoted = "the option valid-after needs a value in quotes: valid-after=\"...\"";
     check_fault(&format!("ann valid-after=20260101Z {ANN}"), unquoted);
     check_fault(&format!("ann valid-after {ANN}"), unquoted);
-    let unknown = "the option \"no-pty\" is unknown; there are namespaces, valid-after and \
-         valid-before, and no space between names";
+    let unknown = "unknown option \"no-pty\"; the options are namespaces, valid-after and \
+               valid-before, and names must not be separated by spaces";
     check_fault(&format!("ann no-pty {ANN}"), unknown);
     check_fault(
         &format!("*@example.com cert-authority {ANN}"),
@@ -90,7 +90,7 @@ fn each_fault_says_what_is_wrong() {
         check_fault(
             &format!("ann valid-after=\"{time}\" {ANN}"),
             &format!(
-                "{time:?} is no time; write YYYYMMDD, YYYYMMDDHHMM or YYYYMMDDHHMMSS, and Z for UTC"
+                "invalid time {time:?}; use YYYYMMDD, YYYYMMDDHHMM or YYYYMMDDHHMMSS, with Z for UTC"
             ),
         );
     }
@@ -102,18 +102,18 @@ fn each_fault_says_what_is_wrong() {
         &format!("ann namespaces=\"a\",namespaces=\"b\" {ANN}"),
         "the option namespaces is given twice",
     );
-    let no_option = "a comma among its options has nothing before or after it";
+    let no_option = "stray comma in the options";
     check_fault(&format!("ann namespaces=\"a\", {ANN}"), no_option);
     check_fault(&format!("ann ,namespaces=\"a\" {ANN}"), no_option);
-    check_fault(&format!("ann namespaces=\"a {ANN}"), "a quote is open at its end");
-    check_fault(&format!("\"ann {ANN}"), "a quote is open at its end");
-    check_fault(&format!("ann\u{1b}[2J {ANN}"), "it holds a control character");
+    check_fault(&format!("ann namespaces=\"a {ANN}"), "unterminated quote");
+    check_fault(&format!("\"ann {ANN}"), "unterminated quote");
+    check_fault(&format!("ann\u{1b}[2J {ANN}"), "it contains a control character");
     check_fault(
         &format!("\"\" {ANN}"),
-        "it names nobody; it begins with the names of the key's owner, such as ann@example.com",
+        "no principal; start the line with the names of the key's owner, such as ann@example.com",
     );
     let no_key =
-        "it has no key; after the names comes a key as in a .pub file, such as ssh-ed25519 AAAA...";
+        "no key; follow the names with a public key as in a .pub file, such as ssh-ed25519 AAAA...";
     check_fault("ann", no_key);
     check_fault("ann ssh-ed25519", no_key);
 }

@@ -52,7 +52,7 @@ fn pipeline(environments: Vec<Environment>) -> Pipeline {
     }
 }
 
-/// An environment whose log holds these events, one a minute, and for which nobody must approve.
+/// Returns an environment that needs no approvals and whose log has these events, one per minute.
 fn situation(text: &str, events: &[(&str, Event)]) -> (ClusterName, Situation) {
     let mut log = Log::read(&name(text), "").unwrap();
     for (minute, (about, event)) in events.iter().enumerate() {
@@ -72,7 +72,7 @@ fn failed(about: &str) -> Vec<(&str, Event)> {
     vec![(about, Event::Began), (about, Event::Applied), (about, failure)]
 }
 
-/// What comes next for release 2 ten minutes after the first event, in the last environment.
+/// Returns the last environment's next step for release 2, ten minutes after the first event.
 fn next(pipeline: &Pipeline, situations: &[(ClusterName, Situation)]) -> Next {
     stages(pipeline, situations).pop().unwrap().next
 }
@@ -253,6 +253,6 @@ fn people_read_what_is_waited_for() {
     let soak = Why::Soak { environment: name("acceptance"), until: at(0) };
     assert_eq!(
         soak.to_string(),
-        "waits until 2025-12-17T19:33:20Z; until then the release must run in acceptance"
+        "waits until 2025-12-17T19:33:20Z for the release to soak in acceptance"
     );
 }

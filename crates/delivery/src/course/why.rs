@@ -1,57 +1,57 @@
-//! What a release can wait for.
+//! The reasons that a release can be waiting.
 
 use jiff::Timestamp;
 use vaultyard_model::ClusterName;
 
 use crate::window::Closed;
 
-/// Why a release does not come into an environment now. As text it follows the environment's name.
+/// Why a release is not deployed to an environment yet. The message follows the environment's name.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Why {
     /// Another environment must have it first.
     #[error("waits for {0}, which must have the release first")]
     Environment(ClusterName),
-    /// Too few persons have approved it, or the wrong ones; what is missing, for people.
+    /// Approvals are missing or invalid. Holds the details.
     #[error("waits for approvals: {0}")]
     Approvals(String),
     /// It must run in another environment for some time.
-    #[error("waits until {until}; until then the release must run in {environment}")]
+    #[error("waits until {until} for the release to soak in {environment}")]
     Soak {
-        /// Where.
+        /// The environment in which it soaks.
         environment: ClusterName,
-        /// How long.
+        /// The end of the soak time.
         until: Timestamp,
     },
     /// None of its windows is open, or a freeze is in force.
-    #[error("may not change now: {0}")]
+    #[error("cannot be changed now: {0}")]
     Closed(Closed),
-    /// A person promotes each release here.
-    #[error("waits for a person to promote the release")]
+    /// The environment requires manual promotion.
+    #[error("waits for manual promotion")]
     Promotion,
-    /// Nothing happens by itself here.
-    #[error("is stopped until a person resumes it: {reason}")]
+    /// Automatic delivery is suspended.
+    #[error("is frozen until an operator resumes it: {reason}")]
     Frozen {
-        /// Why.
+        /// The reason for the suspension.
         reason: String,
     },
-    /// The release was rehearsed, and that failed.
-    #[error("waits for a person, since the rehearsal in {rehearsal} failed: {reason}")]
+    /// The release's rehearsal failed.
+    #[error("waits for an operator, because the rehearsal in {rehearsal} failed: {reason}")]
     RehearsalFailed {
         /// Where it was rehearsed.
         rehearsal: ClusterName,
         /// Why it failed.
         reason: String,
     },
-    /// This very release failed its verification here before.
-    #[error("waits for a person, since the release failed its verification here: {reason}")]
+    /// This release previously failed verification here.
+    #[error("waits for an operator, because the release failed its verification here: {reason}")]
     VerificationFailed {
         /// Why it failed.
         reason: String,
     },
-    /// This very release was left for an earlier one here.
-    #[error("waits for a person, since the release was rolled back here: {reason}")]
+    /// This release was rolled back here.
+    #[error("waits for an operator, because the release was rolled back here: {reason}")]
     RolledBack {
-        /// Why that was done.
+        /// The reason for the rollback.
         reason: String,
     },
 }

@@ -1,4 +1,4 @@
-//! What stands in a line of a release log.
+//! Release log entries.
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -14,13 +14,13 @@ pub const FORMAT: u32 = 1;
 pub struct Entry {
     /// [`FORMAT`].
     pub format: u32,
-    /// Its place, counted from 1.
+    /// The sequence number, from 1.
     pub sequence: u64,
     /// The digest of the whole line before, without its newline. `None` in the first one.
     pub previous: Option<Digest>,
     /// When it was written.
     pub at: Timestamp,
-    /// Whose log it is.
+    /// The environment that the log belongs to.
     pub environment: String,
     /// The release that it is about.
     pub release: Option<Digest>,
@@ -31,68 +31,68 @@ pub struct Entry {
     pub signature: Option<String>,
 }
 
-/// What can happen to a release, or to the environment.
+/// An event in the life of a release or an environment.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "camelCase")]
 pub enum Event {
-    /// The release may be applied. Its policy counts from now on.
+    /// The release may be applied, and its policy takes effect.
     Accepted {
-        /// Who approved it; empty where nobody must.
+        /// The approvals; empty if none are required.
         approvals: Vec<Approved>,
     },
-    /// Its application began.
+    /// Applying the release began.
     Began,
     /// It was applied, and is not verified yet.
     Applied,
     /// The running release passed its checks.
     Verified {
-        /// How many there were.
+        /// The number of checks.
         checks: u32,
     },
     /// The running release did not pass its checks, or could not be applied.
     VerificationFailed {
-        /// Why.
+        /// The reason for the failure.
         reason: String,
     },
-    /// It was decided to leave this release for an earlier one. The application of that one follows, as [`Event::Began`] and so on.
+    /// A rollback to an earlier release was decided. [`Event::Began`] and the other events for that release follow.
     RolledBack {
-        /// The earlier one.
+        /// The rollback target.
         to: Digest,
-        /// Why.
+        /// The reason for the rollback.
         reason: String,
     },
-    /// Nothing more happens by itself until a person decides.
+    /// Automatic delivery is suspended until an operator resumes it.
     Frozen {
-        /// Why.
+        /// The reason for the suspension.
         reason: String,
     },
-    /// A person has decided that it goes on.
+    /// An operator resumed delivery.
     Resumed {
-        /// Why.
+        /// The operator's reason.
         reason: String,
     },
-    /// A person has said that the release is to come here.
+    /// An operator promoted the release to this environment.
     Promoted {
-        /// Why.
+        /// The operator's reason.
         reason: String,
     },
     /// The release was tried on a copy of another environment, and passed.
     Rehearsed,
-    /// It did not pass there.
+    /// The rehearsal failed.
     RehearsalFailed {
-        /// Why.
+        /// The reason for the failure.
         reason: String,
     },
     /// The environment was destroyed, as each rehearsal is in the end.
     Destroyed,
-    /// The approvers let people change the environment by hand.
+    /// The approvers allowed manual changes to the environment.
     Maintenance {
-        /// Who.
+        /// The approvals.
         approvals: Vec<Approved>,
-        /// Until when.
+        /// The end of the maintenance period.
         until: Timestamp,
     },
-    /// A person has had the log signed as it was.
+    /// An operator signed the log in its current state.
     Signed,
 }
 
@@ -108,11 +108,11 @@ impl Event {
 /// One approval of a release.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Approved {
-    /// Who gave it, as the file of approvers names the person.
+    /// The approver's name in the approvers file.
     pub principal: String,
     /// The fingerprint of the key.
     pub fingerprint: String,
-    /// Why.
+    /// The approver's reason.
     pub reason: String,
 }
 

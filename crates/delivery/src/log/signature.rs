@@ -1,4 +1,4 @@
-//! Signed lines. Each names the digest of the one before, so the last signature vouches for the whole log.
+//! Log signatures. Each line contains the previous line's digest, so the last signature covers the whole log.
 
 use jiff::Timestamp;
 use ssh_key::{HashAlg, LineEnding, PrivateKey, PublicKey, SshSig};
@@ -7,36 +7,36 @@ use super::{Entry, Log};
 use crate::approvers::Approvers;
 use crate::canonical;
 
-/// What such signatures are for, as `ssh-keygen -Y verify -n` takes it.
+/// The signature namespace, as passed to `ssh-keygen -Y verify -n`.
 const NAMESPACE: &str = "vaultyard-log";
 
 /// Why a line was not signed.
 #[derive(Debug, thiserror::Error)]
 pub enum NotSigned {
-    /// It has no form in JSON.
+    /// The entry cannot be represented in JSON.
     #[error(transparent)]
     Entry(#[from] serde_json::Error),
     /// The key is encrypted, in a device, or of a type that is not supported.
-    #[error("the SSH key of spec.signing does not sign; it must have no passphrase")]
+    #[error("cannot sign with the SSH key in spec.signing; it must have no passphrase")]
     Key(#[from] ssh_key::Error),
 }
 
-/// Why nobody vouches for a log.
+/// Why a log is not trusted.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Untrusted {
     /// There is no signature.
     #[error("its last line is not signed")]
     Unsigned,
-    /// It is by somebody else.
-    #[error("the signers' file does not let the key {0} sign logs")]
+    /// The signing key is not authorised.
+    #[error("the signers file does not allow the key {0} to sign logs")]
     Stranger(String),
-    /// It is of another line.
+    /// The signature does not match the line.
     #[error("its last line was changed after it was signed")]
     Changed,
 }
 
 impl Entry {
-    /// Its line with a signature, and with its newline.
+    /// Returns the signed line, including the newline.
     ///
     /// # Errors
     /// [`NotSigned`]
@@ -48,7 +48,7 @@ impl Entry {
 }
 
 impl Approvers {
-    /// Whose key this is, if it may sign a line of this time.
+    /// Returns the key's owner, if the key may sign a line with this timestamp.
     ///
     /// # Errors
     /// [`Untrusted::Stranger`]
@@ -62,7 +62,7 @@ impl Approvers {
 }
 
 impl Log {
-    /// Which of these vouches for it; `None` of an empty one.
+    /// Verifies the log's signature and returns its signer, or `None` for an empty log.
     ///
     /// # Errors
     /// [`Untrusted`]

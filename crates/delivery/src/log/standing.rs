@@ -1,4 +1,4 @@
-//! Where an environment stands, as its log tells it.
+//! The state of an environment, derived from its release log.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,29 +7,29 @@ use jiff::Timestamp;
 use super::{Entry, Event};
 use crate::canonical::Digest;
 
-/// What follows from the entries of one log.
+/// The state derived from the entries of one log.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Standing {
-    /// The release that runs: the last one that was applied, or that failed while it was.
+    /// The running release: the last one that was applied, or that failed while being applied.
     pub running: Option<Digest>,
-    /// Since when the running release is verified, without a failure since. `None` when it is not.
+    /// The time since which the running release has been continuously verified; `None` if it is unverified.
     pub verified_since: Option<Timestamp>,
-    /// Where a rollback goes: the last release that was verified here, other than the one that runs or is being applied, and that
-    /// has neither failed since nor been left by a rollback.
+    /// The rollback target: the last release verified here that is not running or being applied, and has not failed or
+    /// been rolled back since.
     pub last_good: Option<Digest>,
-    /// The last one that was accepted, whose policy counts.
+    /// The last accepted release, whose policy is in effect.
     pub accepted: Option<Digest>,
-    /// What was begun and not brought to an end.
+    /// The step that was started but not completed.
     pub interrupted: Option<Interrupted>,
-    /// Why nothing happens here by itself, if that is so.
+    /// Why automatic delivery is suspended, if it is.
     pub frozen: Option<String>,
-    /// The releases that do not come here again without a person's word.
+    /// The releases that require a manual promotion to be deployed here again.
     pub refused: BTreeMap<Digest, Refusal>,
     /// When a person last promoted each release here.
     pub promoted: BTreeMap<Digest, Timestamp>,
     /// The releases whose rehearsal has succeeded here.
     pub rehearsed: BTreeSet<Digest>,
-    /// Whether something was begun here and not destroyed since. A rehearsal whose end is known is destroyed then.
+    /// Whether the environment was created and not destroyed since. If so, a finished rehearsal is due to be destroyed.
     pub exists: bool,
 }
 
@@ -38,14 +38,14 @@ pub struct Standing {
 pub struct Interrupted {
     /// The release.
     pub release: Digest,
-    /// What is still to be done for it.
+    /// The pending step.
     pub step: Step,
 }
 
-/// What can be interrupted.
+/// A step that can be interrupted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Step {
-    /// Its application, or the decision to roll back to it.
+    /// Applying the release, including a rollback to it.
     Apply,
     /// Its verification.
     Verify,
@@ -54,31 +54,31 @@ pub enum Step {
 /// See [`Standing::refused`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Refusal {
-    /// Since when. What a person said before that does not count.
+    /// When the release was refused. Earlier promotions do not count.
     pub at: Timestamp,
     /// What happened.
     pub cause: Cause,
-    /// Why, in the words of the log.
+    /// The reason recorded in the log.
     pub reason: String,
 }
 
-/// Why a release does not come again by itself.
+/// Why a release is not retried automatically.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Cause {
     /// It failed its verification here.
     Verification,
-    /// It was left for an earlier one, though its verification had not failed.
+    /// It was rolled back, although its verification had not failed.
     Rollback,
     /// Its rehearsal failed here.
     Rehearsal,
 }
 
 impl Standing {
-    /// After these entries, the oldest first.
+    /// Replays the entries, oldest first.
     #[must_use]
     pub fn after(entries: &[Entry]) -> Self {
         let mut standing = Self::default();
-        // The place in the log of the last verification of each release to which one can go back.
+        // The sequence number of the last verification of each possible rollback target.
         let mut good = BTreeMap::new();
         for entry in entries {
             standing.add(entry, &mut good);
@@ -91,8 +91,8 @@ impl Standing {
         standing
     }
 
-    /// Why the running release failed, where nobody has decided yet what follows: neither a rollback nor a freeze was written. That is
-    /// what a crash between a failure and its consequence leaves.
+    /// Returns the running release's failure if neither a rollback nor a freeze was recorded for it. A crash right
+    /// after the failure leaves this state.
     #[must_use]
     pub fn undecided(&self) -> Option<&Refusal> {
         let is_decided = self.interrupted.is_some() || self.frozen.is_some();
@@ -143,7 +143,7 @@ impl Standing {
                 }
             }
             (Event::VerificationFailed { reason }, Some(release)) => {
-                // One that failed while it was applied has replaced the one before, at least in part.
+                // A release that failed while being applied has at least partly replaced the previous one.
                 if self.is_interrupted(release) || self.running.as_ref() == Some(release) {
                     self.runs_unverified(release);
                 }
@@ -177,14 +177,14 @@ impl Standing {
         self.interrupted.as_ref().is_some_and(|it| it.release == *release)
     }
 
-    /// What was begun for this release has come to an end, good or bad.
+    /// Marks this release's pending step as finished, successfully or not.
     fn end(&mut self, release: &Digest) {
         if self.is_interrupted(release) {
             self.interrupted = None;
         }
     }
 
-    /// A rollback after a failure adds nothing to the reason of the failure, but counts from now on.
+    /// Records a rollback. After a failure, it updates the refusal's time but retains the failure's reason.
     fn leave(&mut self, release: &Digest, at: Timestamp, reason: &str) {
         match self.refused.get_mut(release) {
             Some(refusal) => refusal.at = at,

@@ -118,7 +118,7 @@ fn a_line_that_was_changed_removed_or_moved_is_named() {
 fn the_log_of_another_environment_is_refused() {
     let acceptance = ClusterName::new("acceptance").unwrap();
     let error = Log::read(&acceptance, written(&[0])).unwrap_err();
-    let message = "line 1 belongs to the log of production, and this is the log of acceptance";
+    let message = "line 1 belongs to the log of production, not of acceptance";
     assert_eq!(error.to_string(), message);
 }
 

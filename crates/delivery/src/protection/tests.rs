@@ -14,7 +14,7 @@ fn key(person: u8) -> PrivateKey {
     Ed25519Keypair::from_seed(&[person; 32]).into()
 }
 
-/// It holds for an hour from this minute on.
+/// Returns an approval that is valid for an hour from this minute.
 fn approval(person: u8, release: Digest, environment: &str, minute: i64) -> Signed {
     let statement = Statement {
         format: approval::FORMAT,
@@ -28,7 +28,7 @@ fn approval(person: u8, release: Digest, environment: &str, minute: i64) -> Sign
     sign(&statement, &key(person)).unwrap()
 }
 
-/// Of the release with this number, which names `approver`, and which `by` has approved in the minute of its number.
+/// Returns a permit for release `number`, whose policy lists `approver`, approved by `by` at minute `number`.
 fn permit(number: i64, approver: u8, by: u8, environment: &str) -> Permit {
     let approvers =
         format!("{approver}@example.com {}\n", key(approver).public_key().to_openssh().unwrap());
@@ -68,7 +68,7 @@ fn first() -> Protection {
 #[test]
 fn nobody_changes_the_approvers_and_passes_with_them() {
     let refused = permit(2, 2, 2, "production").judge(Some(&first()), at(2)).unwrap_err();
-    assert!(refused.contains("not in the approvers' file"), "{refused}");
+    assert!(refused.contains("not in the approvers file"), "{refused}");
     let second = permit(2, 2, 1, "production").judge(Some(&first()), at(2)).unwrap().protection;
     assert!(permit(3, 2, 2, "production").judge(second.as_ref(), at(3)).is_ok());
     assert!(permit(3, 2, 1, "production").judge(second.as_ref(), at(3)).is_err());

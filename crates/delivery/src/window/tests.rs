@@ -79,12 +79,12 @@ fn a_freeze_wins_over_a_window_and_people_read_when_it_opens() {
     let frozen = may_change(&environment, moment("2026-12-24T10:00:00Z")).unwrap_err();
     assert_eq!(
         frozen.to_string(),
-        "a freeze is in force (Christmas); it may change from 2026-12-31T09:00:00Z on"
+        "a freeze is in force (Christmas); changes are allowed from 2026-12-31T09:00:00Z"
     );
     let closed = may_change(&environment, moment("2026-12-23T10:00:00Z")).unwrap_err();
     assert_eq!(
         closed.to_string(),
-        "none of its windows is open; it may change from 2026-12-31T09:00:00Z on"
+        "none of its windows is open; changes are allowed from 2026-12-31T09:00:00Z"
     );
 }
 
@@ -149,7 +149,7 @@ proptest! {
         ..ProptestConfig::default()
     })]
 
-    /// Both are asked every 13 minutes, which meets every minute of an hour; every answer is compared with the next open minute.
+    /// Samples every 13 minutes, which covers every minute of the hour, and compares with a minute-by-minute model.
     #[test]
     fn it_may_change_when_a_look_at_every_minute_says_so(
         windows in prop::collection::vec((any::<[bool; 7]>(), 0..DAY, 0..DAY), 0..4),

@@ -79,7 +79,7 @@ fn enough_approvals_leave_none_missing() {
     assert_eq!((ann.reason.as_str(), ann.until), ("Seen in acceptance", statement().until));
 
     assert_eq!(judge_at(now(), &policy(2), &[by(2)]).missing, 1);
-    assert_eq!(judge_at(now(), &policy(0), &[]).missing, 1, "somebody must always approve");
+    assert_eq!(judge_at(now(), &policy(0), &[]).missing, 1, "one approval is always required");
 }
 
 #[test]
@@ -179,8 +179,8 @@ fn a_policy_that_nobody_can_satisfy_says_so() {
     };
     let two = line("ann", 1) + &line("bob", 2);
     assert_eq!(obstacle(2, &two), None);
-    let too_few = "the policy asks for approvals by 2, and the approvers' file has only 1 who \
-                   can give one; the author does not count";
+    let too_few = "the policy requires more approvals (2) than the approvers file has eligible \
+               approvers (1); the author does not count";
     for third in
         ["author", "cleo namespaces=\"git\"", "cleo valid-before=\"20260101Z\"", "c*", "ann"]
     {
@@ -296,7 +296,7 @@ proptest! {
             sign(&Statement { until, ..statement() }, &key(*seed)).unwrap()
         };
         let mut approvals: Vec<_> = given.iter().map(approval).collect();
-        // The keys 3 and 4 are of one person, and 5 is of nobody.
+        // Keys 3 and 4 belong to the same person, and key 5 is not listed.
         let policy = policy_of(3, &(line("ann", 1) + &line("bob", 2) + &line("eve", 3) + &line("eve", 4)));
         let judgement = judge_at(now(), &policy, &approvals);
         let persons: BTreeSet<u8> =

@@ -1,5 +1,5 @@
-//! Releases on their way through made-up pipelines, with failures, crashes and people between the steps. What must hold is judged by
-//! what was done, which is kept here in its own plain way, and not by the logs that the course is made of.
+//! Property tests that run releases through random pipelines, with failures, crashes and operator actions between
+//! steps. Invariants are checked against an independent record of the actions, not against the release logs.
 
 use std::collections::BTreeSet;
 
@@ -13,13 +13,13 @@ use super::*;
 enum Turn {
     Succeeds,
     Fails,
-    /// Vaultyard ends before the step does.
+    /// Vaultyard exits before the step completes.
     Crashes,
-    /// The user writes another release, and it is wanted now.
+    /// The user creates another release, which becomes the desired one.
     Changes,
     /// A person promotes the wanted release in this environment.
     Promotes(usize),
-    /// A person rolls this environment back, if nothing changes anywhere.
+    /// An operator rolls this environment back, if no change is in progress anywhere.
     RollsBack(usize),
 }
 
@@ -30,15 +30,15 @@ struct World {
     wanted: Digest,
     releases: usize,
     minute: i64,
-    /// What has passed where, ever.
+    /// The releases that have ever passed, by environment.
     passed: BTreeSet<(ClusterName, Digest)>,
-    /// What has failed where since a person last promoted it.
+    /// The releases that have failed since their last promotion, by environment.
     failed: BTreeSet<(ClusterName, Digest)>,
-    /// What was applied completely and is there now.
+    /// The current fully applied release of each environment.
     applied: BTreeMap<ClusterName, Digest>,
-    /// What was verified and is there now.
+    /// The current verified release of each environment.
     verified: BTreeMap<ClusterName, Digest>,
-    /// Where something was begun and has not come to an end.
+    /// The environments with a step in progress.
     changing: BTreeSet<ClusterName>,
 }
 
@@ -98,7 +98,7 @@ impl World {
         }
     }
 
-    /// All that a release passes on its way to this environment.
+    /// Returns the environment's transitive predecessors.
     fn way_to(&self, environment: &Environment) -> BTreeSet<ClusterName> {
         let environments = self.pipeline.environments.iter();
         let before = environments.filter(|it| {
@@ -108,7 +108,7 @@ impl World {
         before.flat_map(|it| self.way_to(it).into_iter().chain([it.name.clone()])).collect()
     }
 
-    /// What must hold whenever a step is due.
+    /// Asserts the invariants that hold before every step.
     fn judge(&self, step: &Stage) {
         let place = (step.environment.clone(), step.release.clone());
         let is_here = |name: &ClusterName| *name == step.environment;
@@ -123,7 +123,7 @@ impl World {
         for before in self.way_to(environment) {
             let passed = self.passed.contains(&(before.clone(), step.release.clone()));
             assert!(passed, "{step:?} without {before}");
-            // What was begun may go on after a person has rolled back one before.
+            // A step in progress may continue after a predecessor was rolled back.
             let is_good = self.verified.get(&before) == Some(&step.release);
             assert!(is_good || step.goes_on, "{step:?}, which {before} has lost");
         }
@@ -192,7 +192,7 @@ impl World {
             Turn::Changes => {
                 self.wanted = release(&self.releases.to_string());
                 self.releases += 1;
-                // A rehearsal of what is not wanted any more is left as it is.
+                // A rehearsal of a superseded release is abandoned.
                 for environment in &self.pipeline.environments {
                     if environment.rehearsal.is_some() {
                         self.changing.remove(&environment.name);
@@ -213,7 +213,7 @@ impl World {
     }
 }
 
-/// Environments that come after any of those before them; some are rehearsals of the last one, some are promoted by hand.
+/// Generates pipelines with random dependencies, rehearsals of the last environment, and manual promotions.
 fn pipelines() -> impl Strategy<Value = Pipeline> {
     let drawn = (any::<[bool; 4]>(), any::<bool>(), any::<bool>(), 0..30_u64);
     prop::collection::vec(drawn, 1..5).prop_map(|drawn| {
@@ -259,8 +259,8 @@ fn seeded() -> ProptestConfig {
 proptest! {
     #![proptest_config(seeded())]
 
-    /// Nothing passes by an environment or a rehearsal, nothing is applied twice, one environment changes at a time, and what failed
-    /// does not come again by itself: see [`World::judge`].
+    /// No release skips an environment or rehearsal, is applied twice, or is retried automatically after a failure, and
+    /// only one environment changes at a time. See [`World::judge`].
     #[test]
     fn no_step_breaks_a_rule_whatever_happens_between(pipeline in pipelines(), turns in turns()) {
         let mut world = World::new(pipeline);
@@ -269,7 +269,7 @@ proptest! {
         }
     }
 
-    /// Also after a past with failures and crashes: the next release that finds success everywhere arrives.
+    /// A release that succeeds everywhere is fully deployed, even after earlier failures and crashes.
     #[test]
     fn with_success_everywhere_a_release_arrives(pipeline in pipelines(), past in turns()) {
         let mut world = World::new(pipeline);
@@ -279,7 +279,7 @@ proptest! {
         world.turn(Turn::Changes);
         let environments = world.pipeline.environments.len();
         (0..environments).for_each(|environment| world.promote(environment));
-        // An interrupted step may come to its end first; then each environment takes two, and may wait for its soak time.
+        // An interrupted step may finish first; then each environment takes two steps and may wait for its soak time.
         for _ in 0..2 + 6 * environments {
             world.turn(Turn::Succeeds);
         }
