@@ -134,7 +134,7 @@ pub enum Rule {
     /// Administrative access could not be recovered from the shares.
     #[error(
         "Vault {version} is not supported yet: it requires a token to generate a root token from the shares, unless \
- enable_unauthenticated_access lifts that on every listener"
+         enable_unauthenticated_access lifts that on every listener"
     )]
     NoWayBackIn {
         /// `spec.servers.version`

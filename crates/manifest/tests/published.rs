@@ -34,7 +34,7 @@ fn the_resource_definition_in_the_repository_is_fresh() {
 #[test]
 fn the_page_about_the_document_is_fresh() {
     let mut page = "# The document\n\nEvery field of a `VaultCluster`, with its default. Run `vaultyard explain FIELD` for details. `schema/` has the JSON schema \
-                and the CRD, generated from the same source. This page is generated.\n"
+                    and the CRD, generated from the same source. This page is generated.\n"
         .to_owned();
     let spec = explain("spec").unwrap();
     for part in spec.fields {

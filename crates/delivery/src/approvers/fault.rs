@@ -74,7 +74,7 @@ pub enum LineFault {
     /// No such option is known. Most often it is a name that follows a comma and a space.
     #[error(
         "unknown option {name:?}; the options are namespaces, valid-after and valid-before, \
- and names must not be separated by spaces"
+         and names must not be separated by spaces"
     )]
     UnknownOption {
         /// As it was written.

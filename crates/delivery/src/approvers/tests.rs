@@ -80,7 +80,7 @@ fn each_fault_says_what_is_wrong() {
     check_fault(&format!("ann valid-after=20260101Z {ANN}"), unquoted);
     check_fault(&format!("ann valid-after {ANN}"), unquoted);
     let unknown = "unknown option \"no-pty\"; the options are namespaces, valid-after and \
-               valid-before, and names must not be separated by spaces";
+                   valid-before, and names must not be separated by spaces";
     check_fault(&format!("ann no-pty {ANN}"), unknown);
     check_fault(
         &format!("*@example.com cert-authority {ANN}"),

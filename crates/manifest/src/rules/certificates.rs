@@ -30,7 +30,7 @@ impl Rules<'_, '_> {
         if acme.is_some_and(|acme| matches!(acme.challenge, Challenge::Http01)) && !reaches {
             let involved = ["spec.certificates.public.acme.challenge"];
             let hint = "set spec.ingress.className (not gce-internal) or spec.ingress.gatewayApi, or use \
-            challenge: dns-01 and set spec.dns.provider";
+                        challenge: dns-01 and set spec.dns.provider";
             self.broken(Rule::NothingAtPort80, &involved, hint);
         }
         if !spec.dns.sources.is_empty() && !spec.dns.provider.is_elsewhere() {
@@ -48,7 +48,7 @@ impl Rules<'_, '_> {
         {
             let involved = ["spec.ingress.gatewayApi.gateway"];
             let hint = "remove spec.dns.provider and spec.certificates.public, and manage the DNS record and \
-            certificate for spec.dns.host together with the Gateway";
+                        certificate for spec.dns.host together with the Gateway";
             self.broken(Rule::UnknownAddress, &involved, hint);
         }
     }

@@ -77,7 +77,7 @@ impl Rules<'_, '_> {
         if *tls == FrontTls::Passthrough && way.is_global() {
             let rule = Rule::NotAtGoogle { field: "tls.passthrough", class: class() };
             let hint = "use a regional class (gke-l7-regional-external-managed, gke-l7-rilb), or remove it: \
-            Google's global load balancers terminate TLS";
+                        Google's global load balancers terminate TLS";
             self.broken(rule, &[PASSTHROUGH, CLASS, GATEWAY_API], hint);
         }
         self.policy_of_nothing(ingress, tls);

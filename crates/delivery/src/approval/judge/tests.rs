@@ -180,7 +180,7 @@ fn a_policy_that_nobody_can_satisfy_says_so() {
     let two = line("ann", 1) + &line("bob", 2);
     assert_eq!(obstacle(2, &two), None);
     let too_few = "the policy requires more approvals (2) than the approvers file has eligible \
-               approvers (1); the author does not count";
+                   approvers (1); the author does not count";
     for third in
         ["author", "cleo namespaces=\"git\"", "cleo valid-before=\"20260101Z\"", "c*", "ann"]
     {
