@@ -1,8 +1,7 @@
-//! Certificates of an authority that speaks ACME (RFC 8555), such as Let's Encrypt.
+//! Obtains certificates from an ACME server (RFC 8555), such as Let's Encrypt.
 //!
-//! An order is one pass from the account to the certificate. What must outlive the program lies in a [`Memory`]: the account,
-//! which orders there were, and which proofs may still be in a zone. Whether and when there is an order is decided in
-//! [`pace`], without a network.
+//! An order is one pass from account to certificate. A [`Memory`] persists the account, past orders, and the challenge
+//! responses that may still be in a zone. [`pace`] decides whether and when to order, without I/O.
 
 mod order;
 pub mod pace;
@@ -23,7 +22,7 @@ pub use self::record::{Outcome, Record};
 pub use self::renewal_info::Suggested;
 use self::transport::Transport;
 
-/// An authority, and what it must know of us.
+/// A client for one ACME server.
 pub struct Acme {
     directory: String,
     contact: Option<String>,
@@ -33,72 +32,72 @@ pub struct Acme {
     transport: Transport,
 }
 
-/// What an authority must know of its client.
+/// The settings of an ACME client.
 #[derive(Default)]
 pub struct Client {
-    /// Whom it may write to.
+    /// The account's contact address.
     pub email: Option<String>,
-    /// Which of its profiles is asked for.
+    /// The certificate profile to request.
     pub profile: Option<String>,
-    /// The common name of the root that the chain is to lead to, where it offers several.
+    /// The common name of the preferred root, if the server offers several chains.
     pub preferred_chain: Option<String>,
-    /// Id and key (base64url) of an account that somebody has there already.
+    /// The key id and key (base64url) for external account binding.
     pub external_account: Option<(String, Secret)>,
-    /// Certificates (PEM) by which it is believed too, beside those of the system.
+    /// CA certificates (PEM) to trust for the ACME server, in addition to the system's.
     pub authorities: Option<Vec<u8>>,
 }
 
-/// What is ordered.
+/// The certificate to order.
 #[derive(Clone, Copy)]
 pub struct Wish<'a> {
-    /// The names; the first is the common one.
+    /// The host names; the first is the main one.
     pub names: &'a [DnsName],
-    /// The chain (PEM) of the certificate in whose place the new one comes, where the authority wants to know: it then does not
-    /// count it.
+    /// The chain (PEM) of the certificate being replaced. A server that supports this exempts the order from its rate
+    /// limits.
     pub replaces: Option<&'a str>,
 }
 
-/// What an order remembers; as private as a key.
+/// Persistent storage for the ACME record, which is as sensitive as a private key.
 #[async_trait]
 pub trait Memory: Send + Sync {
-    /// What was kept last; `None` when nothing was.
+    /// Returns the last saved record, or `None` if there is none.
     ///
     /// # Errors
-    /// Why it cannot be read.
+    /// Fails if the record cannot be read.
     async fn load(&self) -> Result<Option<Zeroizing<Vec<u8>>>, String>;
 
-    /// Keeps it from now on; it is safe when this returns.
+    /// Saves the record. It is durable when this returns.
     ///
     /// # Errors
-    /// Why it cannot be kept.
+    /// Fails if the record cannot be written.
     async fn save(&self, record: &[u8]) -> Result<(), String>;
 }
 
-/// What an order failed of.
+/// The cause of a failed order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Failed {
-    /// The authority did not answer, or not as it should.
+    /// The ACME server did not respond, or responded incorrectly.
     Service,
-    /// It has had too many requests.
+    /// A rate limit was exceeded.
     RateLimited,
-    /// It did not find the proof.
+    /// Challenge validation failed.
     Proof,
-    /// It issues nothing like this, whoever asks.
+    /// The server refuses to issue such a certificate.
     Refused,
-    /// Something of ours could not be used: a file, the zone.
+    /// A local resource, such as a file or the DNS zone, could not be used.
     Own,
 }
 
-/// Why there is no certificate.
+/// An error obtaining a certificate.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{why}")]
 pub struct AcmeError {
-    /// What it failed of.
+    /// The cause.
     pub of: Failed,
-    /// In words.
+    /// The message.
     pub why: String,
-    /// How long the authority wants to be left alone.
+    /// The server's `Retry-After` delay.
     pub retry_after: Option<Duration>,
 }
 
@@ -109,10 +108,10 @@ impl AcmeError {
 }
 
 impl Acme {
-    /// The authority with this directory.
+    /// Creates a client for the server with this directory URL.
     ///
     /// # Errors
-    /// [`AcmeError`] when it cannot be spoken to over TLS.
+    /// Returns [`AcmeError`] if TLS cannot be set up.
     pub fn new(directory: &str, client: Client) -> Result<Self, AcmeError> {
         let Client { email, profile, preferred_chain, external_account, authorities } = client;
         Ok(Self {
@@ -125,7 +124,7 @@ impl Acme {
         })
     }
 
-    /// The account there; made, and kept in the record, where there is none.
+    /// Returns the account. If there is none, creates it and saves it in the record.
     async fn account(
         &self,
         record: &mut Record,
@@ -158,7 +157,7 @@ impl Acme {
         Ok(account)
     }
 
-    /// What an error of the library means.
+    /// Classifies an `instant_acme` error.
     fn failed(&self, error: &instant_acme::Error) -> AcmeError {
         let retry_after = self.transport.asked_to_wait();
         let instant_acme::Error::Api(problem) = error else {
@@ -183,7 +182,7 @@ impl Acme {
         let why = problem.detail.clone().unwrap_or_else(|| kind.to_owned());
         let details = problem.subproblems.iter().filter_map(|it| it.detail.as_deref());
         let why = [why.as_str()].into_iter().chain(details).collect::<Vec<_>>().join("; ");
-        AcmeError { of, why: format!("{} says: {why} ({kind})", self.directory), retry_after }
+        AcmeError { of, why: format!("{} returned: {why} ({kind})", self.directory), retry_after }
     }
 }
 
@@ -191,6 +190,6 @@ fn external(id: &str, key: &Secret) -> Result<ExternalAccountKey, AcmeError> {
     let text = key.expose_text().unwrap_or_default().trim().trim_end_matches('=');
     let bytes = URL_SAFE_NO_PAD.decode(text).map(Zeroizing::new);
     let bytes =
-        bytes.map_err(|_| AcmeError::own("the key of the external account is not base64url"))?;
+        bytes.map_err(|_| AcmeError::own("the external account key is not valid base64url"))?;
     Ok(ExternalAccountKey::new(id.to_owned(), &bytes))
 }

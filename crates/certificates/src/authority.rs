@@ -1,10 +1,8 @@
-//! The cluster's own certificate authority: a root, and below it one CA for servers and one for
-//! clients, each with a key of its own.
+//! The cluster's private CA: a root with one intermediate for servers and one for clients, each with its own key.
 //!
-//! In their store they are `root.crt`, `servers.crt`, `clients.crt`, and a `.key` beside each. A
-//! key is stored before its certificate is, so that a crash in between leaves nothing that
-//! anybody trusts: the next run makes the certificate for the key that is there. Nothing that
-//! exists is ever overwritten.
+//! They are stored as `root.crt`, `servers.crt` and `clients.crt`, each with a matching `.key`. A key is written before
+//! its certificate, so a crash in between leaves nothing trusted, and the next run creates the certificate for the
+//! existing key. Existing entries are never overwritten.
 
 mod ca;
 mod error;
@@ -28,7 +26,7 @@ use crate::inspect::{self, Certificate};
 use crate::store::{Access, FileError, PemStore, certificate_name};
 use crate::wanted::{Usage, Wanted};
 
-/// The names of the three in their store.
+/// The names of the three CAs in the store.
 const ROOT: &str = "root";
 const SERVERS: &str = "servers";
 const CLIENTS: &str = "clients";
@@ -38,9 +36,9 @@ const ROOT_LIFETIME: Duration = DAY.saturating_mul(3_653);
 /// Five years.
 const CA_LIFETIME: Duration = DAY.saturating_mul(1_827);
 
-/// A certificate with its key, as it is stored.
+/// A certificate and its key, in stored form.
 pub struct Issued {
-    /// The leaf, then what leads from it to the root, in PEM.
+    /// The leaf followed by its intermediates, in PEM.
     pub chain: String,
     /// The leaf's private key, PKCS #8 in PEM.
     pub key: Secret,
@@ -51,22 +49,21 @@ pub struct Authority {
     root: Ca,
     servers: Ca,
     clients: Ca,
-    /// All roots and all client CAs that are believed, PEM.
+    /// All trusted roots and all trusted client CAs, in PEM.
     believed: [String; 2],
-    /// What words and keys are derived from.
+    /// The secret from which shared secrets and keys are derived.
     secret: Zeroizing<Vec<u8>>,
 }
 
 impl Authority {
-    /// Loads the authority from its store, and makes what is not there yet. The second call with
-    /// the same store changes nothing.
+    /// Loads the CA from its store, creating any missing parts. Idempotent.
     ///
-    /// A caller whose store is [`crate::Entries`] stores them before it uses the authority: what
-    /// one that was never stored has signed, the next one does not know.
+    /// If the store is [`crate::Entries`], save them before using the CA. Certificates from a CA that was never saved
+    /// will not be trusted later.
     ///
     /// # Errors
-    /// [`AuthorityError`] says what is wrong, where, and what helps. What was made until then is
-    /// in the store; entries are better dropped.
+    /// Returns an [`AuthorityError`] with the location and a remedy. Parts created before the error stay in the store;
+    /// in-memory entries should be discarded.
     pub fn open(
         store: &mut dyn PemStore,
         cluster: &ClusterName,
@@ -89,33 +86,33 @@ impl Authority {
         Ok(Self { root, servers, clients, believed, secret })
     }
 
-    /// Whether the store holds a root, so that [`open`](Self::open) makes no new one.
+    /// Returns whether the store has a root, in which case [`open`](Self::open) does not create one.
     ///
     /// # Errors
-    /// [`FileError`] when that cannot be read.
+    /// Returns [`FileError`] if the store cannot be read.
     pub fn has_root(store: &dyn PemStore) -> Result<bool, FileError> {
         Ok(store.read(&certificate_name(ROOT))?.is_some())
     }
 
-    /// The root's certificate in PEM: what everybody trusts who talks to the cluster. During a [`rotation`] it is two.
+    /// Returns the root certificate that the cluster's clients trust, in PEM. There are two during a [`rotation`].
     pub fn root_pem(&self) -> &str {
         &self.believed[0]
     }
 
-    /// The client CA's certificate in PEM: what logins by certificate are bound to. During a [`rotation`] it is two.
+    /// Returns the client CA that certificate auth trusts, in PEM. There are two during a [`rotation`].
     pub fn clients_pem(&self) -> &str {
         &self.believed[1]
     }
 
-    /// Root, server CA and client CA, for people.
+    /// Returns the root, server CA and client CA, for display.
     pub fn certificates(&self) -> [&Certificate; 3] {
         [&self.root.certificate, &self.servers.certificate, &self.clients.certificate]
     }
 
-    /// Makes a key and a leaf for it, and verifies them with a TLS handshake for every name.
+    /// Issues a leaf with a new key, and verifies it with a TLS handshake for every name.
     ///
     /// # Errors
-    /// [`IssueError`], also when the time is outside the CA's own validity.
+    /// Returns [`IssueError`], including when `now` is outside the CA's validity period.
     pub fn issue(
         &self,
         wanted: &Wanted,
@@ -125,12 +122,12 @@ impl Authority {
         verify::issue([&self.root, self.ca(wanted.usage)], &[], wanted, random, now)
     }
 
-    /// The end of the validity of the CA that signs for this usage.
+    /// Returns when the CA for this usage expires.
     pub(crate) fn not_after(&self, usage: Usage) -> Timestamp {
         self.ca(usage).certificate.not_after
     }
 
-    /// Whether the chain, leaf first, is what this authority issues for the usage.
+    /// Returns whether the CA for this usage issued the chain, which starts with the leaf.
     pub(crate) fn issued(&self, chain: &[CertificateDer<'_>], usage: Usage) -> bool {
         let ca = self.ca(usage);
         match chain {
@@ -149,7 +146,7 @@ impl Authority {
     }
 }
 
-/// Root, server CA and client CA whose names begin with `prefix`; new ones are called by `which`, too.
+/// Opens the root, server CA and client CA stored under `prefix`. New ones get `which` appended to their common name.
 fn open_all(
     store: &mut dyn PemStore,
     cluster: &ClusterName,
@@ -173,7 +170,7 @@ fn open_all(
     Ok([root, servers, clients])
 }
 
-/// A new root beside CAs that an older one signed would be trusted by nobody.
+/// Fails if the root is missing but its intermediates exist, because no client would trust a new root.
 fn refuse_a_second_root(store: &dyn PemStore) -> Result<(), AuthorityError> {
     if Authority::has_root(store)? {
         return Ok(());

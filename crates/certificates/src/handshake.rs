@@ -1,4 +1,4 @@
-//! Which certificate a server really serves: only a handshake proves that it loaded a new one.
+//! Fetches the certificate that a server serves. Only a handshake shows that it has loaded a new one.
 
 use std::io;
 use std::net::SocketAddr;
@@ -14,50 +14,50 @@ use tokio_rustls::TlsConnector;
 
 use crate::inspect::{Certificate, InspectError};
 
-/// Why no certificate was seen.
+/// An error fetching a server's certificate.
 #[derive(Debug, thiserror::Error)]
 pub enum HandshakeError {
-    /// Nothing took the connection.
-    #[error("{address} does not take a connection")]
+    /// The connection failed.
+    #[error("cannot connect to {address}")]
     Connect {
-        /// Where.
+        /// The server's address.
         address: SocketAddr,
-        /// What the operating system said.
+        /// The OS error.
         source: io::Error,
     },
-    /// The handshake failed; the source says whether the certificate was not trusted, was for
-    /// another name, or was not valid at this time.
+    /// The handshake failed. The source reports whether the certificate was untrusted, for another name, or outside its
+    /// validity period.
     #[error("the TLS handshake with {address} failed")]
     Refused {
-        /// Where.
+        /// The server's address.
         address: SocketAddr,
-        /// What rustls said.
+        /// The rustls error.
         source: io::Error,
     },
-    /// It took too long.
+    /// The handshake timed out.
     #[error("{address} did not finish a TLS handshake within {}s", deadline.as_secs_f32())]
     Deadline {
-        /// Where.
+        /// The server's address.
         address: SocketAddr,
-        /// How long was waited.
+        /// The timeout.
         deadline: Duration,
     },
-    /// The handshake succeeded, and what was shown cannot be read.
+    /// The handshake succeeded, but the certificate cannot be parsed.
     #[error("the certificate of {address} {source}")]
     Certificate {
-        /// Where.
+        /// The server's address.
         address: SocketAddr,
-        /// What is wrong with it.
+        /// The parse error.
         source: InspectError,
     },
 }
 
-/// The leaf that the server at `address` serves for `name`, verified as `trust` says.
+/// Returns the leaf that the server at `address` serves for `name`, verified against `trust`.
 ///
-/// It is a whole handshake each time: a resumed session would show the certificate of the first.
+/// Always performs a full handshake, because a resumed session would report the original certificate.
 ///
 /// # Errors
-/// [`HandshakeError`], at the latest after `deadline`.
+/// Returns [`HandshakeError`] within `deadline`.
 pub async fn served(
     address: SocketAddr,
     name: ServerName<'static>,
@@ -86,7 +86,7 @@ async fn shake_hands(
     let leaf = chain.first().map_or(&[][..], |leaf| leaf.as_ref());
     let certificate = Certificate::from_der(leaf)
         .map_err(|source| HandshakeError::Certificate { address, source })?;
-    // A polite end, so that the server does not log a broken connection. What was asked is known.
+    // Shut down cleanly so that the server does not log a broken connection. A failure here does not matter.
     let _ = stream.shutdown().await;
     Ok(certificate)
 }

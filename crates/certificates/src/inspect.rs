@@ -1,4 +1,4 @@
-//! What a certificate says, as plain values. Pure.
+//! Parses certificates into plain values. No I/O.
 
 use std::fmt;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
@@ -11,7 +11,7 @@ use x509_parser::extensions::X509Extension;
 use x509_parser::extensions::{ExtendedKeyUsage, GeneralName};
 use x509_parser::prelude::FromDer;
 
-/// One certificate.
+/// A parsed certificate.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Certificate {
     /// The subject's distinguished name, `O=Vaultyard, CN=vault-0`.
@@ -24,13 +24,13 @@ pub struct Certificate {
     pub sans: Vec<San>,
     /// The serial number, hexadecimal, lower case, without separators or leading zero bytes.
     pub serial: String,
-    /// The first moment of its validity.
+    /// The start of its validity period.
     pub not_before: Timestamp,
-    /// The last moment of its validity.
+    /// The end of its validity period.
     pub not_after: Timestamp,
     /// Whether it may sign other certificates.
     pub is_ca: bool,
-    /// What it is good for: extended key usages by their names (`serverAuth`), others by OID.
+    /// The extended key usages: known ones by name (`serverAuth`), others by OID.
     pub usages: Vec<String>,
     /// The SHA-256 digest of the whole certificate, hexadecimal.
     pub fingerprint: String,
@@ -43,7 +43,7 @@ pub enum San {
     Dns(String),
     /// An IP address.
     Address(IpAddr),
-    /// Something else, as text: Vaultyard issues none of these.
+    /// Any other type, as text. Vaultyard never issues these.
     Other(String),
 }
 
@@ -56,14 +56,14 @@ impl fmt::Display for San {
     }
 }
 
-/// Why bytes are not a certificate.
+/// An error parsing a certificate.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum InspectError {
     /// There is no PEM block with a certificate.
-    #[error("holds no PEM block CERTIFICATE that can be read")]
+    #[error("does not contain a valid PEM CERTIFICATE block")]
     NotPem,
-    /// The block holds something else.
-    #[error("holds no X.509 certificate: {0}")]
+    /// The block is not an X.509 certificate.
+    #[error("is not valid X.509: {0}")]
     NotX509(String),
 }
 
@@ -71,7 +71,7 @@ impl Certificate {
     /// Reads the first certificate of a PEM text.
     ///
     /// # Errors
-    /// [`InspectError`] when there is none.
+    /// Returns [`InspectError`] if there is none.
     pub fn from_pem(pem: &[u8]) -> Result<Self, InspectError> {
         let der = CertificateDer::from_pem_slice(pem).map_err(|_| InspectError::NotPem)?;
         Self::from_der(&der)
@@ -80,7 +80,7 @@ impl Certificate {
     /// Reads a certificate in DER.
     ///
     /// # Errors
-    /// [`InspectError::NotX509`] when it is something else.
+    /// Returns [`InspectError::NotX509`] if the bytes are not a certificate.
     pub fn from_der(der: &[u8]) -> Result<Self, InspectError> {
         Self::from_x509(&x509(der)?, der)
     }
@@ -128,12 +128,12 @@ pub(crate) fn unfit_as_root(der: &[u8]) -> Option<String> {
     Some(format!("has the critical extension {}, which TLS clients do not know", unknown.oid))
 }
 
-/// The certificate's public key, as the whole `SubjectPublicKeyInfo` in DER.
+/// Returns the certificate's `SubjectPublicKeyInfo` in DER.
 pub(crate) fn public_key(der: &[u8]) -> Result<Vec<u8>, InspectError> {
     Ok(x509(der)?.public_key().raw.to_vec())
 }
 
-/// Whether `issuer` signed `der`. Validity and usages are not looked at.
+/// Returns whether `issuer` signed `der`. Does not check validity periods or usages.
 pub(crate) fn signed_by(der: &[u8], issuer: &[u8]) -> Result<bool, InspectError> {
     let (subject, issuer) = (x509(der)?, x509(issuer)?);
     Ok(subject.issuer().as_raw() == issuer.subject().as_raw()
@@ -143,7 +143,7 @@ pub(crate) fn signed_by(der: &[u8], issuer: &[u8]) -> Result<bool, InspectError>
 fn x509(der: &[u8]) -> Result<X509Certificate<'_>, InspectError> {
     match X509Certificate::from_der(der) {
         Ok(([], certificate)) => Ok(certificate),
-        Ok(_) => Err(InspectError::NotX509("bytes follow the certificate".to_owned())),
+        Ok(_) => Err(InspectError::NotX509("trailing data after the certificate".to_owned())),
         Err(error) => Err(not_x509(error)),
     }
 }

@@ -1,5 +1,5 @@
-//! A wanted leaf, stored as `NAME.crt` (leaf, then its CA) and `NAME.key` (PKCS #8). A leaf that
-//! has a folder for itself is `tls.crt` and `tls.key` there.
+//! Maintains a leaf certificate, stored as `NAME.crt` (the leaf, then its CA) and `NAME.key` (PKCS #8). A leaf with its
+//! own directory uses `tls.crt` and `tls.key`.
 
 use std::path::{Path, PathBuf};
 
@@ -13,46 +13,46 @@ use crate::store::{FileError, Folder, Location, PemStore, certificate_name, key_
 use crate::tls::{Pair, TlsError};
 use crate::wanted::Wanted;
 
-/// The name of a leaf that has a folder for itself.
+/// The name of a leaf that has its own directory.
 const ALONE: &str = "tls";
 
-/// A leaf that lies in a folder with its key.
+/// A leaf certificate stored in a directory with its key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Leaf {
-    /// What the leaf says.
+    /// The parsed certificate.
     pub certificate: Certificate,
     folder: Folder,
     name: String,
 }
 
-/// What [`Leaf::ensure`] did.
+/// The result of [`Leaf::ensure`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Ensured {
-    /// Nothing: the leaf that was there is the right one.
+    /// The existing leaf is up to date.
     Kept,
-    /// It issued a new one; whoever serves it must load it.
+    /// A new leaf was issued, and its server must reload it.
     Issued(Reason),
 }
 
-/// Why there is no leaf as wanted. What was stored is as it was.
+/// An error loading or issuing a leaf. The store is unchanged.
 #[derive(Debug, thiserror::Error)]
 pub enum LeafError {
     /// A file could not be read or written.
-    #[error("the certificate's files cannot be used")]
+    #[error("cannot access the certificate's files")]
     File(#[from] FileError),
-    /// The authority could not issue it.
-    #[error("no certificate can be issued")]
+    /// The CA could not issue it.
+    #[error("cannot issue the certificate")]
     Issue(#[from] IssueError),
-    /// There is no pair of certificate and key.
+    /// The certificate or its key is missing.
     #[error("{certificate} or its key is missing")]
     None {
-        /// Where the certificate should lie.
+        /// The expected location of the certificate.
         certificate: Location,
     },
-    /// What is there is not a pair.
-    #[error("{certificate} and its key cannot be used")]
+    /// The certificate and key are invalid or do not match.
+    #[error("cannot use {certificate} and its key")]
     Damaged {
-        /// Where the certificate lies.
+        /// The certificate's location.
         certificate: Location,
         /// What is wrong with it.
         source: TlsError,
@@ -60,11 +60,11 @@ pub enum LeafError {
 }
 
 impl Leaf {
-    /// Sees to it that the folder holds the wanted leaf, valid at `now` and not yet due. A leaf
-    /// that is lost or damaged is simply issued anew: nothing depends on its key.
+    /// Ensures that the directory holds the desired leaf, valid at `now` and not due for renewal. A missing or damaged
+    /// leaf is reissued, because nothing depends on its key.
     ///
     /// # Errors
-    /// [`LeafError`]; the files are then as they were.
+    /// Returns [`LeafError`], leaving the files unchanged.
     pub fn ensure(
         folder: &Path,
         wanted: &Wanted,
@@ -77,49 +77,49 @@ impl Leaf {
         Ok((Self { certificate, folder, name }, ensured))
     }
 
-    /// The leaf that has this folder for itself, whatever it is good for.
+    /// Loads a leaf that has its own directory, regardless of its usage.
     ///
     /// # Errors
-    /// [`LeafError`] when there is none, or when it and its key cannot be used.
+    /// Returns [`LeafError`] if the leaf or its key is missing or unusable.
     pub fn load(folder: &Path) -> Result<Self, LeafError> {
         Self::load_named(folder, ALONE)
     }
 
-    /// The leaf of this name in a folder of several, whatever it is good for.
+    /// Loads the named leaf from a shared directory, regardless of its usage.
     ///
     /// # Errors
-    /// [`LeafError`] when there is none, or when it and its key cannot be used.
+    /// Returns [`LeafError`] if the leaf or its key is missing or unusable.
     pub fn load_named(folder: &Path, name: &str) -> Result<Self, LeafError> {
         let folder = Folder::new(folder);
         let (certificate, _) = read(&folder, name)?;
         Ok(Self { certificate, folder, name: name.to_owned() })
     }
 
-    /// The certificate's file.
+    /// Returns the path of the certificate.
     pub fn certificate_file(&self) -> PathBuf {
         self.folder.file(&certificate_name(&self.name))
     }
 
-    /// The private key's file.
+    /// Returns the path of the private key.
     pub fn key_file(&self) -> PathBuf {
         self.folder.file(&key_name(&self.name))
     }
 
-    /// The moment from which on it is due for renewal by its age.
+    /// Returns when the leaf is due for renewal.
     pub fn renewal(&self) -> Timestamp {
         renew::renewal(self.certificate.not_before, self.certificate.not_after)
     }
 
-    /// Chain and key, for rustls.
+    /// Reads the chain and key for rustls.
     ///
     /// # Errors
-    /// [`LeafError`] when the files are gone or no longer fit.
+    /// Returns [`LeafError`] if the files are missing or do not match.
     pub fn pair(&self) -> Result<Pair, LeafError> {
         read(&self.folder, &self.name).map(|(_, pair)| pair)
     }
 }
 
-/// Sees to it that the store holds the wanted leaf under this name, valid at `now` and not yet due.
+/// Ensures that the store holds the desired leaf under `name`, valid at `now` and not due for renewal.
 pub(crate) fn keep(
     store: &mut dyn PemStore,
     name: &str,

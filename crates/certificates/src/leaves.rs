@@ -1,5 +1,4 @@
-//! Several leaves among entries that are read and written as a whole. Pure, but for the keys that
-//! are made.
+//! Maintains several leaves in entries that are read and written as a whole. No I/O, except for key generation.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,31 +12,31 @@ use crate::renew;
 use crate::store::{Access, Entries, PemStore, certificate_name, key_name};
 use crate::wanted::Wanted;
 
-/// What the entries are to hold, and nothing else.
+/// The complete desired content of the entries.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Content {
-    /// The leaves by their names; each lies as `NAME.crt` and `NAME.key`.
+    /// The leaves by name, each stored as `NAME.crt` and `NAME.key`.
     pub leaves: BTreeMap<String, Wanted>,
-    /// Certificates in PEM by the names of their entries, such as `ca.crt`: whom the holder of the
-    /// leaves believes. None of them has the name of a leaf's entry.
+    /// The CA certificates (PEM) that the holder of the leaves trusts, by entry name, such as `ca.crt`. These names
+    /// must not collide with a leaf's entries.
     pub authorities: BTreeMap<String, String>,
 }
 
-/// Entries as they are wanted.
+/// The updated entries.
 pub struct UpToDate {
-    /// The entries; they are to be stored when [`Entries::changed`] says so.
+    /// The entries. Save them if [`Entries::changed`] returns true.
     pub entries: Entries,
-    /// Each leaf by its name, and whether it was issued just now.
+    /// Each leaf by name, and whether it was just issued.
     pub leaves: BTreeMap<String, (Certificate, Ensured)>,
-    /// When time alone makes the first of them due; `None` without a leaf.
+    /// When the first leaf is due for renewal, or `None` if there are no leaves.
     pub next: Option<Timestamp>,
 }
 
-/// The entries that `content` asks for: leaves that are still right stay byte for byte as they are,
-/// the others are issued anew, and what is not asked for is left out.
+/// Returns the entries that `content` specifies. Up-to-date leaves stay byte for byte the same, the others are
+/// reissued, and all other entries are dropped.
 ///
 /// # Errors
-/// [`LeafError`] when the authority issues nothing.
+/// Returns [`LeafError`] if the CA cannot issue a leaf.
 pub fn bring_up_to_date(
     present: &Entries,
     content: &Content,

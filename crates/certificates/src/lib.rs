@@ -1,20 +1,20 @@
-//! Certificates: the cluster's own authority, leaves that are issued and renewed, and the proof
-//! by a handshake of what is served.
+//! Certificates: the cluster's private CA, issuing and renewing leaves, and verifying by handshake what is served.
 //!
 //! | module | what it does | I/O |
 //! |---|---|---|
-//! | [`wanted`] | which leaf somebody needs | none |
-//! | [`inspect`] | what a certificate says | none |
-//! | [`renew`] | whether a leaf is still the right one, and why not | none |
-//! | [`store`] | where keys and certificates lie: a folder, or entries in memory | files |
-//! | [`acme`] | leaves of an authority that the world trusts | network |
+//! | [`wanted`] | specifies the desired leaves | none |
+//! | [`inspect`] | parses certificates | none |
+//! | [`renew`] | decides whether and why to reissue a leaf | none |
+//! | [`store`] | stores keys and certificates in a directory or in memory | files |
+//! | [`acme`] | obtains leaves from a publicly trusted CA | network |
 //! | [`authority`] | root, server CA and client CA; issues leaves | through [`store`] |
-//! | [`leaf`] | keeps a wanted leaf in a folder | files |
-//! | [`leaves`] | brings the leaves among entries up to date | none |
-//! | [`tls`] | what rustls needs: client settings, a certificate that can be replaced | files |
-//! | [`handshake`] | which certificate a server really serves | network |
+//! | [`leaf`] | maintains one leaf in a directory | files |
+//! | [`leaves`] | maintains several leaves in memory | none |
+//! | [`tls`] | rustls configuration and replaceable certificates | files |
+//! | [`handshake`] | fetches the certificate that a server serves | network |
 //!
-//! Only [`authority`] and [`acme`] know who signs. Both hand out [`authority::Issued`], so that files and proof are the same.
+//! Only [`authority`] and [`acme`] depend on the issuer. Both return [`authority::Issued`], so storage and verification
+//! are shared.
 //!
 //! Functions that touch files block; an asynchronous caller runs them on a blocking thread.
 

@@ -1,4 +1,4 @@
-//! Whether a leaf is still the right one, and why not. Pure: the same input, the same answer.
+//! Decides whether and why a leaf must be reissued. No I/O.
 
 use std::fmt;
 use std::time::Duration;
@@ -9,25 +9,24 @@ use crate::inspect::Certificate;
 use crate::sign::backdating;
 use crate::wanted::Wanted;
 
-/// Whether a certificate's age calls for a new one.
+/// Whether a certificate is due for renewal by age.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Due {
-    /// Not before this moment.
+    /// It is not due yet.
     Not {
-        /// Two thirds of the lifetime.
+        /// The renewal time, at two thirds of the lifetime.
         at: Timestamp,
     },
-    /// Two thirds of its lifetime are over, or the clock stands before its validity.
+    /// Two thirds of its lifetime have passed, or it is not yet valid.
     Now,
-    /// Its validity is over.
+    /// It has expired.
     Expired,
 }
 
-/// What a certificate's age calls for at `now`.
+/// Returns whether a certificate is due for renewal at `now`.
 ///
-/// The clock may have jumped. Backwards, behind `not_before`: nobody with the same clock accepts
-/// the certificate, so it is due at once. Forwards: due, or expired, by what the clock says now.
-/// A certificate that ends before it begins is expired.
+/// The clock may have jumped. Before `not_before`, peers with the same clock reject the certificate, so it is due
+/// immediately. After a forward jump, the new time decides. A certificate with an inverted validity period is expired.
 pub fn due(not_before: Timestamp, not_after: Timestamp, now: Timestamp) -> Due {
     let at = renewal(not_before, not_after);
     if now >= not_after {
@@ -39,14 +38,14 @@ pub fn due(not_before: Timestamp, not_after: Timestamp, now: Timestamp) -> Due {
     }
 }
 
-/// The moment at which two thirds of the lifetime are over.
+/// Returns the time at which two thirds of the lifetime have passed.
 pub fn renewal(not_before: Timestamp, not_after: Timestamp) -> Timestamp {
     let two_thirds = not_after.duration_since(not_before) / 3 * 2;
     not_before.checked_add(two_thirds).unwrap_or(not_after)
 }
 
-/// The moment at which time alone makes [`reason`] call for a new leaf. One that ends with its
-/// issuer is not renewed before its end.
+/// Returns when [`reason`] will require a new leaf because of its age. A leaf that expires with its issuer is not
+/// renewed before it expires.
 pub fn next(leaf: &Certificate, issuer_not_after: Timestamp) -> Timestamp {
     if leaf.not_after < issuer_not_after {
         renewal(leaf.not_before, leaf.not_after)
@@ -55,61 +54,60 @@ pub fn next(leaf: &Certificate, issuer_not_after: Timestamp) -> Timestamp {
     }
 }
 
-/// Why a leaf is issued.
+/// The reason for issuing a leaf.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Reason {
     /// There is none.
     Missing,
-    /// What is there cannot be read, or its key is another's.
+    /// The stored leaf cannot be parsed, or its key does not match.
     Damaged,
-    /// It is valid for other names or addresses than are wanted.
+    /// The desired host names or IP addresses changed.
     Names,
-    /// Its subject is another.
+    /// The desired common name changed.
     CommonName,
-    /// It is good for something else.
+    /// The desired usage changed.
     Usage,
-    /// Another authority issued it.
+    /// Another CA issued it.
     Issuer,
-    /// It is valid longer than is wanted.
+    /// Its lifetime is longer than desired.
     Lifetime,
-    /// Two thirds of its lifetime are over.
+    /// Two thirds of its lifetime have passed.
     Age,
-    /// Its validity is over.
+    /// It has expired.
     Expired,
-    /// The clock stands before its validity.
+    /// It is not yet valid.
     NotYetValid,
 }
 
 impl fmt::Display for Reason {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
-            Self::Missing => "there was none",
-            Self::Damaged => "the files were damaged or did not fit each other",
-            Self::Names => "other names or addresses are wanted",
-            Self::CommonName => "another common name is wanted",
-            Self::Usage => "another usage is wanted",
-            Self::Issuer => "another authority had issued it",
-            Self::Lifetime => "a shorter lifetime is wanted",
-            Self::Age => "two thirds of its lifetime are over",
+            Self::Missing => "no certificate existed",
+            Self::Damaged => "the certificate and key were damaged or did not match",
+            Self::Names => "the host names or IP addresses changed",
+            Self::CommonName => "the common name changed",
+            Self::Usage => "the key usage changed",
+            Self::Issuer => "another CA had issued it",
+            Self::Lifetime => "the lifetime was shortened",
+            Self::Age => "two thirds of its lifetime have passed",
             Self::Expired => "it has expired",
-            Self::NotYetValid => "the clock stands before its validity",
+            Self::NotYetValid => "it is not yet valid",
         })
     }
 }
 
-/// Who would issue the next leaf.
+/// The CA that would issue the next leaf.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Issuer {
-    /// Whether it issued the present leaf as well.
+    /// Whether it also issued the current leaf.
     pub same: bool,
-    /// The end of its own validity, which no leaf outlives.
+    /// When it expires. No leaf outlives it.
     pub not_after: Timestamp,
 }
 
-/// Why `leaf` must be replaced at `now`; `None` when it is what is wanted.
+/// Returns why `leaf` must be replaced at `now`, or `None` if it is up to date.
 ///
-/// A leaf that already ends with its issuer is not renewed for its age: the next one would end at
-/// the same moment.
+/// A leaf that expires with its issuer is not renewed for age, because its replacement would expire at the same time.
 pub fn reason(
     leaf: &Certificate,
     wanted: &Wanted,
@@ -139,8 +137,8 @@ pub fn reason(
     }
 }
 
-/// The longest validity that a leaf of this lifetime is issued with. The last second is for the
-/// fractions that certificates do not keep.
+/// Returns the longest validity period of a leaf with this lifetime. The extra second allows for certificates dropping
+/// fractions of a second.
 fn longest(lifetime: Duration) -> SignedDuration {
     let whole =
         lifetime.saturating_add(backdating(lifetime)).saturating_add(Duration::from_secs(1));

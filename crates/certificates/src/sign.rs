@@ -1,4 +1,4 @@
-//! What is written into a certificate before it is signed. Pure.
+//! Builds certificate parameters for signing. No I/O.
 
 use std::collections::BTreeSet;
 use std::net::IpAddr;
@@ -14,16 +14,15 @@ use vaultyard_model::port::clock::Random;
 
 use crate::wanted::{Usage, Wanted};
 
-/// How far clocks may differ: a certificate is valid from this long before its issue.
+/// The tolerated clock skew. Certificates are backdated by this much.
 const CLOCK_SKEW: Duration = Duration::from_secs(5 * 60);
 
-/// How long before its issue a certificate of this lifetime begins. A tenth of a short lifetime,
-/// so that a fresh certificate is never already due.
+/// Returns how far to backdate a certificate: at most a tenth of its lifetime, so that a new one is never already due.
 pub(crate) fn backdating(lifetime: Duration) -> Duration {
     CLOCK_SKEW.min(lifetime / 10)
 }
 
-/// From when to when a certificate is valid.
+/// A certificate's validity period.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Validity {
     pub(crate) not_before: Timestamp,
@@ -31,7 +30,7 @@ pub(crate) struct Validity {
 }
 
 impl Validity {
-    /// For `lifetime` from `now`, but never beyond `end`, the issuer's own.
+    /// Returns a period of `lifetime` from `now`, capped at `end`, the issuer's expiry.
     pub(crate) fn new(now: Timestamp, lifetime: Duration, end: Timestamp) -> Self {
         let not_before = now.checked_sub(signed(backdating(lifetime))).unwrap_or(Timestamp::MIN);
         let not_after = now.checked_add(signed(lifetime)).unwrap_or(Timestamp::MAX);
@@ -43,15 +42,14 @@ fn signed(duration: Duration) -> SignedDuration {
     SignedDuration::try_from(duration).unwrap_or(SignedDuration::MAX)
 }
 
-/// 128 random bits, which RFC 5280 allows (section 4.1.2.2: positive, at most 20 bytes).
+/// Returns 128 random bits, which RFC 5280 allows (section 4.1.2.2: positive, at most 20 bytes).
 pub(crate) fn serial(random: &dyn Random) -> Result<SerialNumber, String> {
     let mut bytes = [0; 16];
     random.fill(&mut bytes)?;
     Ok(SerialNumber::from(bytes.to_vec()))
 }
 
-/// A certificate authority under which at most `below` further ones may stand, and which signs
-/// for `usage` only where one is given.
+/// Returns the parameters of a CA with a path length limit of `below`, restricted to `usage` if given.
 pub(crate) fn authority(
     common_name: &str,
     below: u8,
@@ -66,8 +64,8 @@ pub(crate) fn authority(
     params
 }
 
-/// A leaf. Key agreement and encryption are not among the usages: the key of TLS 1.3, and of the
-/// ECDHE suites of TLS 1.2, only signs.
+/// Returns the parameters of a leaf. Key agreement and encipherment are omitted, because in TLS 1.3 and the ECDHE
+/// suites of TLS 1.2 the key only signs.
 pub(crate) fn leaf(
     wanted: &Wanted,
     validity: Validity,
@@ -77,8 +75,7 @@ pub(crate) fn leaf(
     params.is_ca = IsCa::ExplicitNoCa;
     params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
     params.extended_key_usages = vec![purpose(wanted.usage)];
-    // Each once, as `Wanted::sans` has them: a leaf that names one twice would differ from what is
-    // wanted, and be issued anew for ever.
+    // Deduplicate as `Wanted::sans` does. A leaf with a duplicate name would never match and be reissued forever.
     let names: BTreeSet<&str> = wanted.dns_names.iter().map(DnsName::as_str).collect();
     for name in names {
         params.subject_alt_names.push(SanType::DnsName(name.try_into()?));
@@ -101,7 +98,7 @@ fn common(common_name: &str, validity: Validity, serial: SerialNumber) -> Certif
     params
 }
 
-/// Whole seconds: certificates keep no fractions. A clock before 1970 counts as 1970.
+/// Truncates to whole seconds, as certificates do. Times before 1970 are clamped to 1970.
 fn since_epoch(moment: Timestamp) -> Duration {
     Duration::from_secs(u64::try_from(moment.as_second()).unwrap_or(0))
 }

@@ -1,5 +1,4 @@
-//! Where keys and certificates lie: each under a name, in a folder or among the entries of
-//! something that is read and written as a whole.
+//! Stores keys and certificates by name, in a directory or in entries that are read and written as a whole.
 
 mod entries;
 mod folder;
@@ -13,66 +12,66 @@ use zeroize::Zeroizing;
 pub use entries::Entries;
 pub use folder::Folder;
 
-/// PEM texts by their names. A name is that of a file, `root.crt`, without a folder.
+/// A store of named PEM entries. A name is a plain file name, such as `root.crt`.
 pub trait PemStore {
-    /// Makes the store ready to be written to, and shuts everybody but the owner out of it.
+    /// Prepares the store for writing and restricts access to its owner.
     ///
     /// # Errors
-    /// [`FileError`], as for all of these.
+    /// Returns [`FileError`], like the other methods.
     fn prepare(&mut self) -> Result<(), FileError>;
 
-    /// The whole text; `None` when there is none of this name.
+    /// Returns an entry's content, or `None` if it does not exist.
     ///
     /// # Errors
     /// [`FileError`]
     fn read(&self, name: &str) -> Result<Option<Zeroizing<Vec<u8>>>, FileError>;
 
-    /// Writes one text, in place of the one that is there.
+    /// Creates or replaces an entry.
     ///
     /// # Errors
-    /// [`FileError`]; the old text is then as it was.
+    /// Returns [`FileError`], leaving the old entry unchanged.
     fn write(&mut self, name: &str, bytes: &[u8], access: Access) -> Result<(), FileError>;
 
-    /// Writes a key and its certificate, so that a reader sees old beside new only for a moment.
+    /// Writes a key and its certificate, minimizing the time in which a reader can see a mismatched pair.
     ///
     /// # Errors
-    /// [`FileError`]; both are then as they were.
+    /// Returns [`FileError`], leaving both unchanged.
     fn write_pair(
         &mut self,
         key: (&str, &[u8]),
         certificate: (&str, &[u8]),
     ) -> Result<(), FileError>;
 
-    /// Removes one text; nothing happens when there is none.
+    /// Removes an entry, if it exists.
     ///
     /// # Errors
     /// [`FileError`]
     fn remove(&mut self, name: &str) -> Result<(), FileError>;
 
-    /// Where a text of this name lies, for people.
+    /// Returns an entry's location, for display.
     fn location(&self, name: &str) -> Location;
 }
 
-/// Who may read a text. Entries that are kept as a whole are as private as the most private one.
+/// The visibility of an entry. Entries stored as a whole are as private as the most private one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Access {
-    /// The owner alone: keys.
+    /// Readable only by the owner. Used for keys.
     Private,
-    /// Everybody who may look into the store: certificates.
+    /// Readable by anyone with access to the store. Used for certificates.
     Public,
 }
 
-/// The name under which the certificate of `name` is stored.
+/// Returns the entry name for the certificate of `name`.
 pub(crate) fn certificate_name(name: &str) -> String {
     format!("{name}.crt")
 }
 
-/// The name under which the key of `name` is stored.
+/// Returns the entry name for the key of `name`.
 pub(crate) fn key_name(name: &str) -> String {
     format!("{name}.key")
 }
 
-/// Where a text lies, for people: it names the store and the text.
+/// The store and name of an entry, for display.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Location(Box<StoredAt>);
 
@@ -94,22 +93,22 @@ impl Location {
         Self(Box::new(StoredAt { store, name: name.to_owned() }))
     }
 
-    /// The name of the text in its store: `root.crt`.
+    /// Returns the entry's name, such as `root.crt`.
     pub fn name(&self) -> &str {
         &self.0.name
     }
 
-    /// What helps when a text of an authority is lost or wrong.
+    /// Returns the remedy for a missing or damaged CA entry.
     pub(crate) fn remedy(&self) -> String {
         let (restored, put_away) = match &self.0.store {
-            StoreName::Folder(path) => (format!("the folder {}", path.display()), "move it away"),
+            StoreName::Folder(path) => (format!("the directory {}", path.display()), "move it away"),
             StoreName::Entries(title) => {
                 (format!("the {title}"), "save a copy of it elsewhere and delete it")
             }
         };
         format!(
-            "restore {restored} from a backup, or {put_away} to start a new authority, whose new \
-             root every client must then be given"
+            "restore {restored} from a backup, or {put_away} to create a new CA, whose root must \
+ then be distributed to every client"
         )
     }
 }
@@ -123,14 +122,14 @@ impl fmt::Display for Location {
     }
 }
 
-/// A file or folder that could not be used. Entries in memory have no such error.
+/// An error accessing a file or directory. In-memory entries never return it.
 #[derive(Debug, thiserror::Error)]
 #[error("cannot {action} {}", path.display())]
 pub struct FileError {
-    /// What was tried: `read`, `write` ...
+    /// The operation, such as `read` or `write`.
     pub action: &'static str,
-    /// On what.
+    /// The file or directory.
     pub path: PathBuf,
-    /// What the operating system said.
+    /// The OS error.
     pub source: io::Error,
 }

@@ -1,5 +1,5 @@
-//! What rustls needs: a certificate with its key, settings for clients, and a certificate that
-//! can be replaced while a server runs.
+//! rustls integration: certificate and key pairs, client and server configuration, and certificates that can be
+//! replaced at run time.
 
 mod by_host;
 mod roots;
@@ -23,17 +23,17 @@ use crate::inspect::{Certificate, InspectError};
 pub use by_host::ByHost;
 pub use roots::{Roots, client_config_with};
 
-/// Why rustls cannot work with what it was given.
+/// An error setting up TLS.
 #[derive(Debug, thiserror::Error)]
 pub enum TlsError {
     /// The certificates cannot be read.
     #[error("the certificate {0}")]
     Certificate(#[from] InspectError),
-    /// The key cannot be read. What is in it is not told.
-    #[error("the key file holds no private key in PEM")]
+    /// The key cannot be parsed. Its content is never reported.
+    #[error("the key file does not contain a PEM private key")]
     Key,
-    /// The two do not fit each other, or rustls does not accept them.
-    #[error("certificate and key cannot be used together")]
+    /// The certificate and key do not match, or rustls rejects them.
+    #[error("cannot use the certificate with this key")]
     Pair(#[source] rustls::Error),
     /// The certificate or its issuer is expired, or not valid yet.
     #[error("cannot serve the certificate: {subject} is valid from {not_before} until {not_after}")]
@@ -49,11 +49,11 @@ pub enum TlsError {
     #[error("cannot serve the certificate, because a TLS handshake with it fails")]
     Refused(#[source] rustls::Error),
     /// A root cannot be trusted, or TLS cannot be set up.
-    #[error("TLS cannot be set up")]
+    #[error("cannot set up TLS")]
     Setup(#[source] rustls::Error),
 }
 
-/// A certificate chain with the leaf's private key; the two fit each other. It has no `Debug`.
+/// A certificate chain with the matching private key. Does not implement `Debug`.
 pub struct Pair {
     /// The leaf first.
     pub chain: Vec<CertificateDer<'static>>,
@@ -65,7 +65,7 @@ impl Pair {
     /// Reads a chain and a key, and checks that they belong together.
     ///
     /// # Errors
-    /// [`TlsError`] says which of the two is wrong, or that they do not fit.
+    /// Returns [`TlsError`] if either is invalid or they do not match.
     pub fn from_pem(chain: &[u8], key: &[u8]) -> Result<Self, TlsError> {
         let pair = Self {
             chain: certificates(chain)?,
@@ -81,10 +81,10 @@ impl Pair {
     }
 }
 
-/// Every certificate of a PEM text; at least one.
+/// Parses all certificates in a PEM text.
 ///
 /// # Errors
-/// That it is no PEM.
+/// Fails if the text is not PEM or has no certificate.
 pub fn certificates(pem: &[u8]) -> Result<Vec<CertificateDer<'static>>, InspectError> {
     let read: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem).collect();
     read.ok().filter(|certificates| !certificates.is_empty()).ok_or(InspectError::NotPem)
@@ -94,8 +94,8 @@ pub(crate) fn provider() -> CryptoProvider {
     aws_lc_rs::default_provider()
 }
 
-/// Settings for a client that trusts `roots` (PEM) alone, shows `identity` to servers that ask
-/// (what it holds at the time of the handshake), and offers `protocols` by ALPN, the best first (`http/1.1`); none when it is empty.
+/// Returns a client configuration that trusts only `roots` (PEM), presents the current certificate of `identity` on
+/// request, and offers `protocols` (such as `http/1.1`) through ALPN, in order of preference. It may be empty.
 ///
 /// # Errors
 /// [`TlsError`] when a root or the identity cannot be used.
@@ -120,7 +120,7 @@ fn showing(
     Arc::new(config)
 }
 
-/// Settings for a client that believes these authorities alone, and shows nothing.
+/// Returns a client configuration that trusts only these CAs and presents no certificate.
 ///
 /// # Errors
 /// [`TlsError`] when one of them cannot be used.
@@ -147,11 +147,11 @@ pub(crate) fn root_store(
     Ok(trusted)
 }
 
-/// Settings for a server that shows `identity` and lets nobody in but who shows a certificate that one
-/// of `authorities` (PEM) has issued for clients.
+/// Returns a server configuration that presents `identity` and requires a client certificate issued by one of
+/// `authorities` (PEM).
 ///
 /// # Errors
-/// [`TlsError`] when an authority cannot be used.
+/// Returns [`TlsError`] if a CA cannot be used.
 pub fn server_config(
     identity: Arc<dyn ResolvesServerCert>,
     authorities: &[u8],
@@ -171,12 +171,11 @@ pub fn server_config(
     Ok(Arc::new(config))
 }
 
-/// The certificate of a server or a client, replaced while it is in use: connections that stand go
-/// on with the old one, new ones get the new.
+/// A server or client certificate that can be replaced while in use. Only new connections get the replacement.
 pub struct Swappable(RwLock<Arc<CertifiedKey>>);
 
 impl Swappable {
-    /// Begins with this certificate.
+    /// Starts with this certificate.
     ///
     /// # Errors
     /// [`TlsError::Pair`] when rustls cannot use it.
@@ -187,14 +186,14 @@ impl Swappable {
     /// Serves this certificate from now on.
     ///
     /// # Errors
-    /// [`TlsError::Pair`] when rustls cannot use it; the old one is then served on.
+    /// Returns [`TlsError::Pair`] if rustls cannot use it. The old certificate stays in use.
     pub fn replace(&self, pair: &Pair) -> Result<(), TlsError> {
         let certified = Arc::new(pair.certified()?);
         *self.0.write().unwrap_or_else(PoisonError::into_inner) = certified;
         Ok(())
     }
 
-    /// The fingerprint of the authority that issued it, which stands behind it.
+    /// Returns the fingerprint of the issuing CA, the second certificate in the chain.
     pub fn issuer(&self) -> Option<String> {
         let present = self.present();
         Some(Certificate::from_der(present.cert.get(1)?).ok()?.fingerprint)
@@ -226,7 +225,7 @@ impl ResolvesClientCert for Swappable {
 }
 
 impl fmt::Debug for Swappable {
-    /// Nothing of the certificate or the key.
+    /// Omits the certificate and key.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Swappable").finish_non_exhaustive()
     }

@@ -1,4 +1,4 @@
-//! Which leaf somebody needs.
+//! Specifications of the leaf certificates that a cluster needs.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::time::Duration;
@@ -11,10 +11,10 @@ use crate::inspect::San;
 
 const LOOPBACK: [IpAddr; 2] = [IpAddr::V4(Ipv4Addr::LOCALHOST), IpAddr::V6(Ipv6Addr::LOCALHOST)];
 
-/// A leaf as its holder needs it.
+/// The specification of a leaf certificate.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Wanted {
-    /// What it is good for, and with that which CA signs it.
+    /// The usage, which also selects the signing CA.
     pub usage: Usage,
     /// The subject's common name; at most 64 characters (RFC 5280, appendix A.1).
     pub common_name: String,
@@ -22,21 +22,21 @@ pub struct Wanted {
     pub dns_names: Vec<DnsName>,
     /// The addresses it is valid for.
     pub addresses: Vec<IpAddr>,
-    /// How long it is valid from the moment of its issue.
+    /// The lifetime, counted from the time of issue.
     pub lifetime: Duration,
 }
 
-/// What a leaf is good for: one thing only, so that a server's certificate logs nobody in.
+/// The usage of a leaf. Each leaf has only one, so that a server certificate cannot be used to log in.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Usage {
-    /// It proves a server to its clients.
+    /// Authenticates a server to its clients.
     Server,
-    /// It proves a client to a server.
+    /// Authenticates a client to a server.
     Client,
 }
 
 impl Usage {
-    /// The name of the extended key usage (RFC 5280, section 4.2.1.12).
+    /// Returns the name of the extended key usage (RFC 5280, section 4.2.1.12).
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Server => "serverAuth",
@@ -46,8 +46,7 @@ impl Usage {
 }
 
 impl Wanted {
-    /// The leaf of one server: valid for its own name and address, for every name under which
-    /// clients may come to reach it, and for loopback.
+    /// Specifies a server's leaf, valid for its own name and address, the cluster's shared names, and loopback.
     pub fn server(server: &ServerName, dns: &Dns, address: IpAddr, lifetime: Duration) -> Self {
         let own = [DnsName::new(server.as_str()).ok(), dns.zone.child(server.as_str()).ok()];
         Self {
@@ -59,7 +58,7 @@ impl Wanted {
         }
     }
 
-    /// The leaf of the proxy, which stands before all servers of the cluster.
+    /// Specifies the leaf of the proxy in front of the cluster's servers.
     pub fn proxy(cluster: &ClusterName, dns: &Dns, address: IpAddr, lifetime: Duration) -> Self {
         Self {
             usage: Usage::Server,
@@ -70,9 +69,8 @@ impl Wanted {
         }
     }
 
-    /// The leaf of one server that clients reach through the proxy alone, and whose address
-    /// changes: valid for the names it has where it runs, for its own in the cluster's zone, and
-    /// for loopback. It has none of those that are the proxy's.
+    /// Specifies the leaf of a server that has no stable address and is reached only through the proxy. It is valid for
+    /// `names`, the server's name in the cluster's zone, and loopback, but not for the proxy's names.
     pub fn server_by_name(
         server: &ServerName,
         dns: &Dns,
@@ -89,8 +87,7 @@ impl Wanted {
         }
     }
 
-    /// The leaf of a proxy whose address changes: valid for the names it has where it runs, for
-    /// every name under which clients come to the cluster, and for loopback.
+    /// Specifies the leaf of a proxy without a stable address, valid for `names`, the shared names, and loopback.
     pub fn proxy_by_name(
         cluster: &ClusterName,
         dns: &Dns,
@@ -106,12 +103,12 @@ impl Wanted {
         }
     }
 
-    /// The leaf by which somebody logs in; the common name is what the login's role is bound to.
+    /// Specifies a client leaf for logging in. The auth role is bound to the common name.
     pub fn client(identity: Identity, lifetime: Duration) -> Self {
         Self::client_named(identity.as_str(), lifetime)
     }
 
-    /// The leaf of a client that no login knows; who asks for it knows it by this name.
+    /// Specifies a client leaf that has no auth role. Peers identify it by its common name.
     pub fn client_named(common_name: &str, lifetime: Duration) -> Self {
         Self {
             usage: Usage::Client,
@@ -122,7 +119,7 @@ impl Wanted {
         }
     }
 
-    /// The subject alternative names, sorted, each once.
+    /// Returns the subject alternative names, sorted and deduplicated.
     pub fn sans(&self) -> Vec<San> {
         let names = self.dns_names.iter().map(|name| San::Dns(name.as_str().to_owned()));
         let addresses = self.addresses.iter().copied().map(San::Address);
@@ -133,8 +130,7 @@ impl Wanted {
     }
 }
 
-/// The names that lead to any server, or to the proxy. A name that would be too long for DNS
-/// cannot be asked for either, and is left out.
+/// Returns the names that can resolve to any server or the proxy. Omits names that are too long for DNS.
 fn shared_names(dns: &Dns) -> Vec<DnsName> {
     let names = [
         Some(dns.host.clone()),

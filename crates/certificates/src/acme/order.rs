@@ -1,4 +1,4 @@
-//! One order, from the account to the certificate.
+//! Runs one ACME order, from account to certificate.
 
 use std::time::Duration;
 
@@ -18,18 +18,17 @@ use crate::authority::Issued;
 use crate::inspect::Certificate;
 use crate::tls;
 
-/// How the authority is asked whether it is done; it says itself how long to wait.
+/// The policy for polling an order. The server's `Retry-After` takes precedence.
 const PATIENCE: RetryPolicy = RetryPolicy::new()
     .initial_delay(Duration::from_millis(100))
     .backoff(1.5)
     .timeout(Duration::from_secs(180));
 
 impl Acme {
-    /// A certificate. Proofs are gone when it returns, and those that an
-    /// earlier order left behind.
+    /// Obtains a certificate, then removes the challenge responses of this order and of earlier ones.
     ///
     /// # Errors
-    /// [`AcmeError`]; it is on record, for [`hold`](super::pace::hold).
+    /// Returns [`AcmeError`], and records the failure for [`hold`](super::pace::hold).
     pub async fn obtain(
         &self,
         wish: Wish<'_>,
@@ -41,14 +40,14 @@ impl Acme {
         let mut obtained = self.order(wish, (kind, challenges), &mut record, memory).await;
         if let Err(error) = &mut obtained
             && (kind, error.of) == (Challenge::DnsPersist01, Failed::Proof)
-            // Whatever comes of this, the failure is noted below: otherwise nothing would hold the next order.
+            // Must not return early: the failure has to be recorded below to delay the next order.
             && let Ok(written) = self.to_be_written(wish.names, &mut record, memory).await
         {
             error.why = format!("{}; {written}", error.why);
         }
         let left = record.proofs();
         let cleaned = if left.is_empty() { Ok(()) } else { challenges.withdraw(&left).await };
-        // What could not be taken away now is taken away by the next order.
+        // If cleanup fails, the next order retries it.
         if cleaned.is_ok() {
             record.leaves(&[]);
         }
@@ -108,7 +107,7 @@ impl Acme {
         Ok(Issued { chain: self.preferred(chain, record, memory).await, key })
     }
 
-    /// What a person is to write into the zone once
+    /// Returns a hint naming the persistent TXT record that an operator must create
     /// (<https://datatracker.ietf.org/doc/draft-ietf-acme-dns-persist/>).
     async fn to_be_written(
         &self,
@@ -124,7 +123,7 @@ impl Acme {
         Ok(format!("{names} must have the TXT record \"{issuer}; accounturi={}\"", account.id()))
     }
 
-    /// The chain that leads to the root that is preferred, among those that the authority offers for the same key.
+    /// Returns the offered chain that leads to the preferred root, or `first` if none does.
     async fn preferred(&self, first: String, record: &mut Record, memory: &dyn Memory) -> String {
         let Some(root) = &self.preferred_chain else { return first };
         let others = self.transport.chain().map(|chain| chain.others).unwrap_or_default();
@@ -133,7 +132,7 @@ impl Acme {
         }
         let Ok(account) = self.account(record, memory).await else { return first };
         for url in others {
-            // The library reads orders alone; what was answered is with the transport.
+            // The library can only parse orders, so take the chain from the transport.
             account.order(url).await.ok();
             if let Some(chain) = self.transport.chain().filter(|it| leads_to(&it.pem, root)) {
                 return chain.pem;
@@ -174,13 +173,13 @@ impl Acme {
                 _ => "",
             };
             match kind.strip_prefix("urn:ietf:params:acme:error:") {
-                // The authority was made anew, or the account is of another one.
+                // The ACME server was reset, or the account belongs to another server.
                 Some("accountDoesNotExist") if !made_anew => {
                     made_anew = true;
                     record.lost_account();
                     account = self.account(record, memory).await?;
                 }
-                // An earlier order has replaced it, and what that brought was lost; or another account ordered it.
+                // An earlier order replaced the certificate and its result was lost, or another account ordered it.
                 Some("alreadyReplaced" | "unauthorized" | "malformed") if replaces.is_some() => {
                     replaces = None;
                 }
@@ -189,7 +188,7 @@ impl Acme {
         }
     }
 
-    /// What must be found for the names that are not proven yet.
+    /// Returns the challenge responses for the pending authorizations.
     async fn proofs(
         &self,
         order: &mut Order,
@@ -208,7 +207,7 @@ impl Acme {
             let Some(challenge) = authorization.challenge(kind.clone()) else {
                 return Err(AcmeError {
                     of: Failed::Refused,
-                    ..AcmeError::own(format!("the authority does not take {kind:?} for {host}"))
+                    ..AcmeError::own(format!("the ACME server does not offer {kind:?} for {host}"))
                 });
             };
             let authorization = challenge.key_authorization();
@@ -235,7 +234,7 @@ impl Acme {
         Ok(())
     }
 
-    /// What the authority says of the proofs that it did not accept.
+    /// Returns the server's error for the failed challenge.
     async fn why_not(&self, order: &mut Order) -> AcmeError {
         let mut open = order.authorizations();
         while let Some(Ok(mut authorization)) = open.next().await {
@@ -248,12 +247,12 @@ impl Acme {
                 return AcmeError { of: Failed::Proof, ..error };
             }
         }
-        let why = format!("{} did not accept the order, and does not say why", self.directory);
+        let why = format!("{} rejected the order without giving a reason", self.directory);
         AcmeError { of: Failed::Service, why, retry_after: None }
     }
 }
 
-/// Whether the last certificate of the chain was issued by a root of this common name.
+/// Returns whether the last certificate in the chain was issued by a root with this common name.
 fn leads_to(chain: &str, root: &str) -> bool {
     let last = tls::certificates(chain.as_bytes()).ok().and_then(|mut all| all.pop());
     let last = last.and_then(|last| Certificate::from_der(&last).ok());
@@ -262,7 +261,7 @@ fn leads_to(chain: &str, root: &str) -> bool {
     })
 }
 
-/// A new key, and the request that is signed by it. Without a common name: what is valid are the alternative names.
+/// Generates a key and a CSR. The CSR has no common name, because only the SANs count.
 fn request(names: &[DnsName]) -> Result<(Secret, Vec<u8>), rcgen::Error> {
     let names: Vec<_> = names.iter().map(ToString::to_string).collect();
     let mut params = CertificateParams::new(names)?;

@@ -1,4 +1,4 @@
-//! Whether there may be an order now, and when a certificate is renewed. Pure.
+//! Decides when an order is allowed and when to renew a certificate. No I/O.
 
 use std::time::Duration;
 
@@ -10,13 +10,13 @@ use super::record::{Outcome, Past, Record};
 use crate::inspect::Certificate;
 use crate::renew::renewal;
 
-/// How many certificates for the same names, and how many failures, an authority allows (Let's Encrypt, "Rate Limits"):
-/// 5 in a week, 5 in an hour. One of each is left for a person.
+/// Let's Encrypt allows 5 certificates a week for the same names, and 5 failed validations an hour (see its "Rate
+/// Limits"). One of each is reserved for manual use.
 const LIMITS: [(Counted, usize, SignedDuration); 2] = [
     (Counted::Issued, 4, SignedDuration::from_hours(168)),
     (Counted::Unproven, 4, SignedDuration::from_hours(1)),
 ];
-/// Authorities with these limits, by the ends of their hosts.
+/// Host name suffixes of the ACME servers with these limits.
 const LIMITED: [&str; 1] = ["letsencrypt.org"];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -25,16 +25,16 @@ enum Counted {
     Unproven,
 }
 
-/// Why there is no order now.
+/// A delay before the next order.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Hold {
-    /// Until when.
+    /// The end of the delay.
     pub until: Timestamp,
-    /// Why, for people.
+    /// The reason, for display.
     pub why: &'static str,
 }
 
-/// What keeps an order for these names from being made at `now`, if anything does.
+/// Returns the delay that prevents an order for these names at `now`, if any.
 pub fn hold(record: &Record, directory: &str, names: &[DnsName], now: Timestamp) -> Option<Hold> {
     let mut wanted: Vec<_> = names.iter().map(ToString::to_string).collect();
     wanted.sort();
@@ -50,9 +50,9 @@ pub fn hold(record: &Record, directory: &str, names: &[DnsName], now: Timestamp)
         let until = (*at + pause(*of, alike)).max(not_before.unwrap_or(*at));
         if until > now {
             let why = if not_before.is_some_and(|it| it == until) {
-                "the authority wants no request before"
+                "the ACME server requested a delay"
             } else {
-                "the last try failed"
+                "the last attempt failed"
             };
             return Some(Hold { until, why });
         }
@@ -70,21 +70,21 @@ pub fn hold(record: &Record, directory: &str, names: &[DnsName], now: Timestamp)
         let recent: Vec<_> = recent.filter(|past| now.duration_since(past.at) < *within).collect();
         let oldest = recent.len().checked_sub(*most).and_then(|beyond| recent.get(beyond))?;
         let why = match counted {
-            Counted::Issued => "the authority issues only 5 certificates a week for the same names",
-            Counted::Unproven => "the authority allows only 5 failures an hour",
+            Counted::Issued => "the CA issues only 5 certificates a week for the same host names",
+            Counted::Unproven => "the CA allows only 5 failed validations an hour",
         };
         Some(Hold { until: oldest.at + *within, why })
     })
 }
 
-/// How long is waited after so many failures of one kind in a row.
+/// Returns the backoff after `count` consecutive failures of one kind.
 fn pause(of: Failed, count: usize) -> SignedDuration {
     let (first, most): (i64, i64) = match of {
-        // Soon over, mostly.
+        // Usually transient.
         Failed::Service | Failed::Own => (5, 600),
         Failed::Proof => (30, 3_600),
         Failed::RateLimited => (600, 6 * 3_600),
-        // Somebody has to change something, and is seen to have soon.
+        // Needs a fix by an operator, which should be noticed quickly.
         Failed::Refused => (60, 3_600),
     };
     let doubled = 1_i64.checked_shl(u32::try_from(count.saturating_sub(1)).unwrap_or(u32::MAX));
@@ -92,8 +92,8 @@ fn pause(of: Failed, count: usize) -> SignedDuration {
     SignedDuration::from_secs(seconds.clamp(first, most))
 }
 
-/// When a certificate is renewed: at a random moment of the time that the authority names for it (RFC 9773), else when two
-/// thirds of its life are over, and a little sooner, so that not all of the world come at once. `random` lies between 0 and 1.
+/// Returns when to renew a certificate: at a random time in the server's suggested window (RFC 9773), or else shortly
+/// before two thirds of its lifetime, with jitter to spread the load. `random` is between 0 and 1.
 pub fn renewed_at(
     certificate: &Certificate,
     window: Option<(Timestamp, Timestamp)>,

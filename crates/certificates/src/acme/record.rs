@@ -1,4 +1,4 @@
-//! What orders leave behind for the next one.
+//! The state that persists between ACME orders.
 
 use jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -8,49 +8,49 @@ use zeroize::Zeroizing;
 
 use super::{AcmeError, Failed, Memory};
 
-/// What was written by this version and later ones.
+/// The format version. Records with a higher one are rejected.
 const FORMAT: u32 = 1;
-/// For how long orders count: the longest that authorities count them.
+/// How long orders are retained: the longest rate limit window.
 const REMEMBERED: SignedDuration = SignedDuration::from_hours(168);
 
-/// The account with an authority, and what was asked of it.
+/// An ACME account and its order history.
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Record {
     format: u32,
     directory: Option<String>,
     account: Option<String>,
-    /// What the last order failed of, in words.
+    /// The error message of the last order.
     failure: Option<String>,
-    /// Orders of the last week, the oldest first.
+    /// The orders of the last week, oldest first.
     pub(super) orders: Vec<Past>,
-    /// Proofs that may still be where the authority looks.
+    /// Challenge responses that may still be published.
     proofs: Vec<Left>,
 }
 
-/// An order that was.
+/// A past order.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct Past {
-    /// When it ended.
+    /// When it finished.
     pub at: Timestamp,
     /// The names, sorted.
     pub names: Vec<String>,
-    /// How.
+    /// The result.
     pub outcome: Outcome,
 }
 
-/// How an order ended.
+/// The result of an order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Outcome {
-    /// With a certificate.
+    /// A certificate was issued.
     Issued,
-    /// Without one.
+    /// The order failed.
     Failed {
-        /// What of.
+        /// The cause.
         of: Failed,
-        /// Before when the authority wants nothing more.
+        /// The earliest time for the next request.
         not_before: Option<Timestamp>,
     },
 }
@@ -77,27 +77,27 @@ impl Default for Record {
 }
 
 impl Record {
-    /// What is kept.
+    /// Loads the record.
     ///
     /// # Errors
-    /// [`AcmeError`] when it cannot be read, or a later version wrote it.
+    /// Returns [`AcmeError`] if it cannot be read, or a newer version wrote it.
     pub async fn load(memory: &dyn Memory) -> Result<Self, AcmeError> {
         let Some(bytes) = memory.load().await.map_err(AcmeError::own)? else {
             return Ok(Self::default());
         };
         let record: Self = serde_json::from_slice(&bytes)
-            .map_err(|error| AcmeError::own(format!("the record of the ACME account: {error}")))?;
+            .map_err(|error| AcmeError::own(format!("invalid ACME account record: {error}")))?;
         if record.format > FORMAT {
-            let what = "a later version of Vaultyard wrote the record of the ACME account";
+            let what = "the ACME account record was written by a newer version of Vaultyard";
             return Err(AcmeError::own(what));
         }
         Ok(record)
     }
 
-    /// Notes that clients never saw what the last order for these names brought, and that there is no other one before `until`.
+    /// Records that the last certificate for these names was never served, and delays the next order until `until`.
     ///
     /// # Errors
-    /// [`AcmeError`] when that cannot be kept.
+    /// Returns [`AcmeError`] if the record cannot be saved.
     pub async fn unseen(
         memory: &dyn Memory,
         names: &[DnsName],
@@ -111,12 +111,12 @@ impl Record {
         record.keep(memory).await
     }
 
-    /// What the last order failed of; `None` when it brought a certificate.
+    /// Returns the error message of the last order, or `None` if it succeeded.
     pub fn last_failure(&self) -> Option<&str> {
         self.failure.as_deref()
     }
 
-    /// Whether the authority will issue nothing until somebody changes something.
+    /// Returns whether the last order was refused, so that an operator must intervene.
     pub fn is_refused(&self) -> bool {
         let last = self.orders.last().map(|past| past.outcome);
         matches!(last, Some(Outcome::Failed { of: Failed::Refused, .. }))
@@ -135,7 +135,7 @@ impl Record {
         self.account.as_deref().filter(|_| self.directory.as_deref() == Some(directory))
     }
 
-    /// An account elsewhere is forgotten, with its orders.
+    /// Sets the account. Changing the directory discards the order history.
     pub(super) fn has_account_at(&mut self, directory: &str, account: String) {
         if self.directory.as_deref() != Some(directory) {
             self.orders.clear();
@@ -143,7 +143,7 @@ impl Record {
         (self.directory, self.account) = (Some(directory.to_owned()), Some(account));
     }
 
-    /// The authority does not know the account any more.
+    /// Discards an account that the server does not recognize.
     pub(super) fn lost_account(&mut self) {
         self.account = None;
     }

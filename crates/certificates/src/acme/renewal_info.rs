@@ -1,4 +1,4 @@
-//! When the authority wants a certificate to be renewed (RFC 9773): sooner than usual where it has to revoke it.
+//! ACME Renewal Information (RFC 9773). A CA suggests early renewal if it has to revoke a certificate.
 
 use std::time::Duration;
 
@@ -8,20 +8,20 @@ use jiff::Timestamp;
 use super::{Acme, Memory, Record};
 use crate::tls;
 
-/// What an authority says of a certificate.
+/// The server's renewal suggestion for a certificate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Suggested {
-    /// The time within which it is to be renewed.
+    /// The renewal window.
     pub window: (Timestamp, Timestamp),
-    /// How long that holds; then it is asked again.
+    /// How long to wait before polling again.
     pub holds: Duration,
 }
 
 impl Acme {
-    /// What the authority says of the first certificate of this chain (PEM); `None` where it says nothing of such.
+    /// Returns the suggestion for the first certificate in this chain (PEM), if the server has one.
     pub async fn suggested(&self, chain: &str, memory: &dyn Memory) -> Option<Suggested> {
         let mut record = Record::load(memory).await.ok()?;
-        // Without an account it has issued nothing to us.
+        // Without an account, this server has not issued the certificate.
         record.account_at(&self.directory)?;
         let account = self.account(&mut record, memory).await.ok()?;
         let (info, holds) = account.renewal_info(&identifier(chain)?).await.ok()?;
@@ -32,7 +32,7 @@ impl Acme {
     }
 }
 
-/// By what the authority knows it.
+/// Returns the leaf's RFC 9773 identifier.
 pub(super) fn identifier(chain: &str) -> Option<CertificateIdentifier<'static>> {
     let leaf = tls::certificates(chain.as_bytes()).ok()?.into_iter().next()?;
     CertificateIdentifier::try_from(&leaf).ok()

@@ -1,5 +1,4 @@
-//! The HTTPS client of an order. It remembers how long the authority wants to be left alone, which the library forgets when the
-//! answer is a refusal.
+//! The HTTPS client for ACME. It records `Retry-After` on error responses, which `instant_acme` discards.
 
 use std::pin::Pin;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -14,9 +13,9 @@ use jiff::Timestamp;
 use vaultyard_model::chain;
 
 const CONNECTING: Duration = Duration::from_secs(10);
-/// For a whole call: authorities take seconds to sign.
+/// The timeout for a whole request. Signing can take seconds.
 const DEADLINE: Duration = Duration::from_secs(60);
-/// The largest answer that is read, in bytes: a chain of certificates has some thousand.
+/// The response size limit, in bytes. A certificate chain is a few thousand.
 const LARGEST_ANSWER: usize = 1024 * 1024;
 
 #[derive(Clone)]
@@ -26,8 +25,8 @@ pub(super) struct Transport {
     chains: Arc<Mutex<Option<Chain>>>,
 }
 
-/// A chain of certificates as it was answered, with the addresses of others for the same key (RFC 8555, section 7.4.2), which the
-/// library does not know.
+/// A downloaded certificate chain with the URLs of its alternates (RFC 8555, section 7.4.2), which `instant_acme` does
+/// not support.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Chain {
     pub(super) pem: String,
@@ -51,19 +50,19 @@ impl Transport {
         Ok(Self { http, waits: Arc::default(), chains: Arc::default() })
     }
 
-    /// The last chain that was answered.
+    /// Takes the last downloaded chain.
     pub(super) fn chain(&self) -> Option<Chain> {
         self.chains.lock().unwrap_or_else(PoisonError::into_inner).take()
     }
 
-    /// JSON that anybody may read.
+    /// Fetches JSON without authentication.
     pub(super) async fn read(&self, url: &str) -> Result<serde_json::Value, String> {
         let answer = self.http.get(url).send().await.map_err(|error| chain(&error))?;
         let body = whole(answer).await.map_err(|error| chain(&error))?;
         serde_json::from_slice(&body).map_err(|error| error.to_string())
     }
 
-    /// What the last refusal said of that.
+    /// Takes the `Retry-After` delay of the last error response.
     pub(super) fn asked_to_wait(&self) -> Option<Duration> {
         self.waits.lock().unwrap_or_else(PoisonError::into_inner).take()
     }
@@ -110,7 +109,7 @@ async fn whole(mut answer: reqwest::Response) -> Result<Vec<u8>, Error> {
     let mut bytes = Vec::new();
     while let Some(chunk) = answer.chunk().await.map_err(lost)? {
         if bytes.len() + chunk.len() > LARGEST_ANSWER {
-            return Err(Error::Str("an answer of a usual size"));
+            return Err(Error::Str("a response within the size limit"));
         }
         bytes.extend_from_slice(&chunk);
     }
@@ -125,14 +124,14 @@ fn answered_chain(headers: &HeaderMap, body: &[u8]) -> Option<Chain> {
     Some(Chain { pem: String::from_utf8(pem).ok()?, others: others.map(str::to_owned).collect() })
 }
 
-/// Where a link leads that says `rel="alternate"` (RFC 8288).
+/// Returns the target of a link with `rel="alternate"` (RFC 8288).
 fn alternate(link: &str) -> Option<&str> {
     let (url, parameters) = link.trim().strip_prefix('<')?.split_once('>')?;
     let mut parameters = parameters.split(';').map(|it| it.trim().replace('"', ""));
     parameters.any(|it| it.eq_ignore_ascii_case("rel=alternate")).then_some(url)
 }
 
-/// The header's value: seconds, or a date (RFC 9110, section 10.2.3).
+/// Parses `Retry-After`: seconds or a date (RFC 9110, section 10.2.3).
 fn retry_after(headers: &HeaderMap, now: Timestamp) -> Option<Duration> {
     let value = headers.get(RETRY_AFTER)?.to_str().ok()?.trim();
     if let Ok(seconds) = value.parse() {

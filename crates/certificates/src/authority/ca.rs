@@ -1,4 +1,4 @@
-//! One authority: loaded from its two texts, or made.
+//! Loads a single CA from its certificate and key, or creates it.
 
 use std::time::Duration;
 
@@ -16,22 +16,22 @@ use crate::sign::{self, Validity};
 use crate::store::{Access, Location, PemStore, certificate_name, key_name};
 use crate::wanted::{Usage, Wanted};
 
-/// What a certificate in PEM ends with.
+/// The PEM footer of a certificate.
 const END: &str = "-----END CERTIFICATE-----";
 
-/// One authority: what it says, and the key it signs with.
+/// A CA certificate and its signing key.
 pub(super) struct Ca {
     pub(super) certificate: Certificate,
     pub(super) der: CertificateDer<'static>,
-    /// Its own certificate alone.
+    /// This CA's certificate only.
     pub(super) pem: String,
     pub(super) issuer: rcgen::Issuer<'static, KeyPair>,
 }
 
-/// Under which name a CA is stored, and what it is to be when it is not there yet.
+/// A CA's name in the store, and the parameters for creating it if it is missing.
 pub(super) struct Plan<'a> {
     pub(super) name: String,
-    /// The name of the root that it stands below, or is.
+    /// The name of its root, which may be this CA.
     pub(super) root: String,
     pub(super) common_name: String,
     pub(super) lifetime: Duration,
@@ -40,7 +40,7 @@ pub(super) struct Plan<'a> {
     pub(super) parent: Option<&'a Ca>,
 }
 
-/// Where a CA lies.
+/// The locations of a CA's files.
 struct CaFiles {
     certificate: Location,
     key: Location,
@@ -48,7 +48,7 @@ struct CaFiles {
 }
 
 impl Plan<'_> {
-    /// Loads the CA, after making what is not there.
+    /// Loads the CA, creating any missing parts.
     pub(super) fn open(
         &self,
         store: &mut dyn PemStore,
@@ -107,24 +107,23 @@ fn make_key(store: &mut dyn PemStore, name: &str) -> Result<KeyPair, AuthorityEr
     Ok(key)
 }
 
-/// The private key of a text that lies there.
+/// Parses the private key that was read from `place`.
 pub(super) fn read_key(place: &Location, pem: &[u8]) -> Result<KeyPair, AuthorityError> {
     let text = std::str::from_utf8(pem).ok();
-    // The library's reason is left out: an error about a key says nothing of what is in it.
+    // Omit the library's error, which could reveal key material.
     text.and_then(|text| KeyPair::from_pem(text).ok())
-        .ok_or_else(|| damaged(place, "holds no private key that can be read"))
+        .ok_or_else(|| damaged(place, "does not contain a valid private key"))
 }
 
 impl CaFiles {
-    /// Checks that certificate, key and parent belong together. The dates are looked at when
-    /// something is signed.
+    /// Checks that the certificate, key and parent match. Validity periods are checked at signing time.
     fn load(self, pem: String, key: KeyPair, parent: Option<&Ca>) -> Result<Ca, AuthorityError> {
         let damaged_certificate = |what: InspectError| damaged(&self.certificate, what);
         let der = CertificateDer::from_pem_slice(pem.as_bytes())
             .map_err(|_| damaged_certificate(InspectError::NotPem))?;
         let certificate = Certificate::from_der(&der).map_err(damaged_certificate)?;
         if !certificate.is_ca {
-            return Err(damaged(&self.certificate, "is not the certificate of an authority"));
+            return Err(damaged(&self.certificate, "is not a CA certificate"));
         }
         let public_key = inspect::public_key(&der).map_err(damaged_certificate)?;
         if public_key != key.subject_public_key_info() {
@@ -133,7 +132,7 @@ impl CaFiles {
         }
         let is_root = certificate.issuer == certificate.subject;
         let signer = parent.map_or(&der, |parent| &parent.der);
-        // The one above may be somebody else's, below a root that is not known here.
+        // The top CA may be a user-provided intermediate whose root is not available.
         let is_given = parent.is_none() && !is_root;
         if !is_given && !inspect::signed_by(&der, signer).map_err(damaged_certificate)? {
             let Self { certificate: file, root, .. } = self;
@@ -141,13 +140,13 @@ impl CaFiles {
         }
         let issuer = rcgen::Issuer::from_ca_cert_der(&der, key)
             .map_err(|error| damaged(&self.certificate, error))?;
-        // Others that are believed beside a root stand behind it.
+        // Other trusted roots follow this one in the file.
         let pem = first_of(&pem).to_owned();
         Ok(Ca { certificate, der, pem, issuer })
     }
 }
 
-/// The first certificate of a text that has one.
+/// Returns the first certificate in a PEM text.
 pub(super) fn first_of(pem: &str) -> &str {
     pem.find(END).map_or(pem, |at| {
         let end = at + END.len();
@@ -164,8 +163,7 @@ fn crypto(error: rcgen::Error) -> AuthorityError {
 }
 
 impl Ca {
-    /// Makes a key and a leaf for it, with what stands `above` this authority in its chain. The dates of the authority itself are
-    /// the caller's matter.
+    /// Issues a leaf with a new key, appending `above` to its chain. The caller checks the CA's validity period.
     pub(super) fn issue(
         &self,
         wanted: &Wanted,

@@ -1,45 +1,45 @@
-//! Why a CA cannot be used, or issues no certificate.
+//! Errors from loading a CA and issuing certificates.
 
 use jiff::Timestamp;
 
 use crate::store::{FileError, Location};
 
-/// Why the authority cannot be used. Nothing that was there was changed.
+/// An error loading or rotating the CA. Existing entries are unchanged.
 #[derive(Debug, thiserror::Error)]
 pub enum AuthorityError {
     /// A file could not be read or written.
-    #[error("the certificate authority's files cannot be used")]
+    #[error("cannot access the CA's files")]
     File(#[from] FileError),
-    /// A text holds something else than it should.
+    /// An entry has invalid content.
     #[error("{file} {what}; {}", file.remedy())]
     Damaged {
-        /// Which one.
+        /// The entry.
         file: Location,
         /// What is wrong with it.
         what: String,
     },
-    /// A certificate is there without its key.
-    #[error("{key} is missing, without which {certificate} signs nothing; {}", key.remedy())]
+    /// A certificate exists without its key.
+    #[error("{key} is missing, so {certificate} cannot sign; {}", key.remedy())]
     KeyMissing {
-        /// Where the key should lie.
+        /// The expected location of the key.
         key: Location,
-        /// Where the certificate lies.
+        /// The certificate's location.
         certificate: Location,
     },
-    /// Key and certificate are not of one pair.
-    #[error("{key} is not the key of {certificate}; {}", key.remedy())]
+    /// The key does not match the certificate.
+    #[error("{key} does not match {certificate}; {}", key.remedy())]
     KeyMismatch {
-        /// Where the key lies.
+        /// The key's location.
         key: Location,
-        /// Where the certificate lies.
+        /// The certificate's location.
         certificate: Location,
     },
-    /// The root is missing, and another CA, which it signed, is there.
-    #[error("{root} is missing, but not {found}, which it signed; {}", root.remedy())]
+    /// The root is missing, but one of its intermediates exists.
+    #[error("{root} is missing, but {found}, which depends on it, exists; {}", root.remedy())]
     RootMissing {
         /// The root's certificate.
         root: Location,
-        /// The text that is there.
+        /// The entry that exists.
         found: Location,
     },
     /// A CA was signed by another root.
@@ -50,9 +50,9 @@ pub enum AuthorityError {
         /// The root's certificate.
         root: Location,
     },
-    /// It is to be replaced by itself.
+    /// The replacement CA is the current one.
     #[error(
-        "the certificate authority that is given is in use already; put the next one into its files first"
+        "cannot rotate the CA: the provided CA is already in use; put the new CA in its files first"
     )]
     InUse,
     /// Its certificates would not work.
@@ -63,47 +63,47 @@ pub enum AuthorityError {
         /// The first certificate that would not work.
         source: Box<IssueError>,
     },
-    /// The keys of the former CA are gone.
+    /// The old CA's keys have been deleted.
     #[error(
         "cannot abort the rotation: an earlier version of Vaultyard has already deleted the old keys; \
          finish it with `vaultyard certificates rotate-ca --finish`"
     )]
     Irreversible,
-    /// No random number or key could be made, or nothing signed.
-    #[error("the certificate authority cannot be made: {0}")]
+    /// Random number generation, key generation or signing failed.
+    #[error("cannot create the CA: {0}")]
     Crypto(String),
 }
 
-/// Why no leaf can be issued.
+/// An error issuing a leaf certificate.
 #[derive(Debug, thiserror::Error)]
 pub enum IssueError {
-    /// The clock stands outside the authority's validity.
+    /// The current time is outside the CA's validity period.
     #[error(
-        "the clock says {now}, and {subject} is valid from {not_before} to {not_after}: set the \
-         clock right, or start a new authority"
+        "the current time is {now}, but {subject} is valid from {not_before} to {not_after}; \
+ correct the clock or create a new CA"
     )]
     NotValid {
         /// The CA.
         subject: String,
-        /// The first moment of its validity.
+        /// The start of its validity period.
         not_before: Timestamp,
-        /// The last moment of its validity.
+        /// The end of its validity period.
         not_after: Timestamp,
-        /// What the clock says.
+        /// The current time.
         now: Timestamp,
     },
     /// A TLS handshake with the new certificate fails.
     #[error("a TLS handshake with the certificate of {common_name} fails: {why}")]
     Handshake {
-        /// For whom.
+        /// The leaf's common name.
         common_name: String,
-        /// Why.
+        /// The handshake error.
         why: String,
     },
-    /// No random number or key could be made, or a name does not fit into a certificate.
-    #[error("the certificate of {common_name} cannot be made: {what}")]
+    /// Random number or key generation failed, or a name is not valid in a certificate.
+    #[error("cannot create the certificate for {common_name}: {what}")]
     Crypto {
-        /// For whom.
+        /// The leaf's common name.
         common_name: String,
         /// What failed.
         what: String,

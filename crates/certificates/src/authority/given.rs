@@ -1,4 +1,4 @@
-//! A certificate authority of someone else, which takes the place of the root that would be made.
+//! A user-provided CA, used instead of a generated root.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +15,7 @@ use crate::store::{Access, Entries, PemStore, certificate_name, key_name};
 use crate::tls;
 use crate::wanted::Wanted;
 
-/// Its certificate and key, PEM.
+/// The certificate and key of a user-provided CA, in PEM.
 pub struct Given {
     certificate: Vec<u8>,
     key: Secret,
@@ -23,10 +23,10 @@ pub struct Given {
 }
 
 impl Given {
-    /// These two, if the cluster's own authorities can stand below them at `now`.
+    /// Validates that this certificate and key can sign the cluster's intermediate CAs at `now`.
     ///
     /// # Errors
-    /// What is wrong with them.
+    /// Returns a description of the problem.
     pub fn new(certificate: Vec<u8>, key: Secret, now: Timestamp) -> Result<Self, String> {
         let der = CertificateDer::from_pem_slice(&certificate)
             .map_err(|_| "the certificate is not PEM".to_owned())?;
@@ -35,13 +35,13 @@ impl Given {
         let key = key.expose_text().and_then(from_private_key).map(|text| Secret::new(text.into()));
         let pair = key.as_ref().and_then(|key| KeyPair::from_pem(key.expose_text()?).ok());
         let (key, pair) = key.zip(pair).ok_or(
-            "the key file holds no private key that can be read; it must be unencrypted PEM, and an RSA key \
-             needs at least 2048 bits",
+            "the key file does not contain a valid private key; it must be unencrypted PEM, and an RSA key \
+ needs at least 2048 bits",
         )?;
         let public = inspect::public_key(&der).map_err(|error| error.to_string())?;
         let subject = &said.subject;
         if public != pair.subject_public_key_info() {
-            return Err(format!("the key is not that of {subject}"));
+            return Err(format!("the key does not match {subject}"));
         }
         if let Some(why) = inspect::unfit_as_root(&der) {
             return Err(format!("{subject} {why}"));
@@ -53,7 +53,7 @@ impl Given {
         }
         if now < said.not_before || now >= said.not_after {
             return Err(format!(
-                "{subject} is valid until {}, from {}",
+                "{subject} is not currently valid (not after {}, not before {})",
                 said.not_after, said.not_before
             ));
         }
@@ -79,10 +79,10 @@ impl Given {
         verify::try_out(&all, chain.get(1..).unwrap_or_default(), needed, random, now)
     }
 
-    /// Puts it in the place of the root, where there is none yet.
+    /// Stores this CA as the root, unless a root exists.
     ///
     /// # Errors
-    /// [`AuthorityError`] when it cannot be written.
+    /// Returns [`AuthorityError`] if it cannot be written.
     pub fn provide(&self, store: &mut dyn PemStore) -> Result<(), AuthorityError> {
         store.prepare()?;
         if Authority::has_root(store)? {

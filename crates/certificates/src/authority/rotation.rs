@@ -19,14 +19,14 @@ use crate::inspect::Certificate;
 use crate::store::{PemStore, certificate_name, key_name};
 use crate::wanted::Wanted;
 
-/// How far it is.
+/// The phase of a CA rotation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Rotation {
-    /// There is one authority.
+    /// No rotation is in progress.
     None,
-    /// Another one is believed too and signs nothing yet.
+    /// The new CA is trusted but does not sign yet.
     Begun,
-    /// The other one signs, and the former one is still believed.
+    /// The new CA signs, and the old one is still trusted.
     Signing,
 }
 
@@ -50,7 +50,7 @@ impl Step {
     pub const ALL: [Self; 5] =
         [Self::Begin, Self::Sign, Self::Withdraw, Self::Revert, Self::Discard];
 
-    /// Its name.
+    /// Returns the step's name.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Begin => "begin",
@@ -62,13 +62,13 @@ impl Step {
     }
 }
 
-/// What somebody asks for: the step, and the authority that is to go, so that a question which comes twice, or late, replaces
-/// no other one. As text it is `begin 4f0c...`.
+/// A request for a rotation step. It identifies the outgoing CA, so that a duplicate or late request cannot replace a
+/// different one. Its text form is `begin 4f0c...`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Asked {
-    /// What is to be done.
+    /// The step to perform.
     pub step: Step,
-    /// The fingerprint of the root that is to go.
+    /// The fingerprint of the outgoing root.
     pub old: String,
 }
 
@@ -86,14 +86,14 @@ impl std::str::FromStr for Asked {
             let step = Step::ALL.into_iter().find(|it| it.as_str() == step)?;
             Some(Self { step, old: old.to_owned() })
         });
-        asked.ok_or_else(|| format!("{text:?} is no step of a rotation"))
+        asked.ok_or_else(|| format!("{text:?} is not a valid rotation step"))
     }
 }
 
-/// How far the rotation is, and the fingerprint of the root that goes, or would.
+/// Returns the rotation phase and the fingerprint of the root that is being replaced, or would be.
 ///
 /// # Errors
-/// [`AuthorityError`] when that cannot be read.
+/// Returns [`AuthorityError`] if the store cannot be read.
 pub fn state(store: &dyn PemStore) -> Result<(Rotation, Option<String>), AuthorityError> {
     let print = |name: &str| -> Result<Option<String>, AuthorityError> {
         let pem = store.read(&certificate_name(name))?;
@@ -107,13 +107,13 @@ pub fn state(store: &dyn PemStore) -> Result<(Rotation, Option<String>), Authori
     if let Some(former) = print(&format!("{FORMER}{ROOT}"))? {
         return Ok((Rotation::Signing, Some(former)));
     }
-    // It is made last: without it the next one is not whole.
+    // The client CA is created last, so the next CA is incomplete without it.
     let begun = store.read(&certificate_name(&format!("{NEXT}{CLIENTS}")))?.is_some();
     Ok((if begun { Rotation::Begun } else { Rotation::None }, print(ROOT)?))
 }
 
-/// Does the step, if it is still to be done. The next CA is created below the one that is `given`,
-/// if any, and must be able to issue all that is `needed`. Open the store again afterwards.
+/// Performs the step, unless it is already done. The next CA is created below `given`, if any, and must be able to
+/// issue every `needed` certificate. Reopen the store afterwards.
 ///
 /// # Errors
 /// [`AuthorityError`]; the call can be repeated.
@@ -130,7 +130,7 @@ pub fn advance(
     if old.as_ref() != Some(&asked.old) {
         return Ok(());
     }
-    // Roots of one name would be hard to tell apart, for programs too.
+    // Roots with the same name are hard to distinguish, even for software.
     let which = format!(" {}", now.strftime("%Y-%m-%d"));
     match (asked.step, rotation) {
         (Step::Begin, Rotation::None) => {

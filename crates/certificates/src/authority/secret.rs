@@ -42,7 +42,7 @@ impl Authority {
     /// Encrypts with AES-256-GCM, under a key for this `purpose`.
     ///
     /// # Errors
-    /// Why there is no randomness.
+    /// Fails if no random nonce can be generated.
     pub fn conceal(
         &self,
         purpose: &str,
@@ -58,16 +58,16 @@ impl Authority {
             Aad::from(purpose.as_bytes()),
             &mut text,
         );
-        sealed.map_err(|_| "it cannot be encrypted".to_owned())?;
+        sealed.map_err(|_| "encryption failed".to_owned())?;
         Ok([&nonce[..], &text].concat())
     }
 
-    /// Decrypts what [`conceal`](Self::conceal) gave.
+    /// Decrypts the output of [`conceal`](Self::conceal).
     ///
     /// # Errors
-    /// That it was changed, or is of another authority.
+    /// Fails if the data was modified or encrypted by another CA.
     pub fn reveal(&self, purpose: &str, concealed: &[u8]) -> Result<Zeroizing<Vec<u8>>, String> {
-        let odd = || "it was changed, or another certificate authority wrote it".to_owned();
+        let odd = || "cannot decrypt: the data was modified, or belongs to another CA".to_owned();
         let (nonce, text) = concealed.split_first_chunk::<NONCE_LEN>().ok_or_else(odd)?;
         let mut text = Zeroizing::new(text.to_vec());
         let key = self.concealing(purpose)?;
@@ -84,6 +84,6 @@ impl Authority {
             format!("conceal {purpose}").as_bytes(),
         );
         let key = UnboundKey::new(&AES_256_GCM, key.as_ref());
-        key.map(LessSafeKey::new).map_err(|_| "there is no key".to_owned())
+        key.map(LessSafeKey::new).map_err(|_| "cannot derive the encryption key".to_owned())
     }
 }

@@ -1,5 +1,5 @@
-//! Keys and certificates in memory, for what is read and written as a whole: the caller fetches
-//! the entries, has them worked on, and stores them again when they were changed.
+//! An in-memory store for entries that are read and written as a whole. The caller fetches them, passes them in, and
+//! saves them if they changed.
 
 use std::collections::BTreeMap;
 
@@ -7,11 +7,10 @@ use zeroize::Zeroizing;
 
 use super::{Access, FileError, Location, PemStore, StoreName};
 
-/// Entries by their names. It has no `Debug`: keys are among them.
+/// Entries by name. Does not implement `Debug`, because it holds keys.
 ///
-/// Nothing is kept anywhere before the caller stores it. When somebody else stored others
-/// meanwhile, these entries and all that was made from them are to be dropped, and the work is
-/// done anew on those that are there.
+/// Nothing is persisted until the caller saves the entries. On a write conflict, discard them and everything derived
+/// from them, and retry with the current entries.
 pub struct Entries {
     title: String,
     data: BTreeMap<String, Zeroizing<Vec<u8>>>,
@@ -19,28 +18,28 @@ pub struct Entries {
 }
 
 impl Entries {
-    /// Entries as they were fetched. Errors call their holder by `title`, after `the`:
+    /// Wraps fetched entries. Errors refer to their holder as `the` followed by `title`, such as
     /// `Secret vault-authority in the namespace vault-operations`.
     pub fn new(title: impl Into<String>, data: BTreeMap<String, Zeroizing<Vec<u8>>>) -> Self {
         Self { title: title.into(), data, changed: false }
     }
 
-    /// Whether they differ from what was fetched, so that they must be stored.
+    /// Returns whether the entries have changed and must be saved.
     pub fn changed(&self) -> bool {
         self.changed
     }
 
-    /// All of them.
+    /// Returns all entries.
     pub fn data(&self) -> &BTreeMap<String, Zeroizing<Vec<u8>>> {
         &self.data
     }
 
-    /// All of them, to be stored.
+    /// Returns all entries, for saving.
     pub fn into_data(self) -> BTreeMap<String, Zeroizing<Vec<u8>>> {
         self.data
     }
 
-    /// A copy without the entries that `keep` refuses.
+    /// Returns a copy with only the entries that `keep` accepts.
     pub(crate) fn copy_of(&self, keep: impl Fn(&str) -> bool) -> Self {
         let kept = self.data.iter().filter(|(name, _)| keep(name));
         let data: BTreeMap<_, _> = kept.map(|(name, text)| (name.clone(), text.clone())).collect();

@@ -1,4 +1,4 @@
-//! Keys and certificates as files of one folder.
+//! Stores keys and certificates as files in one directory.
 
 use std::fs::{self, Permissions};
 use std::io;
@@ -10,17 +10,17 @@ use zeroize::Zeroizing;
 
 use super::{Access, FileError, Location, PemStore, StoreName};
 
-/// A folder of keys and certificates. Each write is on the disk when it returns.
+/// A directory of keys and certificates. Each write is durable when it returns.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Folder(PathBuf);
 
 impl Folder {
-    /// The folder of this path, which need not be there yet.
+    /// Creates a store for this path, which need not exist yet.
     pub fn new(path: impl Into<PathBuf>) -> Self {
         Self(path.into())
     }
 
-    /// The file of this name.
+    /// Returns the path of the named file.
     pub fn file(&self, name: &str) -> PathBuf {
         self.0.join(name)
     }
@@ -30,8 +30,8 @@ impl PemStore for Folder {
     fn prepare(&mut self) -> Result<(), FileError> {
         let folder = &self.0;
         let made = vaultyard_durable::make_private_folder(folder);
-        made.map_err(at("create the folder", folder))?;
-        let mode = fs::metadata(folder).map_err(at("look at", folder))?.permissions().mode();
+        made.map_err(at("create the directory", folder))?;
+        let mode = fs::metadata(folder).map_err(at("stat", folder))?.permissions().mode();
         if mode & 0o077 != 0 {
             let private = Permissions::from_mode(0o700);
             let changed = fs::set_permissions(folder, private);

@@ -1,4 +1,4 @@
-//! Roots that can be replaced while clients use them: a proxy goes on with its connections while another authority comes.
+//! Trusted roots that can be replaced at run time, so that a proxy keeps its connections during a CA rotation.
 
 use std::fmt;
 use std::sync::{Arc, PoisonError, RwLock};
@@ -10,11 +10,11 @@ use rustls_pki_types::{CertificateDer, ServerName, UnixTime};
 
 use super::{Swappable, TlsError, certificates, provider, root_store, showing};
 
-/// Who is believed at the time of a handshake.
+/// A replaceable set of trusted roots, consulted at each handshake.
 pub struct Roots(RwLock<Arc<WebPkiServerVerifier>>);
 
 impl Roots {
-    /// Begins with these, PEM.
+    /// Starts with these roots (PEM).
     ///
     /// # Errors
     /// [`TlsError`] when one of them cannot be used.
@@ -22,10 +22,10 @@ impl Roots {
         Ok(Self(RwLock::new(verifier(pem)?)))
     }
 
-    /// Believes these from now on.
+    /// Replaces the trusted roots.
     ///
     /// # Errors
-    /// [`TlsError`]; those of before are then believed on.
+    /// Returns [`TlsError`]. The previous roots stay trusted.
     pub fn replace(&self, pem: &[u8]) -> Result<(), TlsError> {
         let new = verifier(pem)?;
         *self.0.write().unwrap_or_else(PoisonError::into_inner) = new;
@@ -43,7 +43,7 @@ fn verifier(pem: &[u8]) -> Result<Arc<WebPkiServerVerifier>, TlsError> {
     builder.build().map_err(|error| TlsError::Setup(Error::General(error.to_string())))
 }
 
-/// As [`client_config`](super::client_config), for roots that may be replaced.
+/// Like [`client_config`](super::client_config), but with replaceable roots.
 ///
 /// # Errors
 /// [`TlsError`] when TLS cannot be set up.
@@ -54,7 +54,7 @@ pub fn client_config_with(
 ) -> Result<Arc<ClientConfig>, TlsError> {
     let builder = ClientConfig::builder_with_provider(Arc::new(provider()));
     let builder = builder.with_safe_default_protocol_versions().map_err(TlsError::Setup)?;
-    // Every question goes to the verifier of rustls; only which one it is changes.
+    // All verification is delegated to the current rustls verifier.
     let builder = builder.dangerous().with_custom_certificate_verifier(roots);
     Ok(showing(builder, identity, protocols))
 }

@@ -17,7 +17,7 @@ fn contents(scene: &Scene) -> BTreeMap<PathBuf, Vec<u8>> {
     entries.map(|path| (path.clone(), fs::read(path).unwrap())).collect()
 }
 
-/// Opens a folder that something was done to, and demands that nothing in it changes.
+/// Opens a damaged CA directory, and asserts that this fails and changes nothing.
 fn refused(damage: impl FnOnce(&Scene)) -> AuthorityError {
     let scene = Scene::new();
     scene.authority();
@@ -25,7 +25,7 @@ fn refused(damage: impl FnOnce(&Scene)) -> AuthorityError {
     let before = contents(&scene);
     let error = scene.open().err().unwrap();
     assert_eq!(contents(&scene), before);
-    assert!(error.to_string().contains("restore the folder"), "{error}");
+    assert!(error.to_string().contains("restore the directory"), "{error}");
     error
 }
 
@@ -126,7 +126,7 @@ fn a_leaf_is_no_authority() {
         fs::copy(leaf.certificate_file(), scene.path("ca/servers.crt")).unwrap();
         fs::copy(leaf.key_file(), scene.path("ca/servers.key")).unwrap();
     });
-    assert!(error.to_string().contains("is not the certificate of an authority"), "{error}");
+    assert!(error.to_string().contains("is not a CA certificate"), "{error}");
 }
 
 #[test]
@@ -171,7 +171,7 @@ fn no_leaf_outlives_its_issuer() {
     assert_eq!(leaf.not_after, authority.certificates()[1].not_after);
 }
 
-/// Runs `openssl verify` over a leaf; whether it was accepted, and what was said.
+/// Runs `openssl verify` on a leaf. Returns whether it succeeded, and its output.
 fn openssl_verify(scene: &Scene, folder: &str, ca: &str, options: &[&str]) -> (bool, String) {
     let output = Command::new("openssl")
         .args(["verify", "-x509_strict", "-policy_check", "-CAfile"])

@@ -27,7 +27,7 @@ fn leaf(scene: &Scene, folder: &str, usage: Usage) -> Leaf {
     scene.ensure(folder, &wanted(usage)).0
 }
 
-/// A server that ends each connection after its handshake and one byte.
+/// A server that closes each connection after the handshake and one byte.
 struct Serving {
     address: SocketAddr,
     task: JoinHandle<()>,
@@ -112,7 +112,7 @@ async fn a_client_leaf_proves_no_server() {
     assert!(matches!(seen, Err(HandshakeError::Refused { .. })), "{seen:?}");
 }
 
-/// Whether a server that trusts the client CA alone takes a client with this identity.
+/// Returns whether a server that trusts only the client CA accepts this identity.
 async fn logs_in(scene: &Scene, identity: Option<&Leaf>) -> bool {
     let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
     let mut clients = RootCertStore::empty();

@@ -1,6 +1,6 @@
-//! The authority, leaves and handshakes, on real files and real connections.
+//! Tests of the CA, leaves and handshakes, with real files and connections.
 
-// All of this is test code, which the setting `allow-unwrap-in-tests` does not see from here.
+// `allow-unwrap-in-tests` does not apply to helper functions in integration tests.
 #![allow(clippy::unwrap_used)]
 
 mod authority;

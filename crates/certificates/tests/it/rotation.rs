@@ -1,4 +1,4 @@
-//! Another authority takes the place of the one that is there.
+//! Tests of CA rotation.
 
 use std::cell::Cell;
 
@@ -11,7 +11,7 @@ use zeroize::Zeroizing;
 
 use crate::scene::{Scene, wanted};
 
-/// A folder that can be written to so many times, as if the program was ended then.
+/// A directory that fails after a given number of writes, to simulate a crash.
 struct Dying<'a>(Folder, &'a Cell<u32>);
 
 impl Dying<'_> {
@@ -44,7 +44,7 @@ impl PemStore for Dying<'_> {
     }
 
     fn write_pair(&mut self, key: (&str, &[u8]), of: (&str, &[u8])) -> Result<(), FileError> {
-        // The two get their names one after the other.
+        // The two files are renamed one after the other.
         self.write(key.0, key.1, Access::Private)?;
         self.write(of.0, of.1, Access::Public)
     }
@@ -103,7 +103,7 @@ fn both_are_believed_until_the_old_one_is_withdrawn() {
     assert!(!new.root_pem().contains(old.root_pem()));
     assert_eq!(new.word("w"), word);
     assert_eq!(new.reveal("c", &secret).unwrap().as_slice(), b"plain");
-    // A question that comes late begins nothing anew.
+    // A late request does not start another rotation.
     assert!(go(&scene, &mut folder(&scene), &question));
     assert_eq!(state(&folder(&scene)).unwrap().0, Rotation::None);
 }
@@ -119,7 +119,7 @@ fn a_rotation_and_its_abort_survive_a_crash_at_any_write() {
         for step in [Begin, Sign, Revert, Discard, Begin, Sign, Revert, Sign, Withdraw] {
             let question = asked(&scene, step);
             whole &= go(&scene, &mut Dying(folder(&scene), &left), &question);
-            // The next program opens what is there, whatever that is, and is asked the same again.
+            // The next process opens the store in whatever state it is in, and gets the same request.
             scene.authority();
             assert!(go(&scene, &mut folder(&scene), &question), "{writes}");
             if step == Discard {

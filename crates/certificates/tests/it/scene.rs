@@ -1,4 +1,4 @@
-//! What the tests share: a folder, an authority in it, a clock and random numbers.
+//! Shared fixtures: a directory with a CA, a clock and a random source.
 
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -12,7 +12,7 @@ use vaultyard_certificates::{Authority, Ensured, Folder, Leaf, Usage, Wanted};
 use vaultyard_model::port::clock::Random;
 use vaultyard_model::{ClusterName, DnsName};
 
-/// Numbers that differ, which is all that serial numbers need in a test.
+/// A source of distinct numbers, which is enough for serial numbers in tests.
 pub(crate) struct Counting(AtomicU64);
 
 impl Random for Counting {
@@ -25,7 +25,7 @@ impl Random for Counting {
     }
 }
 
-/// A folder with an authority, which is opened anew for each use.
+/// A directory with a CA that is reopened for each use.
 pub(crate) struct Scene {
     folder: TempDir,
     pub(crate) random: Counting,
@@ -70,7 +70,7 @@ impl Scene {
     }
 }
 
-/// A leaf for thirty days.
+/// Specifies a leaf with a lifetime of thirty days.
 pub(crate) fn wanted(usage: Usage) -> Wanted {
     let named = usage == Usage::Server;
     Wanted {

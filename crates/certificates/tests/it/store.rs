@@ -1,4 +1,4 @@
-//! What both kinds of store do alike, and the authority in entries.
+//! Tests of the contract of both stores, and of a CA in in-memory entries.
 
 use std::collections::BTreeMap;
 

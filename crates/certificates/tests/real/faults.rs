@@ -1,5 +1,5 @@
-//! An authority that is in trouble. Pebble never is, so this one speaks as RFC 8555 says (sections 6.5 to 6.7), until it is asked
-//! for an account.
+//! Tests against a failing ACME server. Pebble does not produce these failures, so this mock follows RFC 8555 (sections
+//! 6.5 to 6.7) up to the account request.
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
@@ -17,7 +17,7 @@ use vaultyard_model::port::challenge::Challenges;
 
 use super::{Nowhere, Remembered};
 
-/// Answers with `fault` whoever wants an account; its directory and its certificate.
+/// Starts a server that responds to account requests with `fault`. Returns its directory URL and certificate.
 async fn troubled(fault: &'static str) -> (String, Vec<u8>) {
     let made = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap();
     let key = made.signing_key.serialize_der().try_into().unwrap();

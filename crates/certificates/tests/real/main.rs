@@ -1,4 +1,4 @@
-//! What an authority is asked, of Pebble, which believes here that every name is ours.
+//! ACME tests against Pebble, configured to accept every challenge.
 
 #![allow(clippy::unwrap_used, reason = "a test may end where it does not find what it expects")]
 
@@ -77,7 +77,7 @@ async fn it_says_when_a_certificate_is_to_be_renewed_and_takes_others_in_its_pla
     assert!(certificate.not_before < from && from < to && to < certificate.not_after);
     let second = obtained(&acme, &memory, Some(&first)).await;
     assert_ne!(first, second);
-    // What the second order brought may have been lost.
+    // The result of the second order may have been lost.
     let third = obtained(&acme, &memory, Some(&first)).await;
     assert_ne!(second, third);
 }
@@ -98,8 +98,8 @@ async fn of_several_chains_the_preferred_one_is_taken() {
     }
 }
 
-/// Its `Certificate` must ask for the kind of key that Vaultyard makes, and the Secret must say whose it is: docs/certificates.md
-/// tells both.
+/// The `Certificate` must request the key type that Vaultyard generates, and the Secret must name its issuer. Both are
+/// documented in docs/certificates.md.
 #[tokio::test(flavor = "multi_thread")]
 async fn cert_manager_takes_over_what_was_issued() {
     let pebble = Pebble::credulous(IpAddr::V4(Ipv4Addr::LOCALHOST)).await;
