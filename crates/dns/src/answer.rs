@@ -1,4 +1,4 @@
-//! A request in, its answer out, both as bytes. Pure.
+//! Turns a DNS request into its response, both in wire format. No I/O.
 
 use hickory_proto::op::{
     Edns, Header, Message, MessageType, Metadata, OpCode, Query, ResponseCode, emit_message_parts,
@@ -8,23 +8,23 @@ use hickory_proto::serialize::binary::{BinDecodable, BinDecoder, BinEncoder};
 
 use crate::zone::{Found, Zone};
 
-/// The largest datagram that is sent and asked for: it passes every usual network whole.
+/// The largest UDP payload that is sent or advertised. It avoids fragmentation on common networks.
 const MAX_DATAGRAM: u16 = 1_232;
-/// The largest datagram for a client that says nothing else (RFC 1035, section 4.2.1).
+/// The largest UDP payload for a client without EDNS (RFC 1035, section 4.2.1).
 const MIN_DATAGRAM: u16 = 512;
-/// More records than any question carries along; they are not even read.
+/// Requests with more records than this are rejected without being parsed.
 const MAX_RECORDS: usize = 16;
 
-/// How a request came, and so how long its answer may be.
+/// The transport of a request, which limits the size of its response.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Transport {
-    /// In a datagram.
+    /// UDP.
     Udp,
-    /// Over a connection.
+    /// TCP.
     Tcp,
 }
 
-/// An answer before it is bytes.
+/// A response before encoding.
 struct Reply<'a> {
     metadata: Metadata,
     query: Option<Query>,
@@ -34,8 +34,8 @@ struct Reply<'a> {
     additionals: &'a [Record],
 }
 
-/// Writes the answer to `request` into `reply`, which is emptied first, and tells whether there is
-/// one: what is no request is not answered, lest two servers talk to each other for ever.
+/// Replaces the content of `reply` with the response to `request`, and returns whether there is one. Messages that are
+/// not requests get no response, to prevent loops between servers.
 pub fn answer(zone: &Zone, request: &[u8], transport: Transport, reply: &mut Vec<u8>) -> bool {
     let mut decoder = BinDecoder::new(request);
     let Ok(header) = Header::read(&mut decoder) else {
@@ -49,16 +49,15 @@ pub fn answer(zone: &Zone, request: &[u8], transport: Transport, reply: &mut Vec
     decide(zone, &header.metadata, request).write(limit, reply)
 }
 
-/// What stands in a request beside its header.
+/// A request without its header.
 struct Request {
     /// The question; there may be none.
     query: Option<Query>,
-    /// What the client says of itself.
+    /// The client's EDNS options.
     edns: Option<Edns>,
 }
 
-/// Reads a request; `None` when it is not well formed, asks more than one question (RFC 9619), or
-/// carries more along than any question does.
+/// Parses a request. Returns `None` if it is malformed, has several questions (RFC 9619), or has too many records.
 fn read(header: &Header, decoder: &mut BinDecoder<'_>) -> Option<Request> {
     let (counts, op_code) = (header.counts, header.metadata.op_code);
     let before = usize::from(counts.answers) + usize::from(counts.authorities);
@@ -76,7 +75,7 @@ fn read(header: &Header, decoder: &mut BinDecoder<'_>) -> Option<Request> {
     Some(Request { query, edns })
 }
 
-/// What a request gets.
+/// Builds the response to a request.
 fn decide<'a>(zone: &'a Zone, metadata: &Metadata, request: Option<Request>) -> Reply<'a> {
     let mut reply = Reply::empty(metadata);
     let code = &mut reply.metadata.response_code;
@@ -98,13 +97,13 @@ fn decide<'a>(zone: &'a Zone, metadata: &Metadata, request: Option<Request>) -> 
     reply
 }
 
-/// Other classes than the Internet's are not ours, and nobody gets the whole zone at once.
+/// Returns whether the query is a zone transfer or has a class other than IN.
 fn is_refused(query: &Query) -> bool {
     let transfer = matches!(query.query_type(), RecordType::AXFR | RecordType::IXFR);
     transfer || query.query_class() != DNSClass::IN
 }
 
-/// EDNS of version 0, without options; the DO bit comes back as it came (RFC 3225).
+/// Returns EDNS version 0 without options, copying the DO bit (RFC 3225).
 fn our_edns(theirs: &Edns) -> Edns {
     let mut ours = Edns::new();
     ours.set_max_payload(MAX_DATAGRAM).set_dnssec_ok(theirs.flags().dnssec_ok);
@@ -148,8 +147,8 @@ impl<'a> Reply<'a> {
         }
     }
 
-    /// Writes what fits: everything, else all but the additional records, which nobody misses,
-    /// else the truncation bit alone, upon which the client comes back over TCP.
+    /// Encodes the response within `limit`. Drops the optional additional records first. If it still does not fit,
+    /// sets the truncation bit, so that the client retries over TCP.
     fn write(mut self, limit: usize, bytes: &mut Vec<u8>) -> bool {
         if self.encode(bytes) && bytes.len() <= limit {
             return true;

@@ -1,4 +1,4 @@
-//! Servers of others: what they answer, and how their zones are changed.
+//! Clients for querying external DNS servers and updating their zones.
 
 pub mod challenges;
 pub mod encrypted;

@@ -1,19 +1,19 @@
-//! The names of a cluster: the authoritative DNS server that answers for them, and the zones of others that hold them.
+//! DNS for a cluster: an embedded authoritative server, and management of records in external zones.
 //!
 //! | module | what it does | I/O |
 //! |---|---|---|
-//! | [`records`] | which records a cluster has | none |
-//! | [`zone`] | these records, ready to be asked, under one serial number | none |
-//! | [`answer`] | a request in, its answer out, both as bytes | none |
-//! | [`server`] | UDP and TCP | network |
-//! | [`plan`] | what is to become of the zone of others | none |
-//! | [`zone_file`] | the zone of others as a text | none |
-//! | [`registry`] | whose a record is | none |
-//! | [`client`] | servers of others: their answers, and changes of their zones | network |
+//! | [`records`] | computes a cluster's records | none |
+//! | [`zone`] | indexes these records under one serial number | none |
+//! | [`answer`] | turns a request into its response, in wire format | none |
+//! | [`server`] | serves UDP and TCP | network |
+//! | [`plan`] | plans changes to an external zone | none |
+//! | [`zone_file`] | parses zone files | none |
+//! | [`registry`] | tracks record ownership | none |
+//! | [`client`] | queries external servers and updates their zones | network |
 //!
-//! The wire format is hickory-proto's. The server is our own few lines around it: hickory-server
-//! 0.26 has no limit on TCP connections, starts a task for each datagram and logs each query,
-//! and with our own the whole of answering is a function of bytes that tests call directly.
+//! The wire format comes from hickory-proto, with a small custom server around it. hickory-server 0.26 does not limit
+//! TCP connections, spawns a task for each datagram and logs every query. The custom server also makes answering a
+//! pure function of bytes, which tests call directly.
 
 pub mod answer;
 pub mod client;

@@ -1,8 +1,7 @@
-//! What is to become of a zone. Pure.
+//! Plans the changes to a zone. No I/O.
 //!
-//! Names go one by one: each is changed in one step, its ownership records with it, and one that cannot be changed keeps no
-//! other one waiting. Records that others keep are never touched. Policies, and who wins where several want one name, are as
-//! external-dns has them (its `plan` package).
+//! Each name is changed in one step together with its ownership records, and a blocked name does not delay the others.
+//! Records of other owners are never modified. Policies and conflict resolution follow external-dns's `plan` package.
 
 mod guard;
 mod name;
@@ -18,110 +17,110 @@ use self::title::Title;
 use crate::client::wire;
 use crate::registry::{Claim, Naming, Unread};
 
-/// The kinds that are planned. Texts are the registry's own.
+/// The record types that are planned. TXT records belong to the registry.
 const KINDS: [RecordKind; 3] = [RecordKind::A, RecordKind::Aaaa, RecordKind::Cname];
 
-/// For how many seconds a new record may be remembered where nobody says it.
+/// The default TTL of a new record, in seconds.
 pub const DEFAULT_TTL: u32 = 300;
 
-/// A record that somebody wants.
+/// A desired record.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Wanted {
     /// The name.
     pub name: RecordName,
-    /// The kind.
+    /// The record type.
     pub kind: RecordKind,
-    /// For how many seconds it may be remembered; `None`: whatever it says.
+    /// The TTL in seconds, or `None` to keep the existing one.
     pub ttl: Option<u32>,
-    /// What it is to say.
+    /// The values.
     pub values: BTreeSet<String>,
-    /// What asks for it, such as `ingress/vault/vault`.
+    /// The source resource, such as `ingress/vault/vault`.
     pub resource: String,
 }
 
 impl Wanted {
-    /// Why no server would take it; `None` when one would.
+    /// Returns why the record cannot be published, or `None` if it can.
     fn unusable(&self) -> Option<String> {
         if !KINDS.contains(&self.kind) {
-            return Some(format!("records of type {} are not kept", self.kind));
+            return Some(format!("records of type {} are not supported", self.kind));
         }
         let Self { name, kind, values, .. } = self;
         if values.is_empty() {
-            return Some("what asks for it has no address yet".to_owned());
+            return Some("its source has no address yet".to_owned());
         }
         let set = RecordSet { name: name.clone(), kind: *kind, ttl: 0, values: values.clone() };
         if *kind == RecordKind::Cname && values.len() > 1 {
-            return Some("a CNAME leads to one name".to_owned());
+            return Some("a CNAME must have exactly one target".to_owned());
         }
         wire::records(&set).err()
     }
 }
 
-/// By what it is planned.
+/// The settings for planning.
 #[derive(Debug, Clone, Copy)]
 pub struct Rules<'a> {
-    /// Who we are in ownership records.
+    /// Our owner id in ownership records.
     pub owner: &'a str,
     /// Which cluster instance we are; `None` plans by the owner id alone, as external-dns does.
     pub instance: Option<&'a Instance>,
-    /// Which changes are made without a person.
+    /// The kinds of change that are applied automatically.
     pub policy: DnsPolicy,
-    /// Where ownership records lie.
+    /// The naming scheme of ownership records.
     pub naming: &'a Naming,
-    /// The deletions that a person has approved, by their hash.
+    /// The hash of the deletions that an operator has approved.
     pub approved: Option<&'a str>,
 }
 
-/// What is to be done.
+/// The planned changes to a zone.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Plan {
     /// One for each name that changes, sorted.
     pub steps: Vec<Step>,
-    /// What is not done, and why.
+    /// The changes that are withheld, with reasons.
     pub withheld: Vec<Withheld>,
-    /// The hash of the deletions that wait for a person.
+    /// The hash of the deletions that need approval.
     pub waits_for: Option<String>,
 }
 
-/// What becomes of one name.
+/// The changes to one name.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Step {
-    /// Sets that come.
+    /// Sets to create.
     pub create: Vec<RecordSet>,
-    /// Sets that change: what is, what is to be.
+    /// Sets to update, as (current, desired).
     pub update: Vec<(RecordSet, RecordSet)>,
-    /// Sets that go.
+    /// Sets to delete.
     pub delete: Vec<RecordSet>,
-    /// All of that with the ownership records, as one change.
+    /// All of these and their ownership records, as one change.
     pub change: ZoneChange,
 }
 
 impl Step {
-    /// The names of the sets that change, without the ownership records.
+    /// Returns the names of the changed sets, excluding ownership records.
     pub fn names(&self) -> impl Iterator<Item = &RecordName> {
         let updated = self.update.iter().map(|(_, next)| next);
         self.create.iter().chain(updated).chain(&self.delete).map(|set| &set.name)
     }
 }
 
-/// A record that is left as it is.
+/// A record whose change is withheld.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Withheld {
     /// Its name.
     pub name: RecordName,
-    /// Its kind.
+    /// Its type.
     pub kind: RecordKind,
-    /// Why.
+    /// The reason.
     pub why: String,
 }
 
-/// A zone as it is, ready to be asked.
+/// An index of a zone's current records.
 pub struct Present<'a> {
     sets: BTreeMap<&'a RecordName, BTreeMap<RecordKind, &'a RecordSet>>,
 }
 
 impl<'a> Present<'a> {
-    /// These sets.
+    /// Indexes these sets.
     pub fn new(records: &'a [RecordSet]) -> Self {
         let mut sets: BTreeMap<_, BTreeMap<_, _>> = BTreeMap::new();
         for set in records {
@@ -130,12 +129,12 @@ impl<'a> Present<'a> {
         Self { sets }
     }
 
-    /// One set.
+    /// Returns the set with this name and type.
     pub fn get(&self, name: &RecordName, kind: RecordKind) -> Option<&'a RecordSet> {
         self.sets.get(name)?.get(&kind).copied()
     }
 
-    /// Who keeps a record, and the record that says so. The new form is looked at first.
+    /// Returns a record's ownership claim and the TXT set that holds it. The current name format takes precedence.
     pub fn claim(
         &self,
         name: &RecordName,
@@ -149,7 +148,7 @@ impl<'a> Present<'a> {
         })
     }
 
-    /// The ownership record of a record that nobody here can read, and why.
+    /// Returns the name of a record's unreadable ownership record, and the reason.
     fn unread(
         &self,
         name: &RecordName,
@@ -176,7 +175,7 @@ impl<'a> Present<'a> {
     }
 }
 
-/// The claim in an ownership record.
+/// Parses the claim in an ownership record.
 fn read(set: &RecordSet, naming: &Naming) -> Result<Claim, Unread> {
     let mut unread = Unread::NoClaim;
     for text in &set.values {
@@ -189,7 +188,7 @@ fn read(set: &RecordSet, naming: &Naming) -> Result<Claim, Unread> {
     Err(unread)
 }
 
-/// The way from the records of a zone to those that are wanted.
+/// Plans the changes from a zone's current records to the desired ones.
 pub fn plan(records: &[RecordSet], wanted: &[Wanted], rules: &Rules<'_>) -> Plan {
     let present = Present::new(records);
     let owned = present.owned(rules);
@@ -200,7 +199,7 @@ pub fn plan(records: &[RecordSet], wanted: &[Wanted], rules: &Rules<'_>) -> Plan
         match one.unusable() {
             None => names.entry(&one.name).or_default().push(one),
             Some(why) => {
-                // What is there of that name stays: this is no word that it should go.
+                // An invalid desired record is not a request to delete the existing one.
                 spared.insert(&one.name);
                 plan.withheld.push(Withheld { name: one.name.clone(), kind: one.kind, why });
             }

@@ -1,4 +1,4 @@
-//! Which records a cluster has. Pure.
+//! Computes a cluster's DNS records. No I/O.
 //!
 //! | name | type | what | TTL |
 //! |---|---|---|---|
@@ -13,8 +13,8 @@
 //! | `_vault._tcp.active.` | SRV | the leader, by its name and port | 1 s |
 //! | `_vault._tcp.standby.` | SRV | every standby, by its name and port | 1 s |
 //!
-//! Addresses of IP version 6 are AAAA. The names of `active.` and `standby.` are there also while
-//! nobody is: who asks then learns that there is no address now, not that the name is wrong.
+//! IPv6 addresses get AAAA records. The `active.` and `standby.` names exist even when no server has that role, so
+//! clients get an empty answer instead of NXDOMAIN.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -23,31 +23,31 @@ use std::net::{IpAddr, SocketAddr};
 use hickory_proto::rr::Name;
 use vaultyard_model::{DnsName, ServerName};
 
-/// How long what seldom changes may be kept, in seconds.
+/// The TTL of records that rarely change, in seconds.
 pub const STEADY_TTL: u32 = 30;
-/// How long what an election changes may be kept, in seconds.
+/// The TTL of records that change with a leader election, in seconds.
 pub const MOVING_TTL: u32 = 1;
 
-/// What is known of a cluster.
+/// The cluster state from which records are computed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Facts {
     /// The zone.
     pub zone: DnsName,
-    /// The name clients use; lies in the zone.
+    /// The host name that clients use. It is in the zone.
     pub host: DnsName,
-    /// Where the DNS server is.
+    /// The DNS server's address.
     pub dns: IpAddr,
-    /// Where the proxy takes requests.
+    /// The proxy's listen address.
     pub proxy: SocketAddr,
     /// The servers and their API addresses, by ordinal.
     pub servers: Vec<Server>,
-    /// Who leads.
+    /// The leader.
     pub leader: Option<ServerName>,
-    /// Who follows, unsealed.
+    /// The unsealed standbys.
     pub standbys: Vec<ServerName>,
 }
 
-/// All records of a zone but its SOA, which comes with a serial number when they are published.
+/// All records of a zone except the SOA, which is added with a serial number on publication.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Records {
     pub(crate) origin: Name,
@@ -62,24 +62,24 @@ pub struct Records {
 /// One record of a name.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Record {
-    /// How long it may be kept, in seconds.
+    /// The TTL, in seconds.
     pub ttl: u32,
-    /// What it says.
+    /// The record data.
     pub data: Data,
 }
 
-/// What a record says.
+/// The data of a record.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Data {
     /// A or AAAA.
     Address(IpAddr),
     /// NS.
     NameServer(Name),
-    /// SRV, of priority and weight 0: there is no order among them.
+    /// SRV, with priority and weight 0, because the targets are unordered.
     Service {
-        /// On which port.
+        /// The target port.
         port: u16,
-        /// Of which name.
+        /// The target host name.
         target: Name,
     },
 }
@@ -95,7 +95,7 @@ impl fmt::Display for Data {
     }
 }
 
-/// Why a cluster's names do not fit into DNS.
+/// A record name exceeds the DNS length limit.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("the name {name} is longer than DNS allows; choose a shorter zone")]
 pub struct NameTooLong {
@@ -104,11 +104,10 @@ pub struct NameTooLong {
 }
 
 impl Records {
-    /// The records of a cluster of which this is known. A leader or standby that is not among the
-    /// servers has no address, and is left out.
+    /// Computes a cluster's records. A leader or standby that is not in `servers` has no address and is omitted.
     ///
     /// # Errors
-    /// [`NameTooLong`] when the zone's own name leaves no room for those in it.
+    /// Returns [`NameTooLong`] if the zone's name leaves no room for the names in it.
     pub fn new(facts: &Facts) -> Result<Self, NameTooLong> {
         let zone = Namer { zone: facts.zone.as_str() };
         let mut records = Self {
@@ -135,7 +134,7 @@ impl Records {
         Ok(records)
     }
 
-    /// Every record with its name, in DNS order.
+    /// Iterates over all records with their names, in DNS order.
     pub fn iter(&self) -> impl Iterator<Item = (&Name, &Record)> {
         self.names.iter().flat_map(|(name, records)| records.iter().map(move |r| (name, r)))
     }
@@ -144,7 +143,7 @@ impl Records {
         self.names.entry(name.clone()).or_default().push(Record { ttl, data });
     }
 
-    /// Addresses and services of servers that an election changes.
+    /// Adds the address and SRV records of a group that changes with elections.
     fn add_group(
         &mut self,
         zone: &Namer<'_>,
@@ -180,14 +179,14 @@ impl Records {
 pub type Server = (ServerName, SocketAddr);
 
 impl Facts {
-    /// Those of the servers that are known, with their addresses.
+    /// Looks up the addresses of these servers, skipping unknown ones.
     fn found<'a>(&self, servers: impl IntoIterator<Item = &'a ServerName>) -> Vec<&Server> {
         let find = |server| self.servers.iter().find(|(name, _)| name == server);
         servers.into_iter().filter_map(find).collect()
     }
 }
 
-/// Makes names in a zone.
+/// Builds names in a zone.
 struct Namer<'a> {
     zone: &'a str,
 }
@@ -198,7 +197,7 @@ impl Namer<'_> {
     }
 }
 
-/// The characters are right where the parts come from; only the length can be wrong here.
+/// Builds a fully qualified name. The parts are already validated, so only the length can be wrong.
 fn absolute(text: &str) -> Result<Name, NameTooLong> {
     Name::from_ascii(format!("{text}.")).map_err(|_| NameTooLong { name: text.to_owned() })
 }

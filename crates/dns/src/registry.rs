@@ -1,5 +1,5 @@
-//! Whose a record is. Beside each record that somebody keeps lies a TXT record that says so, in the names and words of
-//! external-dns' TXT registry (its `registry/txt` and `registry/mapper`), so that either can take over from the other. Pure.
+//! Tracks record ownership. Each managed record has a TXT record naming its owner, in the format of external-dns's TXT
+//! registry (its `registry/txt` and `registry/mapper`), so that either tool can take over from the other. No I/O.
 
 mod claim;
 mod encryption;

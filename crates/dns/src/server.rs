@@ -1,7 +1,6 @@
 //! The authoritative server: one UDP socket and one TCP listener on the same port.
 //!
-//! The port is never shared (no `SO_REUSEPORT`): a second server on it is an error, not half of
-//! the answers.
+//! The port is never shared (no `SO_REUSEPORT`), so a second server fails to bind instead of taking half the queries.
 
 use std::future::Future;
 use std::io;
@@ -21,38 +20,38 @@ use crate::answer::{Transport, answer};
 use crate::records::Records;
 use crate::zone::Zone;
 
-/// How many TCP connections are open at one time; others wait until one ends.
+/// The maximum number of open TCP connections. Further clients wait.
 const MAX_CONNECTIONS: usize = 256;
-/// How long a connection may take for its next request, or to take an answer.
+/// The timeout for reading the next request or writing a response.
 const PATIENCE: Duration = Duration::from_secs(10);
-/// The same while more than half of the connections are taken: those that do nothing make room.
+/// The timeout while more than half of the connection slots are in use, to evict idle clients.
 const PATIENCE_WHEN_BUSY: Duration = Duration::from_millis(500);
-/// More tasks than this do not take datagrams from one socket any faster.
+/// More tasks than this do not read from one socket any faster.
 const MAX_UDP_TASKS: usize = 4;
-/// The pause after an error of a socket, so that one that persists does not burn a processor.
+/// The delay after a socket error, so that a persistent error does not cause a busy loop.
 const PAUSE: Duration = Duration::from_millis(20);
-/// Room for every request that is answered: EDNS of ours offers less.
+/// The request buffer size, which exceeds the advertised EDNS payload size.
 const REQUEST_BYTES: usize = 4_096;
 
-/// An address on which the server cannot listen.
+/// An error binding the server's address.
 #[derive(Debug, thiserror::Error)]
 #[error("cannot listen on {transport} {address}")]
 pub struct BindError {
     /// `UDP` or `TCP`.
     pub transport: &'static str,
-    /// Where.
+    /// The address.
     pub address: SocketAddr,
-    /// What the operating system said.
+    /// The OS error.
     pub source: io::Error,
 }
 
-/// The sockets of one address: a UDP socket, and a TCP listener on the same port. Whoever keeps a clone has questions
-/// wait in them from one server to the next.
+/// A UDP socket and a TCP listener on the same port. While a clone is open, queries queue in them across a server
+/// restart.
 #[derive(Debug)]
 pub struct Sockets {
-    /// For datagrams.
+    /// The UDP socket.
     pub udp: std::net::UdpSocket,
-    /// For connections.
+    /// The TCP listener.
     pub tcp: std::net::TcpListener,
 }
 
@@ -64,14 +63,14 @@ impl Sockets {
     pub fn bind(address: SocketAddr) -> Result<Self, BindError> {
         let failed = |transport, address| move |source| BindError { transport, address, source };
         let tcp = std::net::TcpListener::bind(address).map_err(failed("TCP", address))?;
-        // Port 0 stands for any free one: then UDP takes the one that TCP got.
+        // With port 0, UDP uses the port that was assigned to TCP.
         let address = tcp.local_addr().map_err(failed("TCP", address))?;
         let udp = std::net::UdpSocket::bind(address).map_err(failed("UDP", address))?;
         Ok(Self { udp, tcp })
     }
 }
 
-/// A server that listens and does not answer yet.
+/// A server that is bound but not running yet.
 pub struct Server {
     address: SocketAddr,
     udp: UdpSocket,
@@ -79,13 +78,12 @@ pub struct Server {
     zone: watch::Sender<Arc<Zone>>,
 }
 
-/// Changes what a running server answers.
+/// A handle for updating a running server's records.
 #[derive(Debug, Clone)]
 pub struct Handle(watch::Sender<Arc<Zone>>);
 
 impl Handle {
-    /// Answers from these records from now on; whether they differ from those before. Every answer
-    /// is wholly from before or wholly from after.
+    /// Replaces the records atomically, and returns whether they changed.
     pub fn publish(&self, records: Records) -> bool {
         self.0.send_if_modified(|zone| match zone.changed(records) {
             Some(changed) => {
@@ -96,18 +94,18 @@ impl Handle {
         })
     }
 
-    /// What is answered now.
+    /// Returns the current zone.
     pub fn zone(&self) -> Arc<Zone> {
         Arc::clone(&self.0.borrow())
     }
 }
 
 impl Server {
-    /// Answers at these sockets. `serial` is the zone's first serial number; the
-    /// seconds since 1970 keep it growing over restarts. Must be called within a tokio runtime.
+    /// Creates a server on these sockets. `serial` is the zone's first serial number; using the Unix time keeps it
+    /// increasing across restarts. Must be called within a tokio runtime.
     ///
     /// # Errors
-    /// The operating system's, when it does not wait for them.
+    /// Fails if the sockets cannot be registered with the runtime.
     pub fn new(sockets: Sockets, records: Records, serial: u32) -> io::Result<Self> {
         let Sockets { udp, tcp } = sockets;
         udp.set_nonblocking(true)?;
@@ -118,20 +116,20 @@ impl Server {
         Ok(Self { address, udp, tcp, zone })
     }
 
-    /// Where it listens.
+    /// Returns the listen address.
     pub fn address(&self) -> SocketAddr {
         self.address
     }
 
-    /// What changes its answers while it runs.
+    /// Returns a handle for updating the records.
     pub fn handle(&self) -> Handle {
         Handle(self.zone.clone())
     }
 
-    /// Answers until `shutdown` is done, then closes everything.
+    /// Serves until `shutdown` completes, then closes everything.
     ///
     /// # Errors
-    /// [`JoinError`] when one of its tasks came to an end by itself, which is a fault of ours.
+    /// Returns [`JoinError`] if a task fails, which is a bug.
     pub async fn run(self, shutdown: impl Future<Output = ()>) -> Result<(), JoinError> {
         let mut tasks = JoinSet::new();
         let udp = Arc::new(self.udp);
@@ -161,11 +159,11 @@ async fn answer_datagrams(socket: Arc<UdpSocket>, zone: watch::Receiver<Arc<Zone
                     continue;
                 }
                 if let Err(error) = socket.send_to(&reply, client).await {
-                    debug!(%client, %error, "an answer could not be sent");
+                    debug!(%client, %error, "cannot send a DNS response");
                 }
             }
             Err(error) => {
-                debug!(%error, "no datagram could be taken");
+                debug!(%error, "cannot receive a DNS query");
                 sleep(PAUSE).await;
             }
         }
@@ -185,12 +183,12 @@ async fn answer_connections(listener: TcpListener, zone: watch::Receiver<Arc<Zon
                 let connection = Connection { room: Arc::clone(&room), zone: zone.clone() };
                 connections.spawn(async move {
                     if let Err(error) = connection.serve(stream, permit).await {
-                        debug!(%client, %error, "a connection ended");
+                        debug!(%client, %error, "DNS connection closed");
                     }
                 });
             }
             Err(error) => {
-                debug!(%error, "no connection could be taken");
+                debug!(%error, "cannot accept a DNS connection");
                 sleep(PAUSE).await;
             }
         }
@@ -204,8 +202,7 @@ struct Connection {
 }
 
 impl Connection {
-    /// Answers one request after the other, until the client ends it, is too slow, or says
-    /// something that is no request.
+    /// Serves requests in order until the client disconnects, times out, or sends something that is not a request.
     async fn serve(&self, stream: TcpStream, _permit: OwnedSemaphorePermit) -> io::Result<()> {
         stream.set_nodelay(true)?;
         let mut stream = BufReader::with_capacity(REQUEST_BYTES, stream);
@@ -233,12 +230,11 @@ impl Connection {
     }
 }
 
-/// Reads one message: its length in two bytes, then itself (RFC 1035, section 4.2.2). One that is
-/// larger than any request ends the connection.
+/// Reads one message with its two-byte length prefix (RFC 1035, section 4.2.2). Fails if it is too large.
 async fn read_message(stream: &mut BufReader<TcpStream>, message: &mut Vec<u8>) -> io::Result<()> {
     let length = usize::from(stream.read_u16().await?);
     if length > REQUEST_BYTES {
-        return Err(io::Error::other("the message is larger than any request"));
+        return Err(io::Error::other("the request is too large"));
     }
     message.resize(length, 0);
     stream.read_exact(message).await?;

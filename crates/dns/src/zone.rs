@@ -1,4 +1,4 @@
-//! The records of a zone, ready to be asked. Pure; made once for each change.
+//! An index of a zone's records for answering queries, rebuilt on each change. No I/O.
 
 use std::collections::HashMap;
 use std::net::IpAddr;
@@ -8,11 +8,11 @@ use hickory_proto::rr::{self, Name, RData, RecordType};
 
 use crate::records::{Data, MOVING_TTL, Records, STEADY_TTL};
 
-/// How often a secondary, if there were one, would look for changes, in seconds.
+/// The SOA refresh interval, in seconds. There are no secondaries to use it.
 const REFRESH: i32 = 30;
-/// How soon it would try again, in seconds.
+/// The SOA retry interval, in seconds.
 const RETRY: i32 = 5;
-/// When it would give up, in seconds.
+/// The SOA expiry, in seconds.
 const EXPIRE: i32 = 3_600;
 
 /// A zone under one serial number.
@@ -20,12 +20,12 @@ const EXPIRE: i32 = 3_600;
 pub struct Zone {
     records: Records,
     serial: u32,
-    /// The SOA as it stands beside a negative answer.
+    /// The SOA for negative answers.
     denial: [rr::Record; 1],
     nodes: HashMap<Name, Node>,
 }
 
-/// What there is at one name; nothing at a name that only has names below it.
+/// The record sets of one name. Empty for an empty non-terminal.
 #[derive(Debug, Default)]
 struct Node {
     sets: Vec<Set>,
@@ -35,37 +35,37 @@ struct Node {
 #[derive(Debug)]
 pub(crate) struct Set {
     kind: RecordType,
-    /// What answers the question.
+    /// The answer section.
     pub(crate) answers: Vec<rr::Record>,
-    /// The addresses of the names in it, which saves the next question.
+    /// The addresses of the target names, which save the client a query.
     pub(crate) additionals: Vec<rr::Record>,
 }
 
-/// What a zone says to a question.
+/// The result of a lookup.
 #[derive(Debug)]
 pub(crate) enum Found<'a> {
     /// These records.
     Set(&'a Set),
-    /// The name exists, but nothing of this type; the SOA says how long to remember that.
+    /// The name has no records of this type. The SOA sets the negative caching TTL.
     NoData(&'a [rr::Record]),
-    /// Neither the name exists nor any below it (RFC 8020).
+    /// Neither the name nor any name below it exists (RFC 8020).
     NoName(&'a [rr::Record]),
     /// Another zone's name.
     NotOurs,
 }
 
-/// The serial number of the next version (RFC 1982: it grows also past the largest number).
+/// Returns the next serial number, wrapping around as in RFC 1982.
 pub fn next_serial(serial: u32) -> u32 {
     serial.wrapping_add(1)
 }
 
 impl Zone {
-    /// The zone with these records.
+    /// Builds a zone from these records.
     pub fn new(records: Records, serial: u32) -> Self {
         let mut nodes = nodes(&records);
         let (primary, mailbox) = (records.primary.clone(), records.mailbox.clone());
-        // The minimum is how long "there is none" may be remembered (RFC 2308): as shortly as the
-        // names that come and go with an election.
+        // The minimum is the negative caching TTL (RFC 2308). Keep it as short as that of the names that change with
+        // an election.
         let soa = SOA::new(primary, mailbox, serial, REFRESH, RETRY, EXPIRE, MOVING_TTL);
         let record =
             |ttl| rr::Record::from_rdata(records.origin.clone(), ttl, RData::SOA(soa.clone()));
@@ -76,23 +76,23 @@ impl Zone {
         Self { records, serial, denial, nodes }
     }
 
-    /// The zone after a change; `None` when these records are those it has.
+    /// Returns the next version of the zone, or `None` if the records are unchanged.
     pub fn changed(&self, records: Records) -> Option<Self> {
         (records != self.records).then(|| Self::new(records, next_serial(self.serial)))
     }
 
-    /// What it was made of.
+    /// Returns the records.
     pub fn records(&self) -> &Records {
         &self.records
     }
 
-    /// The serial number in its SOA.
+    /// Returns the SOA serial number.
     pub fn serial(&self) -> u32 {
         self.serial
     }
 
-    /// What there is of this name and type. A question for ANY gets one set (RFC 8482, section
-    /// 4.1): enough to see that the name exists, too little to flood somebody with.
+    /// Looks up a name and type. An ANY query gets one set (RFC 8482, section 4.1), which shows that the name exists
+    /// without enabling amplification attacks.
     pub(crate) fn find(&self, name: &Name, kind: RecordType) -> Found<'_> {
         if !self.records.origin.zone_of(name) {
             return Found::NotOurs;
@@ -141,7 +141,7 @@ fn sets(name: &Name, records: &Records) -> Vec<Set> {
 }
 
 impl Set {
-    /// All records of a set have one TTL (RFC 2181, section 5.2): the shortest.
+    /// Gives all records of the set the shortest TTL, because they must share one (RFC 2181, section 5.2).
     fn share_ttl(&mut self) {
         let shortest = self.answers.iter().map(|record| record.ttl).min().unwrap_or_default();
         self.answers.iter_mut().for_each(|record| record.ttl = shortest);
@@ -237,7 +237,7 @@ mod tests {
 
     #[test]
     fn a_set_has_one_ttl_the_shortest() {
-        // A host of the name of `active` has the proxy's address beside the leader's.
+        // A host named `active` gets both the proxy's address and the leader's.
         let host = vaultyard_model::DnsName::new("active.vault.test").unwrap();
         let zone = Zone::new(Records::new(&Facts { host, ..facts() }).unwrap(), 1);
         let name = Name::from_ascii("active.vault.test.").unwrap();

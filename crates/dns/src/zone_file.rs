@@ -1,16 +1,16 @@
-//! A zone as a text (RFC 1035, section 5), as servers load and `dig axfr` prints it. Pure, but for files that it includes.
+//! Parses zone files (RFC 1035, section 5) and `dig axfr` output. No I/O, except for included files.
 
 use hickory_proto::serialize::txt::Parser;
 use vaultyard_model::port::zone::{RecordName, RecordSet};
 
 use crate::client::wire;
 
-/// The sets of the kinds that are kept, sorted. `origin` is the zone where the text does not say it.
+/// Returns the sets of supported types, sorted. `origin` is the zone's name, for files that do not specify it.
 ///
 /// # Errors
-/// What is wrong with it.
+/// Returns a description of the parse error.
 pub fn read(text: &str, origin: Option<&RecordName>) -> Result<Vec<RecordSet>, String> {
-    // A transfer ends with the record that it begins with (RFC 5936, section 2.2), which no zone has twice.
+    // A transfer repeats the SOA at its end (RFC 5936, section 2.2), but a zone may have only one.
     let end = starts(text).nth(1);
     let text = text.lines().enumerate().filter(|line| Some(*line) != end);
     let text: String = text.flat_map(|(_, line)| [line, "\n"]).collect();
@@ -22,7 +22,7 @@ pub fn read(text: &str, origin: Option<&RecordName>) -> Result<Vec<RecordSet>, S
     Ok(wire::sets(records))
 }
 
-/// The lines that begin a zone, as transfers have them: with all of the name.
+/// Returns the SOA lines with a fully qualified name, as in a transfer.
 fn starts(text: &str) -> impl Iterator<Item = (usize, &str)> {
     text.lines().enumerate().filter(|(_, line)| {
         let words: Vec<_> = line.split_whitespace().take(4).collect();
@@ -30,13 +30,13 @@ fn starts(text: &str) -> impl Iterator<Item = (usize, &str)> {
     })
 }
 
-/// A name as people write it: in any case, with or without the final dot, and beyond ASCII.
+/// Parses a user-supplied name: in any case, with or without the trailing dot, and possibly internationalized.
 ///
 /// # Errors
-/// What is wrong with it.
+/// Returns why the name is invalid.
 pub fn name(text: &str) -> Result<RecordName, String> {
-    let ascii = idna::domain_to_ascii(text).map_err(|_| format!("{text:?} is no name in DNS"))?;
-    RecordName::new(&ascii).map_err(|error| format!("a part of {text:?} {error}"))
+    let ascii = idna::domain_to_ascii(text).map_err(|_| format!("{text:?} is not a valid DNS name"))?;
+    RecordName::new(&ascii).map_err(|error| format!("a label of {text:?} {error}"))
 }
 
 #[cfg(test)]

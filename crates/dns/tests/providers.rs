@@ -1,4 +1,4 @@
-//! Zones of others, on real servers.
+//! Tests of the DNS providers against real servers.
 
 #![allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
 
@@ -27,7 +27,7 @@ use vaultyard_testkit::fixed::FixedClock;
 const HERE: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
 const ZONE: &str = "example.test";
 
-/// Signatures hold for minutes.
+/// Returns a fixed clock. TSIG signatures stay valid for minutes.
 fn clock() -> Arc<FixedClock> {
     Arc::new(FixedClock::new(jiff::Timestamp::now()))
 }
@@ -67,8 +67,8 @@ async fn a_zone_of_powerdns_keeps_the_contract() {
     };
     contract::dns_zone(&of(KEY, "vault.example.test"), ZONE).await;
     for (zone, says) in [
-        (of("another", ZONE), "refuses the API key"),
-        (of(KEY, "vault.example.org"), "no zone that holds vault.example.org"),
+        (of("another", ZONE), "API key was rejected"),
+        (of(KEY, "vault.example.org"), "no zone contains vault.example.org"),
     ] {
         let Err(ZoneError::Fatal(why)) = zone.records().await else { panic!("{says}") };
         assert!(why.contains(says), "{why}");
@@ -102,7 +102,7 @@ async fn a_disabled_record_of_powerdns_is_not_overwritten() {
 #[tokio::test]
 async fn a_server_that_refuses_is_told_of_with_what_to_allow() {
     let (bind, other) = (Bind::start(HERE, ZONE).await, Bind::start(HERE, ZONE).await);
-    for (key, says) in [(None, "allow it"), (Some(key_of(&other)), "does not transfer")] {
+    for (key, says) in [(None, "allow AXFR"), (Some(key_of(&other)), "refused to transfer")] {
         let refused = zone_of(&bind, key).records().await;
         let Err(ZoneError::Fatal(why)) = refused else { panic!("{refused:?}") };
         assert!(why.contains(says), "{why}");
@@ -110,7 +110,7 @@ async fn a_server_that_refuses_is_told_of_with_what_to_allow() {
     let elsewhere = DnsName::new("vault.example.org").unwrap();
     let zone = Rfc2136::new(bind.address.into(), None, elsewhere, clock());
     let unknown = zone.records().await.unwrap_err().to_string();
-    assert!(unknown.contains("does not answer for vault.example.org"), "{unknown}");
+    assert!(unknown.contains("is not authoritative for vault.example.org"), "{unknown}");
 }
 
 #[tokio::test]
@@ -138,7 +138,7 @@ async fn proofs_of_a_wildcard_and_its_domain_stand_beside_each_other_and_go_alon
     assert_eq!(zone.named(&name).await, Ok(Vec::new()));
 }
 
-/// The second one never hears of a change.
+/// The second server never receives changes.
 #[tokio::test]
 async fn a_server_that_lags_is_waited_for_and_named() {
     let (bind, lagging) = (Bind::start(HERE, ZONE).await, Bind::start(HERE, ZONE).await);
@@ -161,5 +161,5 @@ async fn a_server_that_lags_is_waited_for_and_named() {
     assert_eq!(lacking.unwrap_err().server, lagging.address.into());
     let silent = Address::from(std::net::SocketAddr::new(HERE, 9));
     let answers = NameServers { listed: vec![silent], ..servers }.ask(&name, RecordKind::A).await;
-    assert!(answers[0].values.as_ref().unwrap_err().contains("does not answer"), "{answers:?}");
+    assert!(answers[0].values.as_ref().unwrap_err().contains("no response from"), "{answers:?}");
 }

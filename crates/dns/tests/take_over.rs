@@ -1,4 +1,4 @@
-//! external-dns takes over what Vaultyard keeps, and the other way round, on BIND. Nothing is changed by that.
+//! Tests on BIND that external-dns and Vaultyard take over each other's records without changing them.
 
 #![allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
 
@@ -23,7 +23,7 @@ const HERE: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
 const ZONE: &str = "example.test";
 const OWNER: &str = "prod";
 
-/// Of each kind one, with names that are hard to mark.
+/// Returns records of each type, with names that are edge cases for ownership records.
 fn records() -> Vec<(&'static str, RecordKind, &'static str)> {
     vec![
         ("vault.example.test", RecordKind::A, "10.0.0.1"),
@@ -54,7 +54,7 @@ fn zone_of(bind: &Bind, text_key: Option<TextKey>) -> Arc<dyn DnsZone> {
     }
 }
 
-/// What Vaultyard would change.
+/// Returns the changes that Vaultyard would make.
 async fn planned(zone: &dyn DnsZone, naming: &Naming) -> Vec<Step> {
     let wanted = |(name, kind, value): (&str, RecordKind, &str)| Wanted {
         name: RecordName::new(name).unwrap(),
@@ -116,7 +116,7 @@ async fn neither_changes_what_the_other_keeps() {
             assert!(changed.values().all(Vec::is_empty), "{naming:?} {ours_first}: {changed:?}");
             assert_eq!(planned(&*zone, &naming).await, [], "{naming:?} {ours_first}");
             assert_eq!(zone.records().await.unwrap(), before);
-            // It may go on alone, and delete what it did not make.
+            // external-dns can continue alone, and delete records that it did not create.
             let gone = round(&bind, ZONE, &json!([]), &flags);
             assert_eq!(gone["delete"].len(), 6);
             assert_eq!(zone.records().await.unwrap(), alone);

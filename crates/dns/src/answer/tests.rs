@@ -167,13 +167,13 @@ fn a_later_edns_is_told_which_one_is_spoken() {
     let mut message = with_edns(request("active.vault.test.", RecordType::A), 1232);
     message.edns.as_mut().unwrap().set_version(1);
     let reply = ask_udp(&message);
-    // 16 is BADVERS here, and BADSIG where a signature is spoken of.
+    // 16 is BADVERS here, and BADSIG in a TSIG record.
     assert_eq!(u16::from(reply.metadata.response_code), 16);
     assert_eq!(reply.answers, []);
     assert_eq!(reply.edns.unwrap().version(), 0);
 }
 
-/// A zone of nine servers, and the question for all of them.
+/// Returns a zone with nine servers, and a query for all of them.
 fn nine(zone: &str) -> (Zone, Message) {
     let servers = (0..9).map(|n| (server(n), ([127, 0, 0, 11 + n], 8200).into())).collect();
     let name = DnsName::new(zone).unwrap();
@@ -253,7 +253,7 @@ fn what_is_no_request_gets_no_answer() {
     }
 }
 
-/// Bytes that begin like a request, so that what follows is looked at.
+/// Generates bytes with a valid request header, so that the rest is parsed.
 fn almost_requests() -> impl Strategy<Value = Vec<u8>> {
     let counts = prop::array::uniform4(0_u8..3);
     (counts, prop::collection::vec(any::<u8>(), 0..200)).prop_map(|(counts, rest)| {

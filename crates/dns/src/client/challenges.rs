@@ -1,4 +1,4 @@
-//! Proofs for an authority as TXT records (DNS-01; RFC 8555, section 8.4).
+//! Publishes ACME DNS-01 challenge responses as TXT records (RFC 8555, section 8.4).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -12,25 +12,25 @@ use vaultyard_model::port::zone::{
 
 use super::name_servers::NameServers;
 
-/// For how long such a record may be remembered, in seconds: nobody needs it twice.
+/// The TTL of a challenge record, in seconds. It is needed only once.
 const TTL: u32 = 60;
-/// How long servers may take to hand a record on to each other.
+/// The timeout for a record to propagate to all name servers.
 const PATIENCE: Duration = Duration::from_secs(120);
-/// How often somebody else may write the same record at the same moment.
+/// The number of attempts when another client writes the same record concurrently.
 const TRIES: u32 = 5;
-/// How many names may lead to each other.
+/// The maximum length of a CNAME chain.
 const MOST_LINKS: usize = 8;
 
-/// A zone that proofs are written into.
+/// A DNS-01 challenge solver for one zone.
 pub struct DnsChallenges {
     /// The zone.
     pub zone: Arc<dyn DnsZone>,
-    /// Who answers for it.
+    /// Its authoritative name servers.
     pub servers: NameServers,
 }
 
 impl DnsChallenges {
-    /// The proofs by where they belong. A wildcard and its own domain share one record.
+    /// Groups the challenge responses by record name. A wildcard and its base domain share one record.
     async fn places(
         &self,
         proofs: &[Proof],
@@ -45,7 +45,7 @@ impl DnsChallenges {
         Ok(places)
     }
 
-    /// Where a name leads: somebody may have the record kept elsewhere.
+    /// Follows CNAMEs, because the challenge record may be delegated.
     async fn followed(&self, mut name: RecordName) -> Result<RecordName, ChallengeError> {
         for _ in 0..MOST_LINKS {
             let sets = self.zone.named(&name).await.map_err(cannot)?;
@@ -53,13 +53,13 @@ impl DnsChallenges {
             let target = link.and_then(|link| link.values.into_iter().next());
             let Some(target) = target else { return Ok(name) };
             name = RecordName::new(&target).map_err(|error| {
-                ChallengeError::Fatal(format!("{name} leads to {target:?}, which {error}"))
+                ChallengeError::Fatal(format!("{name} is a CNAME for {target:?}, which {error}"))
             })?;
         }
-        Err(ChallengeError::Fatal(format!("{name} leads from one name to the next without end")))
+        Err(ChallengeError::Fatal(format!("the CNAME chain at {name} is too long or loops")))
     }
 
-    /// Changes the texts of one name, beside those of others.
+    /// Edits the TXT values of one name, preserving those of other clients.
     async fn edit(
         &self,
         name: &RecordName,

@@ -1,4 +1,4 @@
-//! A zone whose ownership texts are encrypted when they are written. What is read stays as it is: only so can it be deleted.
+//! Encrypts ownership records on write. Reads return them unchanged, because deletion needs the exact stored value.
 
 use std::sync::Arc;
 
@@ -11,13 +11,13 @@ use vaultyard_model::port::zone::{
 
 use crate::registry::{Claim, EncryptError, TextKey};
 
-/// See above.
+/// A zone wrapper that encrypts the ownership records it writes.
 pub struct Encrypted {
     /// The zone.
     pub zone: Arc<dyn DnsZone>,
-    /// With what.
+    /// The encryption key.
     pub key: TextKey,
-    /// Each text has a nonce of its own.
+    /// The source of a fresh nonce for each value.
     pub random: Arc<dyn Random>,
 }
 
@@ -68,7 +68,7 @@ mod tests {
     use crate::plan::{Plan, Rules, Wanted, plan};
     use crate::registry::Naming;
 
-    /// Brings `vault.x` to this address, or `""` away, with this key or without one; how.
+    /// Reconciles `vault.x` to this address, or deletes it if the address is empty. Returns the applied plan.
     async fn kept(zone: &Arc<FakeZone>, address: &str, key: Option<&TextKey>) -> Plan {
         let mut wanted = vec![Wanted {
             name: RecordName::new("vault.x").unwrap(),
@@ -103,11 +103,11 @@ mod tests {
         let first = text(&zone).await;
         assert!(!first.contains("heritage"), "{first}");
         assert_eq!(kept(&zone, "10.0.0.1", Some(&keys[0])).await, Plan::default());
-        for (key, why) in [(None, "no key is given"), (Some(&keys[1]), "does not open it")] {
+        for (key, why) in [(None, "is not set"), (Some(&keys[1]), "cannot be decrypted")] {
             let held = kept(&zone, "10.0.0.2", key).await;
             assert!(held.steps.is_empty() && held.withheld[0].why.contains(why), "{held:?}");
         }
-        // Where only the address changes, the text stays.
+        // Changing only the address leaves the ownership record alone.
         assert_eq!(kept(&zone, "10.0.0.2", Some(&keys[0])).await.steps.len(), 1);
         assert_eq!(text(&zone).await, first);
         kept(&zone, "", Some(&keys[0])).await;

@@ -1,4 +1,4 @@
-//! A message to a server, and its answer.
+//! Sends a DNS message to a server and reads the response.
 
 use std::io;
 use std::net::SocketAddr;
@@ -14,30 +14,30 @@ use tokio::net::{TcpStream, UdpSocket};
 use tokio::time::timeout;
 use vaultyard_model::Address;
 
-/// For the answer to one datagram; then it is sent again.
+/// The timeout before a UDP query is resent.
 const DATAGRAM: Duration = Duration::from_secs(1);
-/// How often one is sent.
+/// The number of UDP attempts.
 const DATAGRAMS: u32 = 3;
-/// For everything over one connection. Large zones take longer than this to be sent only where nobody could work with them.
+/// The timeout for each TCP operation. A zone that needs longer is too large to work with.
 const CONNECTION: Duration = Duration::from_secs(30);
-/// The largest datagram that is taken.
+/// The largest UDP response that is accepted.
 const LARGEST_DATAGRAM: usize = 4_096;
 /// The largest zone that is read, in messages of up to 64 KiB.
 const MOST_MESSAGES: usize = 4_096;
 
-/// Why there is no answer that can be used.
+/// An error exchanging messages with a DNS server.
 #[derive(Debug, thiserror::Error)]
 pub enum ExchangeError {
-    /// The server's name has no address, or nobody answers there.
-    #[error("{server} does not answer")]
+    /// The server's name does not resolve, or the server does not respond.
+    #[error("no response from {server}")]
     Silent {
         /// The server.
         server: Address,
-        /// What the operating system said.
+        /// The OS error.
         source: io::Error,
     },
-    /// What came back is no answer to what was asked.
-    #[error("{server} gives an answer that cannot be used")]
+    /// The response is invalid or does not match the request.
+    #[error("invalid response from {server}")]
     Answer {
         /// The server.
         server: Address,
@@ -46,7 +46,7 @@ pub enum ExchangeError {
     },
 }
 
-/// One server, and the key that messages with it are signed by.
+/// A server and its TSIG key.
 #[derive(Clone)]
 pub(super) struct Peer<'a> {
     pub(super) server: &'a Address,
@@ -54,7 +54,7 @@ pub(super) struct Peer<'a> {
 }
 
 impl Peer<'_> {
-    /// Asks in a datagram, and over a connection where the answer does not fit into one.
+    /// Queries over UDP, and retries over TCP if the response is truncated.
     pub(super) async fn ask(&self, question: &Message) -> Result<Message, ExchangeError> {
         let silent = |source| self.silent(source);
         let bytes = question.to_vec().map_err(|source| self.unusable(source))?;
@@ -77,7 +77,7 @@ impl Peer<'_> {
         Err(silent(why))
     }
 
-    /// Sends a message over a connection, signed where there is a key, and reads its answer.
+    /// Sends a message over TCP, signed if there is a key, and reads the response.
     pub(super) async fn transact(
         &self,
         message: Message,
@@ -98,7 +98,7 @@ impl Peer<'_> {
         while starts < 2 {
             let message = connection.next(self).await?;
             if message.answers.is_empty() || messages.len() == MOST_MESSAGES {
-                // A refusal, or a zone that never ends. A zone that was cut off is none.
+                // A refusal or an endless transfer. The caller rejects an incomplete zone.
                 messages.push(message);
                 return Ok(messages);
             }
@@ -129,7 +129,7 @@ impl Peer<'_> {
                         let length = u16::try_from(bytes.len()).map_err(|_| {
                             io::Error::new(
                                 io::ErrorKind::InvalidInput,
-                                "more than fits into a message",
+                                "the DNS message is too large",
                             )
                         })?;
                         stream.write_all(&[&length.to_be_bytes(), &bytes[..]].concat()).await?;
@@ -158,7 +158,7 @@ impl Peer<'_> {
     }
 }
 
-/// A connection over which answers come.
+/// A TCP connection for reading responses.
 struct Connection {
     stream: TcpStream,
     id: u16,
@@ -178,11 +178,11 @@ impl Connection {
         let message = Message::from_vec(&bytes).map_err(|error| peer.unusable(error.into()))?;
         if message.metadata.id != self.id || message.metadata.message_type != MessageType::Response
         {
-            return Err(peer.unusable(ProtoError::from("it is the answer to something else")));
+            return Err(peer.unusable(ProtoError::from("it does not match the request")));
         }
         let is_signed = |tsig: &Record<TSIG>| !tsig.data.mac.is_empty();
         let signed = message.signature.as_deref().is_some_and(is_signed);
-        // Who does not know the key cannot sign, and says so without giving anything else.
+        // A server that does not have the key returns an unsigned error without records.
         match self.verifier.as_mut() {
             Some(verifier) if signed => {
                 verifier.verify(&bytes).map_err(|source| peer.unusable(source))?;
@@ -200,7 +200,7 @@ async fn in_time<T>(work: impl Future<Output = io::Result<T>>) -> io::Result<T> 
     timeout(CONNECTION, work).await.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()))
 }
 
-/// Only the server that was asked is heard, and only with the answer to this question.
+/// Sends one UDP query. Accepts only a response from that server with the matching id and question.
 async fn datagram(server: SocketAddr, bytes: &[u8], question: &Message) -> io::Result<Message> {
     let own: SocketAddr = match server {
         SocketAddr::V4(_) => ([0; 4], 0).into(),
@@ -222,7 +222,7 @@ async fn datagram(server: SocketAddr, bytes: &[u8], question: &Message) -> io::R
     }
 }
 
-/// The serial number of a zone, where an answer has its SOA.
+/// Returns the zone's serial number, if the response has its SOA.
 pub(super) fn serial(answer: &Message) -> Option<u32> {
     answer.answers.iter().find_map(|record| match &record.data {
         RData::SOA(soa) => Some(soa.serial),

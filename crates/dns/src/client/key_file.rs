@@ -1,4 +1,4 @@
-//! A key that signs messages, in the form that `tsig-keygen` writes and `nsupdate -k` reads:
+//! Parses a TSIG key in the format that `tsig-keygen` writes and `nsupdate -k` reads:
 //! `key "name" { algorithm hmac-sha256; secret "..."; };`
 
 use base64::Engine;
@@ -7,16 +7,16 @@ use hickory_proto::rr::rdata::tsig::TsigAlgorithm;
 use hickory_proto::rr::{Name, TSigner};
 use zeroize::Zeroizing;
 
-/// How far the server's clock may be from ours, in seconds.
+/// The tolerated clock skew with the server, in seconds.
 const FUDGE: u16 = 300;
 
-/// A key that signs messages.
+/// A TSIG key.
 pub type Key = TSigner;
 
-/// Reads the first key of such a text.
+/// Parses the first key in a key file.
 ///
 /// # Errors
-/// What is wrong with it, without what is in it.
+/// Returns a description of the problem that omits the file's content.
 pub fn parse(text: &str) -> Result<TSigner, &'static str> {
     let is_comment = |line: &&str| ["#", "//"].iter().any(|it| line.trim_start().starts_with(it));
     let code: Vec<_> = text.lines().filter(|line| !is_comment(line)).collect();
@@ -29,15 +29,15 @@ pub fn parse(text: &str) -> Result<TSigner, &'static str> {
         let found = statements.find_map(|it| it.strip_prefix(wanted)?.strip_prefix([' ', '\t']));
         found.map(|value| value.trim().trim_matches('"'))
     };
-    let algorithm = match value("algorithm").ok_or("it names no algorithm")? {
+    let algorithm = match value("algorithm").ok_or("`algorithm` is missing")? {
         "hmac-sha256" | "hmac-sha256." => TsigAlgorithm::HmacSha256,
         "hmac-sha384" | "hmac-sha384." => TsigAlgorithm::HmacSha384,
         "hmac-sha512" | "hmac-sha512." => TsigAlgorithm::HmacSha512,
-        _ => return Err("the algorithm is none of hmac-sha256, hmac-sha384 and hmac-sha512"),
+        _ => return Err("the algorithm must be hmac-sha256, hmac-sha384 or hmac-sha512"),
     };
-    let secret = value("secret").ok_or("it holds no secret")?;
+    let secret = value("secret").ok_or("`secret` is missing")?;
     let secret = STANDARD.decode(secret).map_err(|_| "the secret is not base64")?;
-    let name = Name::from_ascii(name.trim().trim_matches('"')).map_err(|_| "the name is none")?;
+    let name = Name::from_ascii(name.trim().trim_matches('"')).map_err(|_| "invalid key name")?;
     TSigner::new(secret, algorithm, name, FUDGE).map_err(|_| "the key cannot be used")
 }
 
@@ -58,9 +58,9 @@ mod tests {
     fn what_is_wrong_is_said_without_the_secret() {
         for (text, why) in [
             ("", "does not begin"),
-            ("key a { secret \"c2VjcmV0\"; };", "no algorithm"),
-            ("key a { algorithm hmac-md5; secret \"c2VjcmV0\"; };", "none of"),
-            ("key a { algorithm hmac-sha256; };", "no secret"),
+            ("key a { secret \"c2VjcmV0\"; };", "`algorithm` is missing"),
+            ("key a { algorithm hmac-md5; secret \"c2VjcmV0\"; };", "algorithm must be"),
+            ("key a { algorithm hmac-sha256; };", "`secret` is missing"),
             ("key a { algorithm hmac-sha256; secret \"?\"; };", "not base64"),
         ] {
             let said = parse(text).map(drop).unwrap_err();

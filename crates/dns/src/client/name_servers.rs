@@ -1,5 +1,5 @@
-//! All servers that answer for a zone. A record is published when each of them has it: resolvers, and authorities for
-//! certificates, ask any of them.
+//! Queries all authoritative servers of a zone. A record counts as published only when all of them have it, because
+//! resolvers and CAs may query any of them.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -17,34 +17,34 @@ use super::exchange::Peer;
 use super::rfc2136::question;
 use super::wire;
 
-/// Between two looks, at first; it doubles.
+/// The initial poll interval, which doubles after each poll.
 const FIRST_PAUSE: Duration = Duration::from_millis(50);
 const LONGEST_PAUSE: Duration = Duration::from_secs(2);
 
-/// Servers that answer for one zone.
+/// The authoritative name servers of one zone.
 #[derive(Clone)]
 pub struct NameServers {
     /// The zone.
     pub zone: Arc<dyn DnsZone>,
-    /// One that answers for it, where nobody names all.
+    /// One known name server, used to discover the others.
     pub first: Option<Address>,
-    /// All of them; empty: the zone's provider or its own records say.
+    /// All name servers. If empty, they come from the provider or the zone's NS records.
     pub listed: Vec<Address>,
     /// A name in the zone.
     pub below: DnsName,
 }
 
-/// What one of them answers.
+/// One name server's answer.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Answer {
-    /// Who.
+    /// The server.
     pub server: Address,
-    /// What it says, sorted; or why it is not known.
+    /// The record values, sorted, or the error.
     pub values: Result<BTreeSet<String>, String>,
 }
 
 impl NameServers {
-    /// What each of them answers to this question.
+    /// Queries every name server.
     pub async fn ask(&self, name: &RecordName, kind: RecordKind) -> Vec<Answer> {
         let mut asked = JoinSet::new();
         for (place, server) in self.all().await.into_iter().enumerate() {
@@ -59,11 +59,10 @@ impl NameServers {
         answers.into_iter().map(|(_, answer)| answer).collect()
     }
 
-    /// Returns as soon as each of them has what `holds` wants of it; after `patience`, with what the first says that
-    /// has not.
+    /// Waits until the answer of every name server satisfies `holds`, for at most `patience`.
     ///
     /// # Errors
-    /// That server, and what it says instead.
+    /// On timeout, returns the first answer that does not.
     pub async fn agree(
         &self,
         name: &RecordName,
@@ -84,7 +83,7 @@ impl NameServers {
         }
     }
 
-    /// The same, without asking anew who they are.
+    /// Returns a copy with the list of name servers cached.
     pub async fn known(&self) -> Self {
         Self { listed: self.all().await, ..self.clone() }
     }
@@ -98,11 +97,11 @@ impl NameServers {
         }
         let Some(first) = &self.first else { return Vec::new() };
         let found = self.named_by_the_zone(first).await.unwrap_or_default();
-        // Where it names none, the one that is known is the only one.
+        // If the zone lists none, use the known server.
         if found.is_empty() { vec![first.clone()] } else { found }
     }
 
-    /// Those of the zone's NS records, by the addresses that stand beside them.
+    /// Returns the servers in the zone's NS records, using glue addresses where present.
     async fn named_by_the_zone(&self, first: &Address) -> Option<Vec<Address>> {
         let peer = Peer { server: first, key: None };
         let mut name = Name::from_ascii(format!("{}.", self.below)).ok()?;
@@ -133,10 +132,10 @@ impl NameServers {
     }
 }
 
-/// What one authoritative server says.
+/// Queries one authoritative server for a record's values.
 ///
 /// # Errors
-/// Why that is not known.
+/// Fails if the server does not return an authoritative answer.
 pub async fn values(
     server: &Address,
     name: &RecordName,
@@ -147,7 +146,7 @@ pub async fn values(
     match answer.metadata.response_code {
         ResponseCode::NoError | ResponseCode::NXDomain if answer.metadata.authoritative => {}
         ResponseCode::NoError | ResponseCode::NXDomain => {
-            return Err("it does not answer for the zone itself".to_owned());
+            return Err("it is not authoritative for the zone".to_owned());
         }
         code => return Err(code.to_string()),
     }

@@ -1,7 +1,6 @@
-//! A zone on a PowerDNS server, by its API (<https://doc.powerdns.com/authoritative/http-api/zone.html>).
+//! Manages a zone through the PowerDNS API (<https://doc.powerdns.com/authoritative/http-api/zone.html>).
 //!
-//! A change is one request, of which the server carries out all or nothing. It takes no conditions, so what is there is read
-//! just before.
+//! A change is one atomic request. The API has no preconditions, so the current records are read just before it.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -18,27 +17,27 @@ use vaultyard_model::port::zone::{
 use vaultyard_model::{DnsName, Secret, chain};
 
 const CONNECTING: Duration = Duration::from_secs(5);
-/// For a whole call: a large zone takes seconds.
+/// The timeout for a whole request. A large zone takes seconds.
 const DEADLINE: Duration = Duration::from_secs(30);
-/// The largest answer that is read, in bytes: a zone of 100,000 records.
+/// The response size limit, in bytes. It fits a zone of 100,000 records.
 const LARGEST_ANSWER: usize = 32 * 1024 * 1024;
-/// What the API calls the server that it belongs to.
+/// The path of the zones. The API calls its own server `localhost`.
 const ZONES: &str = "api/v1/servers/localhost/zones";
 
-/// The HTTP client cannot be made: the platform has no authorities to trust.
+/// The HTTP client cannot be created, because the platform has no trusted CAs.
 #[derive(Debug, thiserror::Error)]
-#[error("no HTTPS client: {0}")]
+#[error("cannot create the HTTPS client: {0}")]
 pub struct NoClient(String);
 
-/// The zone in which a name lies.
+/// The PowerDNS zone that contains a given name.
 pub struct PowerDns {
     address: Web,
     key: Secret,
     below: DnsName,
     http: reqwest::Client,
-    /// Its id there.
+    /// The zone's id in the API.
     id: Mutex<Option<String>>,
-    /// The zone at its last serial number.
+    /// The cached zone and its serial number.
     known: Mutex<Option<(u64, Arc<[RecordSet]>)>>,
     /// The sets in it that have a disabled record. Only a read of the whole zone returns those.
     disabled: Mutex<Option<BTreeSet<(RecordName, RecordKind)>>>,
@@ -52,7 +51,7 @@ struct Listed {
 #[derive(Deserialize)]
 struct Zone {
     serial: u64,
-    /// How the serial number grows with changes by the API; empty or `OFF`: it does not.
+    /// How API changes update the serial number. If empty or `OFF`, they do not.
     #[serde(default)]
     soa_edit_api: String,
     #[serde(default)]
@@ -75,7 +74,7 @@ struct Record {
 }
 
 impl PowerDns {
-    /// The zone that holds `below`, on the server whose API is there.
+    /// Creates a client for the zone that contains `below`, using the API at `address`.
     ///
     /// # Errors
     /// [`NoClient`]
@@ -118,7 +117,7 @@ impl PowerDns {
         match status {
             status if status.is_success() => Ok(bytes),
             StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN => {
-                Err(self.refused("it refuses the API key; look at `api-key` there"))
+                Err(self.refused("the API key was rejected; check the server's `api-key` setting"))
             }
             status => {
                 let said: Option<Value> = serde_json::from_slice(&bytes).ok();
@@ -140,11 +139,11 @@ impl PowerDns {
     }
 
     fn read<T: serde::de::DeserializeOwned>(&self, bytes: &[u8]) -> Result<T, ZoneError> {
-        let odd = |error| self.refused(&format!("this is no answer of its API: {error}"));
+        let odd = |error| self.refused(&format!("invalid API response: {error}"));
         serde_json::from_slice(bytes).map_err(odd)
     }
 
-    /// The path of the nearest zone above the name.
+    /// Returns the API path of the closest enclosing zone.
     async fn path(&self) -> Result<String, ZoneError> {
         let known = self.id.lock().unwrap_or_else(PoisonError::into_inner).clone();
         if let Some(id) = known {
@@ -154,13 +153,13 @@ impl PowerDns {
         loop {
             let found = self.ask(Method::GET, &format!("?zone={rest}."), None).await?;
             if let Some(Listed { id }) = self.read::<Vec<Listed>>(&found)?.pop() {
-                // An id is safe in a URL as it is.
+                // Zone ids are URL-safe.
                 let path = format!("/{id}");
                 *self.id.lock().unwrap_or_else(PoisonError::into_inner) = Some(path.clone());
                 return Ok(path);
             }
             rest = rest.split_once('.').map(|(_, rest)| rest).ok_or_else(|| {
-                self.refused(&format!("it has no zone that holds {}", self.below))
+                self.refused(&format!("no zone contains {}", self.below))
             })?;
         }
     }
@@ -196,7 +195,7 @@ fn sets(zone: Zone) -> Vec<RecordSet> {
     sets
 }
 
-/// A set of a kind that is kept; records that are disabled are not served.
+/// Converts a set of a supported type, omitting disabled records, which are not served.
 fn set(Set { name, kind, ttl, records }: &Set) -> Option<RecordSet> {
     let kind = RecordKind::named(kind)?;
     let served = records.iter().filter(|record| !record.disabled);
@@ -205,7 +204,7 @@ fn set(Set { name, kind, ttl, records }: &Set) -> Option<RecordSet> {
     Some(set).filter(|set| !set.values.is_empty())
 }
 
-/// The change as the API takes it: a set that comes replaces what is there.
+/// Converts a change to an API request, in which an added set replaces the existing one.
 fn patch(change: &ZoneChange) -> Value {
     let key = |set: &RecordSet| (set.name.clone(), set.kind);
     let comes = |set: &&RecordSet| change.add.iter().any(|other| key(other) == key(set));
@@ -244,7 +243,7 @@ impl DnsZone for PowerDns {
     }
 
     async fn named(&self, name: &RecordName) -> Result<Vec<RecordSet>, ZoneError> {
-        // Versions that do not know the filter give all of it.
+        // Versions without this filter return the whole zone.
         let sets = sets(self.zone(&format!("?rrset_name={name}.")).await?);
         Ok(sets.into_iter().filter(|set| set.name == *name).collect())
     }
@@ -257,13 +256,13 @@ impl DnsZone for PowerDns {
         self.refuse_disabled(change).await?;
         for set in &change.remove {
             if !self.named(&set.name).await?.contains(set) {
-                return Err(moved(set, "is not as it was"));
+                return Err(moved(set, "differs from the expected records"));
             }
         }
         for set in &change.add {
             let goes = change.remove.iter().any(|other| key(other) == key(set));
             if !goes && self.named(&set.name).await?.iter().any(|other| key(other) == key(set)) {
-                return Err(moved(set, "is there already"));
+                return Err(moved(set, "already exists"));
             }
         }
         self.ask(Method::PATCH, &self.path().await?, Some(&patch(change))).await.map(drop)
@@ -271,6 +270,6 @@ impl DnsZone for PowerDns {
 }
 
 fn moved(set: &RecordSet, how: &str) -> ZoneError {
-    let what = format!("{} {} {how}: someone else has changed it", set.name, set.kind);
+    let what = format!("{} {} {how}: another client changed it", set.name, set.kind);
     ZoneError::Moved(what)
 }

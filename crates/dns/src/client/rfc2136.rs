@@ -1,7 +1,6 @@
-//! A zone on a server that takes dynamic updates (RFC 2136), such as BIND, Knot or Windows.
+//! Manages a zone through dynamic updates (RFC 2136), on servers such as BIND, Knot or Windows DNS.
 //!
-//! A change is one message. It names what must be there before, and the server carries out all of it or nothing: two writers
-//! cannot mix what they write.
+//! A change is one atomic message with prerequisites, so concurrent writers cannot interleave.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -18,21 +17,21 @@ use vaultyard_model::{Address, DnsName, chain};
 use super::exchange::{ExchangeError, Peer, serial};
 use super::wire;
 
-/// The largest answer in a datagram that is asked for: it passes every usual network whole.
+/// The advertised UDP payload size. It avoids fragmentation on common networks.
 const MAX_DATAGRAM: u16 = 1_232;
 
-/// The zone in which a name lies, on a server.
+/// The zone that contains a given name, on a server with dynamic updates.
 pub struct Rfc2136 {
     server: Address,
     key: Option<TSigner>,
     below: DnsName,
     clock: Arc<dyn Clock>,
-    /// The zone at its last serial number.
+    /// The cached zone and its serial number.
     known: Mutex<Option<(u32, Arc<[RecordSet]>)>>,
 }
 
 impl Rfc2136 {
-    /// The zone that holds `below`, on this server; `key` signs what is asked.
+    /// Creates a client for the zone that contains `below`. Requests are signed with `key`.
     pub fn new(
         server: Address,
         key: Option<TSigner>,
@@ -42,10 +41,10 @@ impl Rfc2136 {
         Self { server, key, below, clock, known: Mutex::default() }
     }
 
-    /// The name of the zone, and its serial number.
+    /// Returns the zone's name and serial number.
     ///
     /// # Errors
-    /// [`ZoneError`]; `Fatal` where the server answers for no such zone.
+    /// Returns [`ZoneError`], which is `Fatal` if the server is not authoritative for the name.
     pub async fn origin(&self) -> Result<(Name, u32), ZoneError> {
         let mut name = Name::from_ascii(format!("{}.", self.below))
             .map_err(|error| ZoneError::Fatal(error.to_string()))?;
@@ -60,7 +59,7 @@ impl Rfc2136 {
                 ResponseCode::NoError | ResponseCode::NXDomain | ResponseCode::Refused
             );
             if !goes_on || name.num_labels() < 2 {
-                let what = format!("{} does not answer for {} ({code})", self.server, self.below);
+                let what = format!("{} is not authoritative for {} ({code})", self.server, self.below);
                 return Err(if code == ResponseCode::ServFail {
                     ZoneError::Retryable(what)
                 } else {
@@ -83,7 +82,7 @@ impl Rfc2136 {
         if let Some(code) = refused.into_iter().find(|code| *code != ResponseCode::NoError) {
             let zone = wire::plain(origin);
             return Err(ZoneError::Fatal(format!(
-                "{} does not transfer the zone {zone} ({code}): allow it for this key or address",
+                "{} refused to transfer the zone {zone} ({code}); allow AXFR for this key or address",
                 self.server
             )));
         }
@@ -93,13 +92,13 @@ impl Rfc2136 {
                 .iter()
                 .all(|it| it.is_some_and(|it| it.record_type() == RecordType::SOA));
         if !whole {
-            return Err(ZoneError::Retryable(format!("{} sends a part of the zone", self.server)));
+            return Err(ZoneError::Retryable(format!("{} sent an incomplete zone", self.server)));
         }
         Ok(wire::sets(records).into())
     }
 }
 
-/// A question that the server answers itself.
+/// Builds a non-recursive query.
 pub(super) fn question(name: &Name, kind: RecordType) -> Message {
     let mut query = Query::new();
     query.set_name(name.clone()).set_query_type(kind).set_query_class(DNSClass::IN);
@@ -125,7 +124,7 @@ impl DnsZone for Rfc2136 {
             return Ok(records);
         }
         let records = self.transfer(&origin).await?;
-        // What came may be newer than the number that was asked for: then it is read once more, no less.
+        // The transfer may be newer than `serial`. That only causes one extra transfer.
         let known = Some((serial, records.clone()));
         *self.known.lock().unwrap_or_else(PoisonError::into_inner) = known;
         Ok(records)
@@ -141,11 +140,11 @@ impl DnsZone for Rfc2136 {
                 ResponseCode::NoError => {}
                 ResponseCode::NXDomain => return Ok(Vec::new()),
                 code => {
-                    let what = format!("{} does not say what {name} is ({code})", self.server);
+                    let what = format!("cannot look up {name} on {} ({code})", self.server);
                     return Err(ZoneError::Retryable(what));
                 }
             }
-            // A CNAME answers every question; what it leads to has another name.
+            // A CNAME is returned for every query type, and its target's records have another name.
             let found = wire::sets(&answer.answers).into_iter();
             sets.extend(found.filter(|set| set.name == *name && set.kind == kind));
         }
@@ -167,17 +166,17 @@ impl DnsZone for Rfc2136 {
             | ResponseCode::YXRRSet
             | ResponseCode::NXRRSet
             | ResponseCode::NXDomain => ZoneError::Moved(format!(
-                "{server} has other records by now ({code}): somebody else has changed them"
+                "{server} rejected the update ({code}): another client changed the records"
             )),
-            ResponseCode::ServFail => ZoneError::Retryable(format!("{server} fails ({code})")),
+            ResponseCode::ServFail => ZoneError::Retryable(format!("the update failed on {server} ({code})")),
             _ => ZoneError::Fatal(format!(
-                "{server} refuses the update ({code}): allow it for this key, and look whether both clocks are right"
+                "{server} refused the update ({code}); allow updates for this key, and check both clocks"
             )),
         })
     }
 }
 
-/// The change as one message.
+/// Builds the UPDATE message for a change.
 fn update(origin: &Name, change: &ZoneChange) -> Result<Message, String> {
     let mut message = question(origin, RecordType::SOA);
     message.metadata.op_code = OpCode::Update;
@@ -190,7 +189,7 @@ fn update(origin: &Name, change: &ZoneChange) -> Result<Message, String> {
     let key = |set: &RecordSet| (set.name.clone(), set.kind);
     let going: BTreeSet<_> = change.remove.iter().map(key).collect();
     for set in &change.remove {
-        // All of these are there, and no other one (section 2.4.2).
+        // Prerequisite: the set has exactly these records (section 2.4.2).
         for mut record in wire::records(set)? {
             record.ttl = 0;
             message.answers.push(record);
@@ -201,7 +200,7 @@ fn update(origin: &Name, change: &ZoneChange) -> Result<Message, String> {
         if !going.contains(&key(set)) {
             message.answers.push(none(owner.clone(), wire::kind(set.kind)));
         }
-        // Servers leave out in silence what may not stand beside another name (section 3.4.2.2).
+        // Servers silently ignore additions that conflict with a CNAME (section 3.4.2.2).
         let name_goes = change.remove.iter().any(|other| other.name == set.name);
         if set.kind == RecordKind::Cname && !name_goes {
             message.answers.push(none(owner, RecordType::ANY));

@@ -1,4 +1,4 @@
-//! Sets of records as messages carry them. Pure.
+//! Converts record sets to and from DNS message records. No I/O.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{Ipv4Addr, Ipv6Addr};
@@ -7,10 +7,10 @@ use hickory_proto::rr::rdata::{CNAME, TXT};
 use hickory_proto::rr::{Name, RData, Record, RecordType};
 use vaultyard_model::port::zone::{RecordKind, RecordName, RecordSet};
 
-/// The longest part of a TXT record (RFC 1035, section 3.3).
+/// The maximum length of a string in a TXT record (RFC 1035, section 3.3).
 const LONGEST_PART: usize = 255;
 
-/// A name as messages have it. One that exists fits.
+/// Converts a name for use in a message. Every valid `RecordName` fits.
 pub(crate) fn name(name: &RecordName) -> Result<Name, String> {
     Name::from_ascii(format!("{name}.")).map_err(|error| format!("{name}: {error}"))
 }
@@ -24,12 +24,12 @@ pub(super) fn kind(kind: RecordKind) -> RecordType {
     }
 }
 
-/// The records of a set.
+/// Returns the records of a set.
 pub(crate) fn records(set: &RecordSet) -> Result<Vec<Record>, String> {
     let owner = name(&set.name)?;
     let record = |value: &String| {
         let data = data(set.kind, value).ok_or_else(|| {
-            format!("{} cannot be the value of a record of type {}", quoted(value), set.kind)
+            format!("{} is not a valid value for a record of type {}", quoted(value), set.kind)
         })?;
         Ok(Record::from_rdata(owner.clone(), set.ttl, data))
     };
@@ -53,7 +53,7 @@ fn data(kind: RecordKind, value: &str) -> Option<RData> {
     })
 }
 
-/// What a record says, where it is of a kind that is kept.
+/// Returns a record's type and value, if the type is supported.
 fn value(data: &RData) -> Option<(RecordKind, String)> {
     Some(match data {
         RData::A(address) => (RecordKind::A, address.0.to_string()),
@@ -66,12 +66,12 @@ fn value(data: &RData) -> Option<(RecordKind, String)> {
     })
 }
 
-/// A name without its final dot, lower case.
+/// Returns a name in lower case, without the trailing dot.
 pub(super) fn plain(name: &Name) -> String {
     name.to_ascii().trim_end_matches('.').to_ascii_lowercase()
 }
 
-/// The sets of the kinds that are kept, sorted. Records whose names nobody here could write are of others.
+/// Groups records of supported types into sorted sets. Skips names that Vaultyard could not have written.
 pub(crate) fn sets<'a>(records: impl IntoIterator<Item = &'a Record>) -> Vec<RecordSet> {
     let mut sets: BTreeMap<(RecordName, RecordKind), (u32, BTreeSet<String>)> = BTreeMap::new();
     for record in records {

@@ -1,15 +1,15 @@
-//! Deletion is suspicious: many at once wait for a person. Pure.
+//! Holds back mass deletions until an operator approves them. No I/O.
 
 use aws_lc_rs::digest::{SHA256, digest};
 
 use super::{Plan, Withheld};
 
-/// More records than this do not go without a person.
+/// Deleting more records than this needs approval.
 const MOST: usize = 10;
-/// Nor more than a third of those that are ours, where there are at least so many.
+/// With at least this many owned records, deleting more than a third also needs approval.
 const FEW: usize = 6;
 
-/// Takes the deletions out of a plan that has too many of them, unless a person has approved just these.
+/// Removes the deletions from a plan that has too many, unless exactly these were approved.
 pub(super) fn hold_back(plan: &mut Plan, owned: usize, approved: Option<&str>) {
     let count = plan.steps.iter().map(|step| step.delete.len()).sum::<usize>();
     let many = count > MOST || (owned >= FEW && count * 3 > owned);
@@ -24,9 +24,9 @@ pub(super) fn hold_back(plan: &mut Plan, owned: usize, approved: Option<&str>) {
         return;
     }
     let why = format!(
-        "{count} of {owned} records would be deleted at once; `vaultyard dns approve {hash}` allows it"
+        "{count} of {owned} records would be deleted at once; run `vaultyard dns approve {hash}` to allow it"
     );
-    // A name that also gets something new keeps what it has until then.
+    // A step that both deletes and creates is held back as a whole.
     let (held, rest) =
         std::mem::take(&mut plan.steps).into_iter().partition(|step| !step.delete.is_empty());
     plan.steps = rest;

@@ -1,4 +1,4 @@
-//! What becomes of one name. Pure.
+//! Plans the changes to one name. No I/O.
 
 use std::cmp::Ordering;
 use std::collections::BTreeSet;
@@ -10,7 +10,7 @@ use vaultyard_model::port::zone::{RecordKind, RecordName, RecordSet};
 use super::{DEFAULT_TTL, KINDS, Present, Rules, Step, Title, Wanted, Withheld, read};
 use crate::registry::Claim;
 
-/// The change of one name, and what of it is not done.
+/// Returns the step for one name, and the changes that are withheld.
 pub(super) fn step(
     name: &RecordName,
     candidates: &[&Wanted],
@@ -18,14 +18,14 @@ pub(super) fn step(
     rules: &Rules<'_>,
 ) -> (Step, Vec<Withheld>) {
     let mut row = Row { name, present, rules, step: Step::default(), withheld: Vec::new() };
-    // No other record may stand beside a CNAME: addresses are preferred.
+    // A CNAME cannot coexist with other records. Address records take precedence.
     let addresses = candidates.iter().any(|it| it.kind != RecordKind::Cname);
     let (usable, dropped): (Vec<&Wanted>, Vec<&Wanted>) =
         candidates.iter().partition(|it| !(addresses && it.kind == RecordKind::Cname));
     for one in dropped {
-        row.withhold(one.kind, "the name is wanted with addresses too, which exclude a CNAME");
+        row.withhold(one.kind, "a CNAME conflicts with the address records requested for this name");
     }
-    // What goes makes room for what comes.
+    // Delete first, to make room for new records.
     for kind in KINDS {
         if let (Some(now), false) =
             (present.get(name, kind), usable.iter().any(|it| it.kind == kind))
@@ -57,21 +57,21 @@ impl Row<'_, '_> {
         self.withheld.push(Withheld { name: self.name.clone(), kind, why: why.to_string() });
     }
 
-    /// Who keeps a record that is there: `None` when it is us.
+    /// Describes the owner of an existing record, or returns `None` if it is ours.
     fn keeper(&self, kind: RecordKind) -> Option<String> {
         match self.present.claim(self.name, kind, self.rules.naming) {
             Some((claim, _)) => match self.rules.title(&claim) {
                 Title::Ours | Title::Released => None,
                 Title::Unproven => Some(format!(
-                    "another cluster with the owner id {0:?} may keep it (if it is this cluster's, \
+                    "another cluster with the owner id {0:?} may own it (if it is this cluster's, \
                      set spec.dns.ownership.id to {0:?})",
                     claim.owner()
                 )),
-                Title::Foreign(owner) => Some(format!("{owner} keeps it")),
+                Title::Foreign(owner) => Some(format!("{owner} owns it")),
             },
             None => Some(match self.present.unread(self.name, kind, self.rules.naming) {
                 Some((place, why)) => format!("its ownership record {place} {why}"),
-                None => "someone else made it: no ownership record says that it is ours".to_owned(),
+                None => "it is not managed by Vaultyard (no ownership record)".to_owned(),
             }),
         }
     }
@@ -84,7 +84,7 @@ impl Row<'_, '_> {
         if self.rules.policy != DnsPolicy::Sync {
             self.restate(now);
             return self
-                .withhold(now.kind, "it is not wanted any more; only the policy sync deletes");
+                .withhold(now.kind, "it is obsolete, but only the sync policy deletes records");
         }
         let change = &mut self.step.change;
         change.remove.push(now.clone());
@@ -109,12 +109,12 @@ impl Row<'_, '_> {
         for kind in KINDS {
             let Some(now) = self.present.get(self.name, kind) else { continue };
             if let Some(keeper) = self.keeper(kind) {
-                let why = format!("there is a record of type {kind} already, and {keeper}");
+                let why = format!("a record of type {kind} already exists, and {keeper}");
                 return self.withhold(wanted.kind, why);
             }
             let excludes = [kind, wanted.kind].contains(&RecordKind::Cname);
             if excludes && !self.step.delete.contains(now) {
-                let why = format!("the record of type {kind} that is there excludes it, and stays");
+                let why = format!("it conflicts with an existing {kind} record that is not being deleted");
                 return self.withhold(wanted.kind, why);
             }
         }
@@ -125,7 +125,7 @@ impl Row<'_, '_> {
         let claim = self.rules.claim(&wanted.resource);
         if let Some(present) = self.present.get(&owner, RecordKind::Txt) {
             let not_ours = match read(present, self.rules.naming).map(|it| self.rules.title(&it)) {
-                Ok(Title::Foreign(owner)) => Some(format!("is of {owner}")),
+                Ok(Title::Foreign(owner)) => Some(format!("belongs to {owner}")),
                 Ok(Title::Ours | Title::Released | Title::Unproven) => None,
                 Err(why) => Some(why.to_string()),
             };
@@ -148,12 +148,12 @@ impl Row<'_, '_> {
             return self.restate(now);
         }
         if let Some(keeper) = self.keeper(now.kind) {
-            return self.withhold(now.kind, format!("it says something else, and {keeper}"));
+            return self.withhold(now.kind, format!("the existing record differs, and {keeper}"));
         }
         if self.rules.policy == DnsPolicy::CreateOnly {
             return self.withhold(
                 now.kind,
-                "it says something else; the policy create-only changes nothing",
+                "the existing record differs, but the create-only policy does not update records",
             );
         }
         let owner = match self.rules.naming.of(self.name, now.kind) {
@@ -162,7 +162,7 @@ impl Row<'_, '_> {
         };
         self.step.change.remove.push(now.clone());
         self.step.change.add.push(new.clone());
-        // One that is called as before external-dns 0.12 stays, as external-dns leaves it.
+        // Like external-dns, leave an ownership record with a pre-0.12 name in place.
         let present = self.present.get(&owner, RecordKind::Txt);
         let claim = self.rules.claim(&wanted.resource);
         let is_current = |present: &RecordSet| {
@@ -177,7 +177,7 @@ impl Row<'_, '_> {
     }
 }
 
-/// The ownership records of a record, of both forms.
+/// Returns a record's ownership records, in both name formats.
 fn claims(
     name: &RecordName,
     kind: RecordKind,
@@ -190,7 +190,7 @@ fn claims(
         let is_ours = |it: Claim| !matches!(rules.title(&it), Title::Foreign(_));
         set.values.iter().all(|it| rules.naming.claim(it).is_ok_and(is_ours))
     };
-    // The former form speaks for all kinds of a name: it goes with the last of them.
+    // The legacy format covers all types of a name, so it is deleted with the last of them.
     let alone = KINDS.iter().filter(|it| present.get(name, **it).is_some()).count() == 1;
     let new = rules.naming.of(name, kind).ok();
     texts.filter(ours).filter(|set| alone || Some(&set.name) == new.as_ref()).cloned().collect()
@@ -206,7 +206,7 @@ fn text(name: &RecordName, claim: &Claim, ttl: u32) -> RecordSet {
     RecordSet { name: name.clone(), kind: RecordKind::Txt, ttl, values }
 }
 
-/// Names may be written in any case, addresses of IP version 6 in many ways.
+/// Compares values, ignoring the case of names and the notation of IPv6 addresses.
 fn same(one: &RecordSet, other: &RecordSet) -> bool {
     let plain = |set: &RecordSet| -> BTreeSet<String> {
         let value = |value: &String| match value.parse::<IpAddr>() {
@@ -218,12 +218,12 @@ fn same(one: &RecordSet, other: &RecordSet) -> bool {
     plain(one) == plain(other)
 }
 
-/// Who gets a name that several want: what has it already, else the smallest.
+/// Picks among competing candidates: the resource that already has the name, or else the smallest.
 fn winner<'a>(candidates: &[&'a Wanted], resource: Option<&str>) -> &'a Wanted {
     let mut sorted = candidates.to_vec();
     sorted.sort_by(|one, other| smaller(&one.values, &other.values));
     let same = sorted.iter().copied().find(|it| Some(it.resource.as_str()) == resource);
-    // There is one: nobody asks without a candidate.
+    // Callers always pass at least one candidate.
     same.unwrap_or(sorted[0])
 }
 

@@ -1,4 +1,4 @@
-//! Plans over small zones.
+//! Tests of planning, on small zones.
 
 use super::*;
 
@@ -46,18 +46,18 @@ fn shown(plan: &Plan) -> Vec<String> {
     all
 }
 
-/// Its object has lost its address, which is no word that the name should go.
+/// A source that loses its address does not cause its record to be deleted.
 #[test]
 fn a_name_without_an_address_is_left_as_it_is() {
     let records = [set("a.x", RecordKind::A, "10.0.0.1"), owned("a-a.x", "us")];
     let mut lost = wanted("a.x", RecordKind::A, "");
     lost.values.clear();
     let plan = planned(&records, &[lost], DnsPolicy::Sync);
-    assert_eq!(shown(&plan), ["?a.x A: what asks for it has no address yet"]);
+    assert_eq!(shown(&plan), ["?a.x A: its source has no address yet"]);
     assert_eq!(shown(&planned(&records, &[], DnsPolicy::Sync)), ["-a.x A"]);
 }
 
-/// The zone after a plan.
+/// Returns the zone after applying a plan.
 fn after(records: &[RecordSet], plan: &Plan) -> Vec<RecordSet> {
     let mut sets = records.to_vec();
     for change in plan.steps.iter().map(|step| &step.change) {
@@ -121,8 +121,8 @@ fn what_others_keep_is_never_touched() {
     let all = planned(&zone, &want, DnsPolicy::Sync);
     assert!(all.steps.is_empty());
     let said = shown(&all).join("\n");
-    assert!(said.contains("?mail.ex.com AAAA") && said.contains("someone else made it"), "{said}");
-    assert!(said.contains("\"them\" keeps it"), "{said}");
+    assert!(said.contains("?mail.ex.com AAAA") && said.contains("no ownership record"), "{said}");
+    assert!(said.contains("\"them\" owns it"), "{said}");
 }
 
 #[test]

@@ -28,10 +28,9 @@ pub(super) enum Title {
     Ours,
     /// Its cluster was destroyed. We may take it if we want the name.
     Released,
-    /// An earlier version of Vaultyard wrote it for a cluster of our name. It is ours if it says
-    /// what we want it to say.
+    /// An earlier version of Vaultyard wrote it for a cluster with our name. It is ours if it has the desired values.
     Unproven,
-    /// It belongs to another owner, whom the text names.
+    /// It belongs to another owner, described by the string.
     Foreign(String),
 }
 

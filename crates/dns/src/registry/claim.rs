@@ -1,4 +1,4 @@
-//! What an ownership record says.
+//! The content of an ownership record.
 
 use std::collections::BTreeMap;
 
@@ -7,15 +7,15 @@ const OWNER: &str = "owner";
 const INSTANCE: &str = "instance";
 const RESOURCE: &str = "resource";
 
-/// Who keeps a record, and for what.
+/// A record's owner and source resource.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Claim {
-    /// All that is said, by name: others may say more than we do, and it stays.
+    /// All labels by name. Unknown labels are preserved.
     labels: BTreeMap<String, String>,
 }
 
 impl Claim {
-    /// The claim of this owner; `resource` is what asks for the record, such as `ingress/vault/vault`.
+    /// Creates a claim. `resource` is the record's source, such as `ingress/vault/vault`.
     pub fn new(owner: &str, resource: &str) -> Self {
         let labels = [(OWNER, owner), (RESOURCE, resource)];
         let said = labels.into_iter().filter(|(_, value)| !value.is_empty());
@@ -34,7 +34,7 @@ impl Claim {
         self.labels.get(INSTANCE).map(String::as_str)
     }
 
-    /// The claim in a text; `None` when it is none.
+    /// Parses a claim. Returns `None` if the text is not one.
     pub fn parse(text: &str) -> Option<Self> {
         let mut labels = BTreeMap::new();
         let mut ours = false;
@@ -52,17 +52,17 @@ impl Claim {
         ours.then_some(Self { labels })
     }
 
-    /// Who keeps the record.
+    /// Returns the owner id.
     pub fn owner(&self) -> &str {
         self.labels.get(OWNER).map_or("", String::as_str)
     }
 
-    /// What asks for it.
+    /// Returns the source resource.
     pub fn resource(&self) -> &str {
         self.labels.get(RESOURCE).map_or("", String::as_str)
     }
 
-    /// The text, without quotes.
+    /// Returns the TXT value, without quotes.
     pub fn text(&self) -> String {
         let mut text = format!("heritage={HERITAGE}");
         for (name, value) in &self.labels {

@@ -1,4 +1,4 @@
-//! Ownership texts as external-dns encrypts them (its `endpoint/crypto.go`): compressed, AES-256-GCM, base64. Pure.
+//! Encrypts ownership records like external-dns (its `endpoint/crypto.go`): gzip, AES-256-GCM, base64. No I/O.
 
 use std::sync::Arc;
 
@@ -10,48 +10,48 @@ use zeroize::Zeroizing;
 
 use super::gzip::{self, MOST};
 
-/// The bytes of a key.
+/// The key length, in bytes.
 const KEY: usize = 32;
-/// What an encrypted text has at least: a nonce and a tag.
+/// The minimum length of an encrypted value: a nonce and a tag.
 const LEAST: usize = NONCE_LEN + 16;
 
-/// A key for ownership texts.
+/// An encryption key for ownership records.
 #[derive(Debug, Clone)]
 pub struct TextKey(Arc<LessSafeKey>);
 
-/// Why a text cannot be encrypted.
+/// An error encrypting an ownership record.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum EncryptError {
-    /// So many bytes are too many.
-    #[error("the ownership text has {0} bytes; at most {MOST} can be encrypted")]
+    /// The value is too long. Holds its length in bytes.
+    #[error("cannot encrypt the ownership record: it has {0} bytes, and the limit is {MOST}")]
     TooLong(usize),
-    /// The operating system gave no randomness.
-    #[error("no randomness: {0}")]
+    /// The OS random number generator failed.
+    #[error("cannot generate a nonce: {0}")]
     Random(String),
 }
 
-/// Why no claim is read in a text.
+/// The reason why a TXT value yields no claim.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Unread {
-    /// It says something else.
-    #[error("is of something else")]
+    /// The value is not a claim.
+    #[error("contains an unrelated value")]
     NoClaim,
     /// It is encrypted, and there is no key.
-    #[error("looks encrypted, and no key is given (encryptionKeyFile)")]
+    #[error("looks encrypted, but encryptionKeyFile is not set")]
     NoKey,
     /// It is encrypted with another key.
-    #[error("looks encrypted, and the given key does not open it (encryptionKeyFile)")]
+    #[error("looks encrypted, but cannot be decrypted with the key in encryptionKeyFile")]
     OtherKey,
-    /// It is encrypted with this key, and yet no text, or too long.
-    #[error("is encrypted, and holds no text of at most {MOST} bytes")]
+    /// It decrypts, but the result is not text or is too long.
+    #[error("does not decrypt to valid text of at most {MOST} bytes")]
     NoText,
 }
 
 impl TextKey {
-    /// The key in a file: 32 bytes, or base64 of them, as external-dns takes it.
+    /// Parses a key file: 32 bytes, raw or in base64, as in external-dns.
     ///
     /// # Errors
-    /// What is wrong with it, without what is in it.
+    /// Returns a description of the problem that omits the file's content.
     pub fn parse(bytes: &[u8]) -> Result<Self, &'static str> {
         let line = if bytes.len() == KEY { bytes } else { bytes.trim_ascii() };
         let decoded = match line.len() {
@@ -59,11 +59,11 @@ impl TextKey {
             _ => Zeroizing::new(STANDARD.decode(line).unwrap_or_default()),
         };
         let key = UnboundKey::new(&AES_256_GCM, &decoded);
-        let key = key.map_err(|_| "the key must have 32 bytes, as they are or in base64")?;
+        let key = key.map_err(|_| "the key must be 32 bytes, raw or base64-encoded")?;
         Ok(Self(Arc::new(LessSafeKey::new(key))))
     }
 
-    /// Encrypts a text, each time in another way.
+    /// Encrypts a value with a random nonce.
     ///
     /// # Errors
     /// [`EncryptError`]
@@ -80,13 +80,13 @@ impl TextKey {
         }
         let mut bytes = gzip::compress(text.as_bytes());
         let once = Nonce::assume_unique_for_key(nonce);
-        // The library refuses nothing but lengths.
+        // Sealing fails only on excessive length.
         self.0.seal_in_place_append_tag(once, Aad::empty(), &mut bytes).map_err(|_| too_long)?;
         Ok(STANDARD.encode([&nonce[..], &bytes].concat()))
     }
 }
 
-/// A text of the registry in clear, whether it is encrypted or not.
+/// Returns the plaintext of a TXT value, decrypting it if necessary.
 pub(super) fn plain(text: &str, key: Option<&TextKey>) -> Result<String, Unread> {
     let text = text.trim_matches('"');
     let bytes = STANDARD.decode(text).ok().filter(|bytes| bytes.len() > LEAST);
@@ -111,7 +111,7 @@ mod tests {
         TextKey::parse(SECRET).unwrap()
     }
 
-    /// Its function `EncryptText` made the file, in version 0.21 with Go 1.26: texts, and what becomes of them.
+    /// The file holds plaintexts and their output from `EncryptText` in external-dns 0.21, built with Go 1.26.
     #[test]
     fn texts_are_encrypted_to_the_bit_as_external_dns_does_it() {
         let all: Vec<(String, String)> =
@@ -153,7 +153,7 @@ mod tests {
             key().encrypt_with(&"x".repeat(MOST + 1), [1; 12]),
             Err(EncryptError::TooLong(MOST + 1))
         );
-        // A small text that is a large one when it is decompressed.
+        // A decompression bomb.
         let mut bytes = gzip::compress(&[b'x'; 2 * MOST]);
         let nonce = Nonce::assume_unique_for_key([1; 12]);
         key().0.seal_in_place_append_tag(nonce, Aad::empty(), &mut bytes).unwrap();

@@ -1,7 +1,8 @@
-//! gzip, to the bit as Go writes it at its best compression, up to Go 1.26. Pure.
+//! A gzip encoder that is bit-identical to Go's at its best compression level, up to Go 1.26. No I/O.
 //!
-//! external-dns before 0.23 makes an encrypted text anew to delete it: the record would stay if ours were compressed differently.
-//! Go looks at 4096 places before each byte, which are all of them in texts of up to [`MOST`] bytes; so there is no table here.
+//! To delete an encrypted record, external-dns before 0.23 re-encrypts its value, so a differently compressed record
+//! would never be deleted. Go searches 4096 earlier positions for each byte, which is all of them for inputs of up to
+//! [`MOST`] bytes, so no hash table is needed here.
 
 mod bits;
 mod block;
@@ -16,10 +17,10 @@ use flate2::bufread::GzDecoder;
 
 use bits::Bits;
 
-/// The longest text, in bytes.
+/// The maximum input length, in bytes.
 pub(super) const MOST: usize = 4096;
 
-/// Neither name nor time, the best compression, an unknown system (RFC 1952, section 2.3).
+/// The header: no name, no time, best compression, unknown OS (RFC 1952, section 2.3).
 const HEADER: [u8; 10] = [0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 2, 0xff];
 
 /// Compresses a text of up to [`MOST`] bytes.
@@ -39,7 +40,7 @@ pub(super) fn compress(text: &[u8]) -> Vec<u8> {
     bits.into_bytes()
 }
 
-/// The text; `None` where it is no gzip, or longer than [`MOST`].
+/// Decompresses a value. Returns `None` if it is not gzip or expands beyond [`MOST`] bytes.
 pub(super) fn decompress(bytes: &[u8]) -> Option<Vec<u8>> {
     let mut text = Vec::new();
     GzDecoder::new(bytes).take(MOST as u64 + 1).read_to_end(&mut text).ok()?;

@@ -1,4 +1,4 @@
-//! Where the ownership record of a record lies, and how its text is written.
+//! Computes the names and values of ownership records.
 
 use vaultyard_model::name::NameError;
 use vaultyard_model::port::clock::Random;
@@ -7,12 +7,13 @@ use vaultyard_model::port::zone::{RecordKind, RecordName};
 use super::Claim;
 use super::encryption::{EncryptError, TextKey, Unread, plain};
 
-/// Stands for the kind of the record in a prefix or a suffix.
+/// The placeholder for the record type in a prefix or suffix.
 const KIND: &str = "%{record_type}";
-/// The kinds whose names external-dns looks for at the beginning of a name.
+/// The record types that external-dns recognizes at the start of a name.
 const KNOWN: [&str; 10] = ["a", "aaaa", "cname", "ns", "mx", "ptr", "srv", "naptr", "txt", "dname"];
 
-/// How ownership records are written. Their names must not change once there are some; with a key, texts in clear are read too.
+/// The format of ownership records. The naming must not change once records exist. With a key, plaintext records are
+/// still read.
 #[derive(Debug, Clone, Default)]
 pub struct Naming {
     prefix: String,
@@ -23,34 +24,34 @@ pub struct Naming {
 
 /// Both a prefix and a suffix are given.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("a prefix and a suffix exclude each other")]
+#[error("a prefix and a suffix are mutually exclusive")]
 pub struct NamingError;
 
-/// A record that cannot have an owner: its ownership record would have a name that DNS does not allow.
+/// A record cannot be owned, because its ownership record's name would be invalid.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("the ownership record of {name} would be called {wanted:?}: {why}")]
+#[error("the ownership record of {name} would have the invalid name {wanted:?}: {why}")]
 pub struct Unnamed {
     /// The record's name.
     pub name: RecordName,
-    /// That of its ownership record.
+    /// The ownership record's name.
     pub wanted: String,
-    /// What is wrong with that.
+    /// The reason it is invalid.
     pub why: Wrong,
 }
 
-/// What is wrong with the name of an ownership record.
+/// The reason why an ownership record's name is invalid.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Wrong {
-    /// By the rules of DNS.
-    #[error("a part of it {0}")]
+    /// It violates the DNS rules.
+    #[error("a label {0}")]
     Name(#[from] NameError),
-    /// Another record has it: the same word stands for a wildcard there.
-    #[error("a `*` is only allowed as the whole first part; set a replacement for wildcards")]
+    /// It contains a `*`, and no wildcard replacement applies.
+    #[error("`*` is allowed only as the whole first label; set a wildcard replacement")]
     Wildcard,
 }
 
 impl Naming {
-    /// Names with this before the first part, or after it, and this word in place of a `*`.
+    /// Creates a scheme with a prefix or a suffix on the first label, and `wildcard` in place of `*`.
     ///
     /// # Errors
     /// [`NamingError`]
@@ -67,13 +68,13 @@ impl Naming {
         })
     }
 
-    /// The same, with texts that are encrypted with this key.
+    /// Sets the key for encrypting values.
     #[must_use]
     pub fn encrypted(self, key: Option<TextKey>) -> Self {
         Self { key, ..self }
     }
 
-    /// The text of an ownership record with this claim.
+    /// Returns the ownership record's value for this claim.
     ///
     /// # Errors
     /// [`EncryptError`]
@@ -82,7 +83,7 @@ impl Naming {
         self.key.as_ref().map_or(Ok(text.clone()), |key| key.encrypt(&text, random))
     }
 
-    /// The claim in the text of an ownership record.
+    /// Parses the claim in an ownership record's value.
     ///
     /// # Errors
     /// [`Unread`]
@@ -90,7 +91,7 @@ impl Naming {
         Claim::parse(&plain(text, self.key.as_ref())?).ok_or(Unread::NoClaim)
     }
 
-    /// Whether a text is as it would be written for this claim: encrypted where there is a key.
+    /// Returns whether a value matches this claim, and is encrypted if there is a key.
     pub(crate) fn is_current(&self, text: &str, claim: &Claim) -> bool {
         let wanted = claim.text();
         match &self.key {
@@ -99,10 +100,11 @@ impl Naming {
         }
     }
 
-    /// The name of the ownership record.
+    /// Returns the name of the ownership record.
     ///
     /// # Errors
-    /// [`Unnamed`] where DNS allows no such name. external-dns then writes the record without one, and can never change it again.
+    /// Returns [`Unnamed`] if the name would be invalid. In that case external-dns writes the record without an owner,
+    /// and can never change it again.
     pub fn of(&self, name: &RecordName, kind: RecordKind) -> Result<RecordName, Unnamed> {
         let kind = kind.as_str().to_ascii_lowercase();
         let label = if self.names_kind() { "" } else { &format!("{kind}-") };
@@ -114,7 +116,7 @@ impl Naming {
         RecordName::new(&wanted).map_err(|why| wrong(why.into()))
     }
 
-    /// The name that it had until external-dns 0.12, for all kinds but AAAA. `None` where nobody would take it for one.
+    /// Returns the name used before external-dns 0.12, for all types but AAAA. Returns `None` if it would be misread.
     pub fn former(&self, name: &RecordName, kind: RecordKind) -> Option<RecordName> {
         let begins_with_a_kind = || {
             let first = name.as_str().split(['.', '-']).next().unwrap_or_default();

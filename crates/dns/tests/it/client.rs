@@ -1,4 +1,4 @@
-//! A client that asks one question at a time, with a deadline for each answer.
+//! A test client that sends one query at a time, with a timeout for each response.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -22,7 +22,7 @@ pub(crate) fn shown(reply: &Message) -> Vec<String> {
     reply.answers.iter().map(|record| record.data.to_string()).collect()
 }
 
-/// Sends bytes as a datagram and reads the answer to them.
+/// Sends a query over UDP and reads the response.
 pub(crate) async fn ask_udp(server: SocketAddr, request: &Message) -> Message {
     let socket = UdpSocket::bind("127.0.0.1:0").await.unwrap();
     socket.send_to(&request.to_bytes().unwrap(), server).await.unwrap();
@@ -31,7 +31,7 @@ pub(crate) async fn ask_udp(server: SocketAddr, request: &Message) -> Message {
     Message::from_vec(&reply[..received]).unwrap()
 }
 
-/// A connection over which one question follows another.
+/// A TCP connection for successive queries.
 pub(crate) struct Connection(TcpStream);
 
 impl Connection {
@@ -44,7 +44,7 @@ impl Connection {
         self.0.write_all(&[&length, message].concat()).await.unwrap();
     }
 
-    /// The next answer; `None` when the server has ended the connection.
+    /// Returns the next response, or `None` if the server closed the connection.
     pub(crate) async fn receive(&mut self) -> Option<Message> {
         let read = async {
             let length = self.0.read_u16().await?;

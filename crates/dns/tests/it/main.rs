@@ -1,6 +1,6 @@
-//! The server, asked over real sockets.
+//! Tests of the server over real sockets.
 
-// All of this is test code, which the setting `allow-unwrap-in-tests` does not see from here.
+// `allow-unwrap-in-tests` does not apply to helper functions in integration tests.
 #![allow(clippy::unwrap_used)]
 
 mod client;

@@ -56,7 +56,7 @@ impl Running {
     }
 }
 
-/// A port that is free for TCP can be taken for UDP; then another one is tried.
+/// Binds a free port, retrying if it is free for TCP but in use for UDP.
 fn bind_any() -> Server {
     for _ in 0..20 {
         let any = SocketAddr::from(([127, 0, 0, 1], 0));
@@ -109,7 +109,7 @@ async fn the_names_follow_the_leader_at_once_and_the_serial_grows() {
 
 #[tokio::test]
 async fn a_port_in_use_is_named() {
-    // Below the ports that the kernel hands out: of those, any other test may have the same number for TCP.
+    // Use a port below the ephemeral range, where another test could hold the same TCP port.
     let address = SocketAddr::from(([127, 0, 53, 1], 8053));
     let _taken = UdpSocket::bind(address).await.unwrap();
     let error = Sockets::bind(address).err().unwrap();
@@ -139,7 +139,7 @@ async fn what_is_no_request_ends_the_connection_and_nothing_else() {
 async fn connections_that_say_nothing_make_room_for_others() {
     let running = Running::start().await;
     let mut idle = Vec::new();
-    // Some of these wait in the listener's queue until earlier ones are given up.
+    // Some of these wait in the listen backlog until earlier ones time out.
     for _ in 0..300 {
         idle.push(TcpStream::connect(running.address).await.unwrap());
     }

@@ -1,10 +1,10 @@
-//! Bits in the order of deflate: the lowest first.
+//! Writes bits in deflate order, least significant first.
 
-/// Bytes that come bit by bit.
+/// A bit writer.
 #[derive(Default)]
 pub(super) struct Bits {
     bytes: Vec<u8>,
-    /// What is no whole byte yet, and how many bits of it there are.
+    /// The pending bits of an incomplete byte; `filled` is their count.
     rest: u32,
     filled: u8,
 }
@@ -21,7 +21,7 @@ impl Bits {
         }
     }
 
-    /// Adds whole bytes, after zeros up to the next whole one.
+    /// Pads with zeros to a byte boundary, then appends whole bytes.
     pub(super) fn extend(&mut self, bytes: &[u8]) {
         if self.filled > 0 {
             self.push(0, 8 - self.filled);

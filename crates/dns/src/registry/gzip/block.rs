@@ -1,16 +1,16 @@
-//! A block of deflate in the shortest of its three forms (RFC 1951, section 3.2.3).
+//! Encodes a deflate block in the shortest of its three forms (RFC 1951, section 3.2.3).
 
 use super::bits::Bits;
 use super::codes::Codes;
 use super::head::Head;
 use super::matches::{LONGEST, Piece, pieces};
 
-/// How many symbols there are: bytes, the end and lengths.
+/// The size of the literal/length alphabet, including the end-of-block symbol.
 const LETTERS: usize = 286;
 const END: usize = 256;
 const DISTANCES: usize = 30;
 
-/// A symbol, and a number of so many bits that follows it.
+/// A symbol with its extra bits.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Symbol {
     pub(super) symbol: usize,
@@ -23,7 +23,7 @@ impl Symbol {
         Self { symbol, number: 0, bits: 0 }
     }
 
-    /// Symbols stand for ranges, which double in width after each `2^fine` of them.
+    /// Encodes a value. Each symbol covers a range, whose width doubles after every `2^fine` symbols.
     fn of(value: usize, fine: u32) -> Self {
         let bits = value.checked_ilog2().unwrap_or_default().saturating_sub(fine);
         let symbol = ((bits as usize) << fine) + (value >> bits);
@@ -48,7 +48,7 @@ pub(super) fn write(text: &[u8], to: &mut Bits) {
         }
     }
     if distances.iter().all(|count| *count == 0) {
-        // There must be a code of distances, and Go counts it in whatever form the block has.
+        // A distance code is required, and Go counts it for every block form.
         distances[0] = 1;
     }
     let numbers = symbols.iter().flat_map(|(letter, distance)| [Some(*letter), *distance]);
@@ -79,7 +79,7 @@ pub(super) fn write(text: &[u8], to: &mut Bits) {
     of_letters.write(END, to);
 }
 
-/// Writes bytes as they are, fewer than 65536.
+/// Writes an uncompressed block of fewer than 65536 bytes.
 pub(super) fn stored(bytes: &[u8], is_last: bool, to: &mut Bits) {
     to.push(u16::from(is_last), 3);
     let length = bytes.len() as u16;
@@ -102,7 +102,7 @@ fn symbols(piece: Piece) -> (Symbol, Option<Symbol>) {
     }
 }
 
-/// The codes that need not be written (section 3.2.6).
+/// Returns the fixed Huffman codes (section 3.2.6).
 fn fixed() -> (Codes, Codes) {
     let letters = [(8, 144), (9, 112), (7, 24), (8, 8)];
     let letters = letters.into_iter().flat_map(|(length, count)| vec![length; count]);

@@ -1,17 +1,17 @@
-//! Huffman codes of limited length, as deflate has them (RFC 1951, section 3.2.2).
+//! Length-limited Huffman codes for deflate (RFC 1951, section 3.2.2).
 
 use super::bits::Bits;
 
 /// A code for each symbol.
 pub(super) struct Codes {
-    /// How many bits each has; 0 where it does not occur.
+    /// The length of each code in bits, or 0 for an unused symbol.
     pub(super) lengths: Vec<u8>,
-    /// The bits, the first of them lowest.
+    /// The codes, with the first bit least significant.
     bits: Vec<u16>,
 }
 
 impl Codes {
-    /// The codes of these lengths, 15 at most.
+    /// Builds the canonical codes for these lengths, which are at most 15.
     pub(super) fn new(lengths: Vec<u8>) -> Self {
         let mut bits = vec![0; lengths.len()];
         let mut next = 0_u16;
@@ -25,17 +25,18 @@ impl Codes {
         Self { lengths, bits }
     }
 
-    /// The codes that make a text the shortest in which symbols occur so often; none has more than `most` bits.
+    /// Builds optimal codes of at most `most` bits for these symbol counts.
     ///
-    /// This is package-merge: each row holds the symbols, and pairs of what the row before it holds. Of the last row the lightest
-    /// are taken, and with each pair what it consists of. A code is as long as its symbol was taken often.
+    /// Uses package-merge: each row holds the symbols and pairs of items from the previous row. The lightest items of
+    /// the last row are selected, including the contents of each pair. A code's length is the number of times its
+    /// symbol was selected.
     pub(super) fn shortest(counts: &[u32], most: usize) -> Self {
         let mut symbols: Vec<_> = (0..counts.len()).filter(|it| counts[*it] > 0).collect();
         symbols.sort_by_key(|symbol| counts[*symbol]);
         let mut rows: Vec<Vec<(u32, bool)>> = Vec::new();
         for _ in 0..most {
             let pairs = rows.last().map_or(&[][..], Vec::as_slice).chunks_exact(2);
-            // Of equal weight, pairs come first: that decides between codes that are as short as each other.
+            // On equal weight, pairs come first. This breaks ties between equally good codes.
             let pairs = pairs.map(|pair| (pair[0].0 + pair[1].0, true));
             let alone = symbols.iter().map(|symbol| (counts[*symbol], false));
             let mut row: Vec<_> = pairs.chain(alone).collect();
@@ -55,7 +56,7 @@ impl Codes {
         Self::new(lengths)
     }
 
-    /// How many bits symbols take that occur so often.
+    /// Returns the encoded size in bits for these symbol counts.
     pub(super) fn size(&self, counts: &[u32]) -> u32 {
         counts.iter().zip(&self.lengths).map(|(count, length)| count * u32::from(*length)).sum()
     }

@@ -1,15 +1,15 @@
-//! What stands before a block with codes of its own: their lengths, which have a code themselves (RFC 1951, section 3.2.7).
+//! The header of a dynamic Huffman block: the code lengths, themselves Huffman-coded (RFC 1951, section 3.2.7).
 
 use super::bits::Bits;
 use super::block::Symbol;
 use super::codes::Codes;
 
-/// The order in which the lengths of the codes of lengths are written.
+/// The order in which the code lengths of the code length alphabet are written.
 const ORDER: [usize; 19] = [16, 17, 18, 0, 8, 7, 9, 6, 10, 5, 11, 4, 12, 3, 13, 2, 14, 1, 15];
 
-/// The head of a block.
+/// A block header.
 pub(super) struct Head {
-    /// How many codes of letters and of distances are written, up to the last that occurs.
+    /// The number of literal/length and distance codes written, up to the last one used.
     letters: usize,
     distances: usize,
     lengths: Vec<Symbol>,
@@ -31,13 +31,13 @@ impl Head {
         Self { letters: of_letters, distances: of_distances, lengths, counts, codes }
     }
 
-    /// The codes of lengths that are written, four at least.
+    /// Returns the code length symbols to write, at least four.
     fn ordered(&self) -> &'static [usize] {
         let last = ORDER.iter().rposition(|it| self.counts[*it] > 0).unwrap_or(0);
         &ORDER[..last.max(3) + 1]
     }
 
-    /// In bits.
+    /// Returns the size in bits.
     pub(super) fn size(&self) -> u32 {
         let numbers: u32 = self.lengths.iter().map(|it| u32::from(it.bits)).sum();
         5 + 5 + 4 + 3 * self.ordered().len() as u32 + self.codes.size(&self.counts) + numbers
@@ -56,13 +56,13 @@ impl Head {
     }
 }
 
-/// Equal lengths in a row: one symbol stands for several of them.
+/// Run-length encodes a sequence of equal code lengths.
 fn run(lengths: &[u8]) -> Vec<Symbol> {
     let plain = Symbol::plain(lengths[0].into());
     let mut left = lengths.len();
     let mut symbols = Vec::new();
     if plain.symbol > 0 {
-        // What is repeated stands there before.
+        // A repeat symbol refers to the previous length.
         symbols.push(plain);
         left -= 1;
     }

@@ -1,22 +1,22 @@
-//! What of a text stands there before (LZ77).
+//! Finds LZ77 matches.
 
-/// The shortest part that is not written again.
+/// The minimum match length.
 const SHORTEST: usize = 4;
-/// The longest that deflate has a symbol for.
+/// The maximum match length in deflate.
 pub(super) const LONGEST: usize = 258;
 
-/// A piece of a text.
+/// A literal or a match.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Piece {
     Byte(u8),
-    /// So many bytes, as they stand so many bytes before.
+    /// A copy of `length` bytes from `distance` bytes back.
     Again {
         length: usize,
         distance: usize,
     },
 }
 
-/// The text in pieces. Where a longer part begins a byte later, that one is taken.
+/// Splits the input with lazy matching: a longer match that starts one byte later is preferred.
 pub(super) fn pieces(text: &[u8]) -> Vec<Piece> {
     let mut pieces = Vec::new();
     let (mut at, mut here) = (0, None);
@@ -38,8 +38,8 @@ pub(super) fn pieces(text: &[u8]) -> Vec<Piece> {
     pieces
 }
 
-/// Length and distance of the longest part before that is as here, the nearest of several. Texts are short: each place before is
-/// looked at.
+/// Returns the length and distance of the longest match, preferring the nearest. Inputs are short, so every earlier
+/// position is checked.
 fn longest(text: &[u8], at: usize) -> Option<(usize, usize)> {
     let rest = text.get(at..)?;
     let rest = &rest[..rest.len().min(LONGEST)];
@@ -47,7 +47,7 @@ fn longest(text: &[u8], at: usize) -> Option<(usize, usize)> {
     for distance in 1..=at {
         let Some(last) = rest.get(wanted - 1) else { break };
         let before = &text[at - distance..];
-        // Most places are out by this one byte.
+        // This one byte rules out most positions.
         if before[wanted - 1] != *last {
             continue;
         }
