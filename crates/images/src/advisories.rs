@@ -1,9 +1,9 @@
-//! Known vulnerabilities, kept on this machine: advisories in the format of OSV (<https://ossf.github.io/osv-schema/>), which
-//! vulnerabilities are exploited (CISA's KEV), and how likely that is of the others (FIRST's EPSS).
+//! The local vulnerability database: OSV advisories (<https://ossf.github.io/osv-schema/>), known exploited
+//! vulnerabilities (CISA's KEV), and exploit probabilities (FIRST's EPSS).
 //!
-//! A folder holds one file for each [`Source`]. It is a zip archive with an entry for each package, so a look-up reads a few
-//! kilobytes, both ends are checked by sums, and anybody can look into it with `unzip`. A database in which one can also write was
-//! not needed: a file is written as a whole and then takes the place of the old one, which whoever reads it keeps.
+//! A directory holds one file for each [`Source`]. Each is a zip archive with one entry for each package, so a lookup
+//! reads a few kilobytes, names and contents are checksummed, and `unzip` can inspect it. No writable database is
+//! needed: a file is written as a whole and replaces the old one atomically, without affecting open readers.
 
 mod age;
 mod build;
@@ -37,29 +37,29 @@ pub use update::{Feed, UpdateError, Updated, update, update_from_export};
 
 use table::Table;
 
-/// The advisories of one folder.
+/// The advisories in one directory.
 #[derive(Debug, Clone)]
 pub struct Database {
     folder: PathBuf,
 }
 
 impl Database {
-    /// Those in this folder. Nothing is read yet.
+    /// Refers to the database in this directory, without reading it.
     pub fn at(folder: &Path) -> Self {
         Self { folder: folder.to_owned() }
     }
 
-    /// What there is, and how old it is.
+    /// Returns the metadata of each available source, including its age.
     ///
     /// # Errors
-    /// [`TableError`]: a file cannot be used.
+    /// Returns [`TableError`] if a file cannot be used.
     pub fn sources(&self) -> Result<Vec<About>, TableError> {
         let tables = Source::ALL.into_iter().map(|source| self.table(source));
         let found = tables.filter_map(Result::transpose);
         found.map(|table| table.map(|table| table.about)).collect()
     }
 
-    /// `None`: it was never brought here.
+    /// Opens a source's file. Returns `None` if it was never fetched or imported.
     fn table(&self, source: Source) -> Result<Option<Table>, TableError> {
         Table::open(&source.path(&self.folder))
     }

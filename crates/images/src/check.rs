@@ -1,4 +1,4 @@
-//! An image held against a policy: what is known of it is gathered here, and judged in [`gate`](crate::gate).
+//! Checks an image against a policy. Gathers the facts, which [`gate`](crate::gate) then evaluates.
 
 mod program;
 
@@ -22,17 +22,17 @@ use vaultyard_registry::store::{Store, StoreError};
 
 pub use program::check_program;
 
-/// The largest file that a policy names, in bytes.
+/// The size limit for a file that a policy references, in bytes.
 const LARGEST_FILE: u64 = 16 << 20;
 
-/// What a policy names, read.
+/// The public keys and VEX statements that a policy references.
 #[derive(Default)]
 pub struct Papers {
     keys: Vec<PublicKey>,
     statements: Vec<Statement>,
 }
 
-/// An image cannot be judged.
+/// An error checking an image.
 #[derive(Debug, thiserror::Error)]
 pub enum CheckError {
     /// The advisories cannot be used.
@@ -41,21 +41,21 @@ pub enum CheckError {
     /// Signatures cannot be fetched.
     #[error(transparent)]
     Store(#[from] StoreError),
-    /// A file that the policy names cannot be read.
+    /// A file that the policy references cannot be read.
     #[error("cannot read {path}: {why}", path = path.display())]
     File {
-        /// Which.
+        /// The file.
         path: PathBuf,
-        /// Why.
+        /// The OS error.
         why: std::io::Error,
     },
-    /// A file with a public key is none.
+    /// A public key file is invalid.
     #[error(transparent)]
     Key(#[from] KeyError),
-    /// A file with statements is none.
+    /// A VEX file is invalid.
     #[error("{path}: {why}", path = path.display())]
     Statements {
-        /// Which.
+        /// The file.
         path: PathBuf,
         /// What is wrong.
         why: NoStatements,
@@ -63,7 +63,7 @@ pub enum CheckError {
 }
 
 impl Papers {
-    /// Reads the keys and statements that the policy names.
+    /// Reads the keys and statements that the policy references.
     ///
     /// # Errors
     /// [`CheckError`]
@@ -83,13 +83,13 @@ impl Papers {
 fn file(path: &Path) -> Result<Vec<u8>, CheckError> {
     let wrong = |why| CheckError::File { path: path.to_owned(), why };
     if std::fs::metadata(path).map_err(wrong)?.len() > LARGEST_FILE {
-        return Err(wrong(std::io::Error::other(format!("it has more than {LARGEST_FILE} bytes"))));
+        return Err(wrong(std::io::Error::other(format!("the file exceeds {LARGEST_FILE} bytes"))));
     }
     std::fs::read(path).map_err(wrong)
 }
 
-/// Judges an image that was listed. `named` is the digest to which its name led: that of an index, if it is of one. Its
-/// signatures lie in `store`. What others have found in it (`theirs`) counts like our own findings.
+/// Checks an examined image. `named` is the digest that its name resolved to, which may be that of an index.
+/// Signatures are read from `store`. Findings of other scanners (`theirs`) count like our own.
 ///
 /// # Errors
 /// [`CheckError`]
@@ -124,7 +124,7 @@ pub async fn check(
     Ok(judge(policy, &facts, now).with_unmatched(ours.unmatched))
 }
 
-/// The manifests with signatures of an image, and what lies in them.
+/// Fetches the manifests that may hold an image's signatures, with their signature layers.
 async fn signatures(
     store: &Store,
     image: Digest,
@@ -135,13 +135,13 @@ async fn signatures(
         Err(StoreError::Missing { .. }) => {}
         Err(error) => return Err(error),
     }
-    // What lists them may name another type than the manifest itself: cosign's own lists do.
+    // Do not filter by the listed type, which can differ from the manifest's, as in cosign's own lists.
     for listed in store.referrers(&image).await? {
         manifests.push(store.manifest(&listed.digest).await?.1);
     }
     let mut all = Vec::new();
     for bytes in manifests {
-        // What is no manifest has no signature.
+        // Only an image manifest can hold a signature.
         let Ok(manifest) = serde_json::from_slice::<Manifest>(&bytes) else { continue };
         let mut blobs = Vec::new();
         for layer in signature::layers(&manifest) {

@@ -1,5 +1,5 @@
-//! What Google's Container Analysis says of an image in its registry, read as findings, and joined with ours. Pure: somebody else
-//! asks it (`projects.occurrences.list`, with `kind="VULNERABILITY"`).
+//! Converts Google Container Analysis results into findings, and merges them with ours. No I/O: the caller queries
+//! `projects.occurrences.list` with `kind="VULNERABILITY"`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,26 +14,26 @@ use vaultyard_registry::digest::Digest;
 /// A page has at most 1000 occurrences, each with a description of some kilobytes.
 const LARGEST: usize = 32 << 20;
 
-/// What findings say of where they come from.
+/// The source name of these findings.
 const SOURCE: &str = "google";
 
-/// One page of an answer.
+/// One page of a response.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct Page {
     /// The vulnerabilities of the image.
     pub findings: Vec<Finding>,
-    /// What is asked for next (`pageToken`), if there is more.
+    /// The `pageToken` of the next page, if any.
     pub next: Option<String>,
-    /// Vulnerabilities of packages of a kind that is not listed here, such as Java's: the package, and what is wrong.
+    /// Vulnerabilities in unsupported package types, such as Java: the package and the reason.
     pub unread: Vec<(String, String)>,
 }
 
-/// An answer that is not understood.
+/// An error parsing a response.
 #[derive(Debug, thiserror::Error)]
-#[error("Container Analysis answered something else than occurrences")]
+#[error("cannot parse the Container Analysis response as occurrences")]
 pub struct NoOccurrences(#[from] NoJson);
 
-// The form of Grafeas v1, as JSON: fields with their default value are left out.
+// The JSON form of Grafeas v1, which omits fields with default values.
 
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase", default)]
@@ -65,7 +65,7 @@ struct Vulnerability {
 #[derive(Deserialize, Default)]
 #[serde(rename_all = "camelCase", default)]
 struct Risk {
-    /// There for what is exploited; what it says beyond that is not needed.
+    /// Present if the vulnerability is exploited. Its content is not needed.
     cisa_kev: Option<serde::de::IgnoredAny>,
     epss: Option<Epss>,
 }
@@ -103,10 +103,10 @@ struct Location {
     file_path: String,
 }
 
-/// Reads one page of the answer, and of that what concerns this image.
+/// Parses one page of a response, keeping only the occurrences for this image.
 ///
 /// # Errors
-/// [`NoOccurrences`] when it is something else.
+/// Returns [`NoOccurrences`] if the response is invalid.
 pub fn read(answer: &[u8], image: Digest) -> Result<Page, NoOccurrences> {
     let list: List = json::read(answer, LARGEST)?;
     let next = Some(list.next_page_token).filter(|it| !it.is_empty());
@@ -126,7 +126,7 @@ pub fn read(answer: &[u8], image: Digest) -> Result<Page, NoOccurrences> {
                 }
                 None => {
                     let kind = &issue.package_type;
-                    let why = format!("{id}: packages of the kind {kind:?} are not judged");
+                    let why = format!("{id}: packages of type {kind:?} are not supported");
                     page.unread.push((issue.affected_package.clone(), why));
                 }
             }
@@ -169,7 +169,7 @@ fn finding(id: &str, it: &Vulnerability, issue: &Issue, ecosystem: Ecosystem) ->
             functions: None,
         },
         fixed: Some(issue.fixed_version.text()).filter(|it| !it.is_empty()),
-        // That of the package says most; it may be unknown although the others are not.
+        // Prefer the package's severity, unless it is unknown.
         severity: severity
             .into_iter()
             .find(|it| *it != Severity::Unknown)
@@ -177,7 +177,7 @@ fn finding(id: &str, it: &Vulnerability, issue: &Issue, ecosystem: Ecosystem) ->
         score: it.cvss_score,
         exploited: it.risk.cisa_kev.is_some(),
         likelihood: it.risk.epss.as_ref().and_then(|it| it.score),
-        // The occurrence says when it was found in the image, not when it became known.
+        // An occurrence has the time of detection in the image, not of publication.
         published: None,
         reachable: None,
         sources: vec![SOURCE.to_owned()],
@@ -185,7 +185,7 @@ fn finding(id: &str, it: &Vulnerability, issue: &Issue, ecosystem: Ecosystem) ->
 }
 
 impl Version {
-    /// As people write it; empty for `MAXIMUM`, which says that there is none.
+    /// Formats the version. It is empty for `MAXIMUM`, which means that there is none.
     fn text(&self) -> String {
         if self.kind == "MAXIMUM" || self.kind == "MINIMUM" {
             return String::new();
@@ -210,8 +210,8 @@ fn severity(text: &str) -> Severity {
     }
 }
 
-/// Ours and theirs as one list: the same vulnerability of the same package stands there once, with both sources and the worse
-/// of what they say.
+/// Merges two lists of findings. A vulnerability of the same package in both appears once, with both sources and the
+/// worse ratings.
 pub fn merge(ours: Vec<Finding>, theirs: Vec<Finding>) -> Vec<Finding> {
     let mut all = ours;
     let mut places: BTreeMap<String, BTreeSet<usize>> = BTreeMap::new();
@@ -242,7 +242,7 @@ pub fn merge(ours: Vec<Finding>, theirs: Vec<Finding>) -> Vec<Finding> {
     all
 }
 
-/// Google names the source package where a distribution builds several of one, and leaves out the `v` of Go's versions.
+/// Compares packages. Google reports the source package of distribution packages, and omits the `v` of Go versions.
 fn is_same(ours: &Package, theirs: &Package) -> bool {
     fn plain(version: &str) -> &str {
         version.strip_prefix('v').unwrap_or(version)
@@ -282,7 +282,7 @@ mod tests {
     use super::*;
     use crate::gate::sample::{finding, image, package};
 
-    /// Made up, in the form that is documented for `grafeas.v1.Occurrence`.
+    /// A synthetic response in the documented format of `grafeas.v1.Occurrence`.
     const ANSWER: &[u8] = include_bytes!("container_analysis/occurrences.json");
 
     #[test]
@@ -293,7 +293,7 @@ mod tests {
         assert_eq!((openssl.id.as_str(), openssl.severity), ("CVE-2026-1", Severity::Critical));
         assert_eq!(openssl.fixed.as_deref(), Some("3.0.17-1~deb12u3"));
         assert_eq!((openssl.exploited, openssl.likelihood), (true, Some(0.25)));
-        // Nobody has said how bad it is for the package: then what is said of the vulnerability counts.
+        // The package has no severity, so the vulnerability's applies.
         assert_eq!((&stdlib.fixed, stdlib.severity), (&None, Severity::Medium));
         assert_eq!(stdlib.package, package(Ecosystem::Go, "stdlib", "1.26.4"));
         assert_eq!(page.unread[0].0, "org.example:library");
@@ -321,7 +321,7 @@ mod tests {
             assert_eq!(joined.published, ours[0].published);
         }
         assert_eq!(all[2], theirs[1]);
-        // Joined again, nothing changes.
+        // Merging is idempotent.
         assert_eq!(merge(all.clone(), theirs), all);
     }
 }

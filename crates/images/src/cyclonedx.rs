@@ -1,4 +1,4 @@
-//! The inventory of an image as a document that other tools read too: CycloneDX 1.6, JSON
+//! Converts an image's inventory to and from a CycloneDX 1.6 SBOM in JSON
 //! (<https://cyclonedx.org/docs/1.6/json/>).
 
 use jiff::Timestamp;
@@ -7,21 +7,21 @@ use serde_json::{Value, json};
 
 use crate::inventory::{Ecosystem, Inventory, Package};
 
-/// Properties for which the format has no fields. The file that says so, the source package and its version, and why a file was not
-/// read.
+/// Properties for data without a CycloneDX field: the file that lists a package, its source package and version, and
+/// why a file was not read.
 const PATH: &str = "vaultyard:path";
 const SOURCE: &str = "vaultyard:source";
 const SOURCE_VERSION: &str = "vaultyard:source-version";
 const UNREAD: &str = "vaultyard:unread";
-/// Who numbers the versions, where a name is so odd that it fits into no package URL.
+/// The ecosystem of a package whose name is not valid in a package URL.
 const ECOSYSTEM: &str = "vaultyard:ecosystem";
 
-/// A document that is no inventory.
+/// An error parsing an SBOM.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("this is no list of packages in CycloneDX: {0}; list the image again")]
+#[error("not a valid CycloneDX SBOM: {0}; scan the image again")]
 pub struct NoInventory(&'static str);
 
-/// The document. The functions of programs are not in it: see [`Inventory::functions_to_bytes`].
+/// Builds the SBOM. It omits the functions of binaries; see [`Inventory::functions_to_bytes`].
 pub fn write(inventory: &Inventory, now: Timestamp) -> Value {
     let Inventory { image, distribution, packages, unread } = inventory;
     let mut components = Vec::with_capacity(packages.len() + unread.len() + 1);
@@ -81,7 +81,7 @@ fn component(package: &Package, distribution: Option<&(String, String)>) -> Valu
     component
 }
 
-/// What names the package for all tools (package-url/purl-spec, types `apk`, `deb`, `rpm`, `golang`, `cargo`).
+/// Returns the package URL (package-url/purl-spec, types `apk`, `deb`, `rpm`, `golang`, `cargo`).
 fn package_url(
     package: &Package,
     distribution: Option<&(String, String)>,
@@ -102,7 +102,7 @@ fn package_url(
         url.add_qualifier("epoch", epoch)?;
         plain = rest;
     }
-    // What Go says where it knows no version.
+    // Go reports `(devel)` for an unknown version.
     if !version.is_empty() && version != "(devel)" {
         url.with_version(plain)?;
     }
@@ -121,7 +121,7 @@ fn package_url(
             let both = if release.is_empty() { id.to_owned() } else { format!("{id}-{release}") };
             url.add_qualifier("distro", both)?;
         }
-        // No part of the specification, but what syft and grype read.
+        // `upstream` is not in the specification, but syft and grype read it.
         let another = |it: &&(String, String)| {
             *ecosystem == Ecosystem::Rpm || (&it.0, &it.1) != (name, version)
         };
@@ -137,19 +137,19 @@ fn package_url(
     Ok(url.to_string())
 }
 
-/// The inventory that a document of ours holds, without functions. Of one of other tools it takes what has a package URL of a kind
-/// that we know.
+/// Parses an SBOM into an inventory without functions. From another tool's SBOM, it reads the components that have a
+/// supported package URL type.
 ///
 /// # Errors
-/// It is no such document.
+/// Fails if the document is not a CycloneDX SBOM.
 pub fn read(document: &Value) -> Result<Inventory, NoInventory> {
     if document["bomFormat"] != "CycloneDX" {
-        return Err(NoInventory("it does not say so"));
+        return Err(NoInventory("`bomFormat` is not CycloneDX"));
     }
     let components = match &document["components"] {
         Value::Null => &[][..],
         Value::Array(components) => components,
-        _ => return Err(NoInventory("its components are no list")),
+        _ => return Err(NoInventory("`components` is not an array")),
     };
     let image = &document["metadata"]["component"]["version"];
     let mut found = Inventory { image: text(image).parse().ok(), ..Inventory::default() };

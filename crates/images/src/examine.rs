@@ -1,4 +1,4 @@
-//! What the images hold to which a name leads: listed while they are copied, or where they lie.
+//! Scans the images that a name resolves to, either during a copy or in place.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
@@ -14,53 +14,53 @@ use vaultyard_registry::copy::{CopyError, LayerWriter, Listener, layer_channel, 
 use vaultyard_registry::manifest::{Descriptor, Index, Manifest, Platform};
 use vaultyard_registry::store::{Feed, Image, Store, StoreError};
 
-/// How many layers are read at once.
+/// The number of layers that are read concurrently.
 const AT_ONCE: usize = 4;
-/// The largest configuration of an image that is read, in bytes.
+/// The size limit for an image config, in bytes.
 const LARGEST_CONFIGURATION: u64 = 4 << 20;
 
-/// What makers say of the version of their program, where that does not say it itself (image specification, annotations.md).
+/// The version label, used for a binary without its own version (image specification, annotations.md).
 const VERSION: &str = "org.opencontainers.image.version";
 
-/// An image of one platform, and what it holds.
+/// A scanned image for one platform.
 #[derive(Debug, Clone)]
 pub struct Examined {
     /// Its manifest.
     pub image: Descriptor,
-    /// For which machines it is.
+    /// Its platform.
     pub platform: Option<Platform>,
-    /// When it was made, if it says so.
+    /// Its creation time, if the config has one.
     pub created: Option<Timestamp>,
-    /// What it holds.
+    /// Its inventory.
     pub inventory: Inventory,
 }
 
-/// An image cannot be listed.
+/// An error scanning an image.
 #[derive(Debug, thiserror::Error)]
 pub enum ExamineError {
-    /// It cannot be read.
+    /// The image cannot be selected or read.
     #[error(transparent)]
     Copy(#[from] CopyError),
-    /// The same.
+    /// The store cannot be read.
     #[error(transparent)]
     Store(#[from] StoreError),
-    /// A layer of it is none.
+    /// A layer is invalid.
     #[error("{image}: {why}")]
     Layer {
-        /// Its digest.
+        /// The image's digest.
         image: String,
         /// What is wrong.
         why: LayerError,
     },
-    /// Something that is no image.
-    #[error("{0} is no image that could be listed")]
+    /// The manifest is not an image manifest.
+    #[error("cannot parse the image manifest: {0}")]
     NoImage(String),
-    /// A thread has ended by itself.
-    #[error("the layers were not read: {0}")]
+    /// A reader thread failed.
+    #[error("cannot read the layers: {0}")]
     Thread(#[from] JoinError),
 }
 
-/// Lists all images that a copy passes, without reading them twice. Give it to [`copy`](vaultyard_registry::copy::copy) as the listener.
+/// A listener for [`copy`](vaultyard_registry::copy::copy) that scans all copied images without reading them twice.
 #[derive(Default)]
 pub struct Passing(Mutex<Vec<Reading>>);
 
@@ -79,7 +79,7 @@ impl Listener for Passing {
     }
 }
 
-/// Reads a layer on a thread of its own, as it is written.
+/// Scans a layer on a separate thread while it is written.
 fn reading(layer: &Descriptor) -> (LayerWriter, JoinHandle<Result<Layer, LayerError>>) {
     let (writer, reader) = layer_channel();
     let kind = layer.media_type.clone();
@@ -87,7 +87,7 @@ fn reading(layer: &Descriptor) -> (LayerWriter, JoinHandle<Result<Layer, LayerEr
 }
 
 impl Passing {
-    /// What has passed, when the copy is done. `store` has the images now.
+    /// Returns the scanned images once the copy is complete. `store` must contain them.
     ///
     /// # Errors
     /// [`ExamineError`]
@@ -111,7 +111,7 @@ impl Passing {
     }
 }
 
-/// Lists the image for one platform where it lies.
+/// Scans the image for one platform in place.
 ///
 /// # Errors
 /// [`ExamineError`]
@@ -129,7 +129,7 @@ async fn examine_one(
         let (writer, listed) = reading(&layer);
         let mut feed = Feed::new(store, &layer, vec![writer]);
         while feed.next(usize::MAX).await?.is_some() {}
-        // It ends when the last listener is gone.
+        // Dropping the writer lets the reader finish.
         drop(feed);
         Ok::<_, ExamineError>(listed.await?)
     };
@@ -140,7 +140,7 @@ async fn examine_one(
     told(store, found, &manifest, layers).await
 }
 
-/// Lists the images for all platforms.
+/// Scans the images for all platforms.
 ///
 /// # Errors
 /// [`ExamineError`]
@@ -150,7 +150,7 @@ pub async fn examine_all(image: &Image) -> Result<Vec<Examined>, ExamineError> {
         return Ok(vec![examine_one(&image.store, (found, bytes)).await?]);
     };
     let mut all = Vec::new();
-    // What is for no machine speaks of an image and is none.
+    // Entries without a real platform are attestations, not images.
     let is_image = |it: &&Descriptor| it.platform.as_ref().is_some_and(|it| it.os != "unknown");
     for listed in index.manifests.iter().filter(is_image) {
         all.push(examine_one(&image.store, image.store.manifest(&listed.digest).await?).await?);
@@ -166,7 +166,7 @@ fn wrong(image: &Descriptor, why: LayerError) -> ExamineError {
     ExamineError::Layer { image: image.digest.to_string(), why }
 }
 
-/// What the configuration of an image says of it.
+/// The fields in use of an image config.
 #[derive(Default, Deserialize)]
 struct Configuration {
     created: Option<Timestamp>,
@@ -189,7 +189,7 @@ async fn told(
     layers: Vec<Layer>,
 ) -> Result<Examined, ExamineError> {
     let configuration = store.small_blob(&manifest.config, LARGEST_CONFIGURATION).await?;
-    // One that says nothing is no reason not to list the rest.
+    // An invalid config does not prevent the scan.
     let Configuration { created, platform, config } =
         serde_json::from_slice(&configuration).unwrap_or_default();
     let mut inventory = Inventory::of(image.digest, layers);

@@ -1,35 +1,35 @@
-//! Known vulnerabilities of what an image holds.
+//! Known vulnerabilities in an image's packages.
 
 use jiff::Timestamp;
 use vaultyard_model::cluster::Severity;
 
 use crate::inventory::Package;
 
-/// An advisory that speaks of a package.
+/// A vulnerability that affects a package.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Finding {
-    /// The CVE where there is one, else the advisory's own name.
+    /// The CVE id if there is one, or else the advisory's id.
     pub id: String,
-    /// All other names of the same vulnerability, sorted.
+    /// All other ids of the same vulnerability, sorted.
     pub aliases: Vec<String>,
-    /// What it is, in a line.
+    /// A one-line summary.
     pub summary: String,
-    /// Of what it speaks.
+    /// The affected package.
     pub package: Package,
-    /// The first version without it, if there is one.
+    /// The first fixed version, if any.
     pub fixed: Option<String>,
-    /// How bad it is.
+    /// The severity.
     pub severity: Severity,
     /// The CVSS score.
     pub score: Option<f32>,
     /// Whether it is known to be exploited (CISA's KEV).
     pub exploited: bool,
-    /// How likely it is to be exploited within 30 days (EPSS).
+    /// The probability of exploitation within 30 days (EPSS).
     pub likelihood: Option<f32>,
-    /// Since when it is known.
+    /// The publication time.
     pub published: Option<Timestamp>,
-    /// Whether the program holds a function that the advisory names; `None` where that cannot be said.
+    /// Whether the binary contains a function that the advisory lists, or `None` if that is unknown.
     pub reachable: Option<bool>,
-    /// Who says so: `osv`, `google`.
+    /// The sources that report it: `osv`, `google`.
     pub sources: Vec<String>,
 }

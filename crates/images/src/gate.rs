@@ -1,4 +1,4 @@
-//! Whether a policy lets an image run, and why. Pure: the same facts at the same time give the same verdict.
+//! Decides whether and why a policy allows an image. Pure: the same facts at the same time give the same verdict.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -27,188 +27,188 @@ mod tests;
 pub use report::{Reason, Report, Vulnerability};
 pub use table::Row;
 
-/// What is known of an image.
+/// The facts about an image that a policy is evaluated on.
 #[derive(Debug, Clone, Copy)]
 pub struct Facts<'a> {
-    /// What it holds, and what of it could not be read.
+    /// Its inventory, including the unreadable files.
     pub inventory: &'a Inventory,
     /// Its vulnerabilities.
     pub findings: &'a [Finding],
-    /// When it was made, as its configuration says.
+    /// Its creation time, from its config.
     pub created: Option<Timestamp>,
-    /// When the advisories of each ecosystem were last brought up to date.
+    /// When the advisories of each ecosystem were last updated.
     pub advisories: &'a BTreeMap<Ecosystem, Timestamp>,
-    /// Those of the policy's `signers` whose keys have signed it, see [`crate::signature::check`].
+    /// The policy's `signers` that have signed it; see [`crate::signature::check`].
     pub signed_by: &'a [PathBuf],
-    /// What the policy's `statements` say.
+    /// The VEX statements from the policy's `statements`.
     pub statements: &'a [Statement],
 }
 
-/// What a policy says of an image at one moment.
+/// The result of evaluating a policy for an image at one point in time.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Verdict {
-    /// Of which image.
+    /// The image's digest.
     pub image: Option<Digest>,
-    /// Why it is refused, the worst first; empty: it is allowed.
+    /// The reasons for refusal, worst first. Empty if the image is allowed.
     pub refusals: Vec<Refusal>,
-    /// Vulnerabilities that refuse nothing, and why, the worst first.
+    /// The non-blocking vulnerabilities with their reasons, worst first.
     pub passed: Vec<Passed>,
-    /// What somebody should know although it refuses nothing.
+    /// Non-blocking warnings.
     pub notes: Vec<Note>,
-    /// When the verdict can next change although nothing else does, because time runs out for something.
+    /// The next time at which a deadline passes and may change the verdict.
     pub again: Option<Timestamp>,
 }
 
 /// One reason to refuse an image.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Refusal {
-    /// It has a vulnerability that it must not have.
+    /// It has a vulnerability that the policy forbids.
     Vulnerable {
-        /// Which.
+        /// The vulnerability.
         finding: Box<Finding>,
-        /// What is wrong with it.
+        /// The rule that it violates.
         why: Excess,
-        /// It was allowed, until a moment that has passed.
+        /// An expired exception for it.
         expired: Option<Box<AllowedVulnerability>>,
     },
-    /// Nobody who may sign images has signed it.
+    /// No trusted signer has signed it.
     NotSigned {
-        /// The files with their public keys.
+        /// The signers' public key files.
         signers: Vec<PathBuf>,
     },
-    /// A list of its packages, or a whole layer, could not be read: whatever is in there, its vulnerabilities are not seen.
+    /// A package database or a whole layer is unreadable, so its vulnerabilities cannot be detected.
     PackagesUnread {
-        /// The file with the list; empty for a layer.
+        /// The path of the database, or empty for a layer.
         path: String,
         /// What is wrong with it.
         why: String,
     },
     /// There are no advisories for some of its packages.
     NoAdvisories {
-        /// Who numbers them.
+        /// Their ecosystem.
         ecosystem: Ecosystem,
     },
-    /// Newer vulnerabilities of some of its packages are not known here.
+    /// The advisories for some of its packages are out of date.
     OldAdvisories {
-        /// Who numbers them.
+        /// Their ecosystem.
         ecosystem: Ecosystem,
-        /// Of when the advisories are.
+        /// The date of the advisories.
         updated: Timestamp,
-        /// How old they may be.
+        /// Their maximum age.
         limit: Duration,
     },
-    /// It was made too long ago.
+    /// It is too old.
     OldImage {
-        /// When.
+        /// Its creation time.
         created: Timestamp,
-        /// How old it may be.
+        /// The maximum age.
         limit: Duration,
     },
-    /// It does not say when it was made, and must not be older than this.
+    /// It has no creation time, and the policy limits its age.
     AgeUnknown {
-        /// How old it may be.
+        /// The maximum age.
         limit: Duration,
     },
 }
 
-/// Why a vulnerability refuses an image.
+/// The reason why a vulnerability blocks an image.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Excess {
-    /// It is known to be exploited: no limit and no grace period counts.
+    /// It is known to be exploited, so severity limits and the grace period do not apply.
     Exploited,
-    /// It is worse than the policy allows where a version without it exists.
+    /// It has a fix, and exceeds the severity limit for fixable vulnerabilities.
     Fixable {
-        /// The worst that is allowed.
+        /// The highest allowed severity.
         limit: Severity,
     },
-    /// It is worse than the policy allows where there is none.
+    /// It has no fix, and exceeds the severity limit for unfixable vulnerabilities.
     Unfixable {
-        /// The worst that is allowed.
+        /// The highest allowed severity.
         limit: Severity,
     },
 }
 
-/// A vulnerability that refuses nothing.
+/// A vulnerability that does not block the image.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Passed {
-    /// Which.
+    /// The vulnerability.
     pub finding: Finding,
-    /// Why.
+    /// The reason.
     pub why: Excuse,
 }
 
-/// Why a vulnerability refuses nothing.
+/// The reason why a vulnerability does not block an image.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Excuse {
-    /// None of the functions that the advisory names is in the program.
+    /// The binary contains none of the functions that the advisory lists.
     NotInProgram,
-    /// Somebody has examined it and says that it does not concern the image.
+    /// A VEX statement declares that it does not affect the image.
     Stated {
-        /// Who.
+        /// The statement's author.
         author: String,
-        /// The name of the document that says so.
+        /// The id of the VEX document.
         document: String,
-        /// What it says.
+        /// The declared status.
         status: Status,
-        /// Why, in its words.
+        /// The statement's justification.
         why: Option<String>,
     },
-    /// It is not worse than the policy allows.
+    /// It is within the severity limit.
     WithinLimit {
-        /// The worst that is allowed.
+        /// The highest allowed severity.
         limit: Severity,
     },
-    /// Somebody answers for it, for some time.
+    /// The policy has a temporary exception for it, with an owner.
     Allowed(AllowedVulnerability),
     /// It was published only recently.
     Grace {
-        /// From then on it refuses the image.
+        /// The end of the grace period.
         until: Timestamp,
     },
 }
 
-/// What somebody should know.
+/// A non-blocking warning.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Note {
-    /// The image runs only because of this, and soon does no longer.
+    /// An exception that the image depends on expires soon.
     AllowanceEnds(AllowedVulnerability),
-    /// Something in the image was not understood.
+    /// A file in the image could not be parsed.
     Unread {
-        /// Where.
+        /// Its path.
         path: String,
-        /// Why.
+        /// The reason.
         why: String,
     },
-    /// It was not looked up whether something in the image is vulnerable.
+    /// Part of the image was not checked for vulnerabilities.
     NotLookedUp {
-        /// A package, or all of a distribution.
+        /// A package or a whole distribution.
         what: String,
-        /// Why.
+        /// The reason.
         why: String,
     },
 }
 
 impl Refusal {
-    /// Whether it is a vulnerability.
+    /// Returns whether the refusal is for a vulnerability.
     pub fn is_vulnerability(&self) -> bool {
         matches!(self, Self::Vulnerable { .. })
     }
 
-    /// Whether vulnerabilities may be missing that others know.
+    /// Returns whether the refusal is for missing or outdated advisories.
     pub fn is_about_advisories(&self) -> bool {
         matches!(self, Self::NoAdvisories { .. } | Self::OldAdvisories { .. })
     }
 }
 
 impl Verdict {
-    /// The same with what could not be looked up: see [`Findings::unmatched`](crate::advisories::Findings).
+    /// Adds a note for each unchecked item; see [`Findings::unmatched`](crate::advisories::Findings).
     pub(crate) fn with_unmatched(mut self, unmatched: Vec<(String, String)>) -> Self {
         let notes = unmatched.into_iter().map(|(what, why)| Note::NotLookedUp { what, why });
         self.notes.extend(notes);
         self
     }
 
-    /// Whether the image may run.
+    /// Returns whether the image may run.
     pub fn is_allowed(&self) -> bool {
         self.refusals.is_empty()
     }
@@ -226,7 +226,7 @@ pub fn judge(policy: &ImagePolicy, facts: &Facts<'_>, now: Timestamp) -> Verdict
     let mut moments = BTreeSet::new();
     image::judge(policy, facts, now, &mut verdict, &mut moments);
     vulnerability::judge(policy, facts, now, &mut verdict, &mut moments);
-    // What ended earlier has been counted; what ends now is over.
+    // Deadlines up to and including `now` have already taken effect.
     verdict.again = moments.into_iter().find(|it| *it > now);
     verdict
 }

@@ -1,4 +1,4 @@
-//! What an image holds.
+//! Lists the packages in an image.
 
 mod alone;
 mod apk;
@@ -33,37 +33,37 @@ pub use refused::LayerError;
 
 use vaultyard_registry::digest::Digest;
 
-/// All that was found in one image, of one platform.
+/// The packages found in one image for one platform.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Inventory {
     /// The digest of its manifest.
     pub image: Option<Digest>,
-    /// The distribution, as its `os-release` says: `debian` and `12`, `alpine` and `3.23.1`.
+    /// The distribution and version from `os-release`, such as `debian` and `12`, or `alpine` and `3.23.1`.
     pub distribution: Option<(String, String)>,
-    /// Everything that has a name and a version, sorted.
+    /// The packages, sorted.
     pub packages: Vec<Package>,
-    /// What was seen and not understood: the path, empty for a whole layer, and why.
+    /// The files that could not be parsed: the path, which is empty for a whole layer, and the reason.
     pub unread: Vec<(String, String)>,
 }
 
-/// Something with a name and a version.
+/// A distribution package, Go module or crate.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Package {
-    /// Who numbers its versions.
+    /// Its ecosystem.
     pub ecosystem: Ecosystem,
-    /// Its name there: `libssl3`, `golang.org/x/crypto`, `stdlib`.
+    /// Its name, such as `libssl3`, `golang.org/x/crypto` or `stdlib`.
     pub name: String,
-    /// Its version as its ecosystem writes it: `3.0.17-1~deb12u2`, `v0.45.0`, `1.26.4`.
+    /// Its version in the ecosystem's notation, such as `3.0.17-1~deb12u2`, `v0.45.0` or `1.26.4`.
     pub version: String,
-    /// The source package that it was built from, with its version, where advisories speak of that.
+    /// The name and version of its source package, if advisories refer to that.
     pub source: Option<(String, String)>,
-    /// The file that says so.
+    /// The file that lists or contains it.
     pub path: String,
-    /// The functions that are linked into that file, where it is a program in Go.
+    /// The functions linked into that file, if it is a Go binary.
     pub functions: Option<Functions>,
 }
 
-/// Who numbers versions, and in whose advisories a package stands.
+/// A package ecosystem, which determines the version ordering and the applicable advisories.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Ecosystem {
     /// apk, with the distribution of the inventory.
@@ -79,7 +79,7 @@ pub enum Ecosystem {
 }
 
 impl Ecosystem {
-    /// As its people call it.
+    /// Returns the display name.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Alpine => "Alpine",
@@ -90,7 +90,7 @@ impl Ecosystem {
         }
     }
 
-    /// The type of its package URLs (purl specification).
+    /// Returns its package URL type (purl specification).
     pub(crate) const fn url_type(self) -> &'static str {
         match self {
             Self::Alpine => "apk",
@@ -102,7 +102,7 @@ impl Ecosystem {
     }
 }
 
-/// The functions of a program, so few bytes of each that the set can be kept. It never misses one; of 65,536 that are not
-/// there, it takes about one for present.
+/// A compact probabilistic set of a binary's functions. It has no false negatives, and a false positive rate of about
+/// 1 in 65,536.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Functions(pub std::sync::Arc<[u8]>);

@@ -1,30 +1,30 @@
-//! JSON of strangers: refused when it is too large or nested too deep, before memory is spent on it.
+//! Parses untrusted JSON, rejecting excessive size or nesting before allocating memory for it.
 
 use serde::de::DeserializeOwned;
 
-/// No document that is read here needs half as many levels.
+/// The nesting limit. No supported document needs half as many levels.
 const DEEPEST: usize = 64;
 
-/// JSON that is not read.
+/// An error parsing JSON.
 #[derive(Debug, thiserror::Error)]
 pub enum NoJson {
-    /// More than is taken.
-    #[error("it has {size} bytes, and at most {largest} are read")]
+    /// The document exceeds the size limit.
+    #[error("it has {size} bytes, and the limit is {largest}")]
     TooLarge {
-        /// Of how many bytes it is.
+        /// Its size in bytes.
         size: usize,
-        /// How many are read.
+        /// The limit in bytes.
         largest: usize,
     },
-    /// More levels than any of these documents has.
+    /// The document exceeds the nesting limit.
     #[error("it is nested more than {DEEPEST} levels deep")]
     TooDeep,
-    /// Something else.
+    /// The document is malformed or has the wrong structure.
     #[error("it does not have the expected form")]
     Form(#[from] serde_json::Error),
 }
 
-/// Reads at most so many bytes as a document of this form.
+/// Parses a document of at most `largest` bytes.
 pub(crate) fn read<T: DeserializeOwned>(bytes: &[u8], largest: usize) -> Result<T, NoJson> {
     if bytes.len() > largest {
         return Err(NoJson::TooLarge { size: bytes.len(), largest });

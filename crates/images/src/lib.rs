@@ -1,5 +1,4 @@
-//! Images of containers: listed, matched against known vulnerabilities, and judged
-//! by a policy.
+//! Scans container images, matches them against known vulnerabilities, and checks them against a policy.
 
 pub mod advisories;
 pub mod check;

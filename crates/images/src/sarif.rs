@@ -1,4 +1,4 @@
-//! A verdict as SARIF 2.1.0, which code hosts show beside the code.
+//! Writes a verdict as SARIF 2.1.0, for the code scanning views of code hosts.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use crate::gate::{Reason, Report};
 
 const SCHEMA: &str = "https://json.schemastore.org/sarif-2.1.0.json";
 
-/// What stands in an address as it is (RFC 3986, unreserved), and the slashes of a path.
+/// The characters to percent-encode: all but the unreserved ones (RFC 3986) and `/`.
 const PATH: &AsciiSet =
     &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~').remove(b'/');
 
@@ -101,13 +101,13 @@ struct Suppression<'a> {
     justification: &'a str,
 }
 
-/// The document. `image` is the name that people know the image by, without a digest: else each new build would bring all alerts
-/// anew. `version` is that of this program.
+/// Returns the SARIF document. `image` is the image's name without a digest, so that a new build does not raise every
+/// alert again. `version` is Vaultyard's version.
 ///
 /// # Errors
-/// None that can happen with such a report; those of the serialiser.
+/// Returns the serializer's error, which cannot occur for a report.
 pub fn write(report: &Report, image: &str, version: &str) -> Result<String, serde_json::Error> {
-    // One rule for each vulnerability, as bad as its worst package.
+    // One rule for each vulnerability, with the highest score among its packages.
     let mut rules: BTreeMap<&str, (f32, &str)> = BTreeMap::new();
     let mut results = Vec::new();
     for (refused, reason) in report
@@ -144,20 +144,20 @@ fn result<'a>(id: &'a str, refused: bool, reason: &'a Reason, image: &str) -> Fi
         Some(it) => {
             let fixed = match &it.fixed {
                 Some(fixed) => format!("fixed in {fixed}"),
-                None => "no version without it is known".to_owned(),
+                None => "no fix is available".to_owned(),
             };
             let text = format!("{} {} has {id}; {fixed}", it.package, it.installed);
             (text.into(), it.path.as_str())
         }
     };
-    // A limit that is kept clears nothing: the vulnerability is there, and stays visible.
+    // A vulnerability within the limit is still present, so it is not suppressed.
     let is_cleared = !refused && reason.kind != "withinLimit";
     let suppression = Suppression { kind: "external", justification: &reason.message };
     let uri = format!("{image}/{}", path.trim_start_matches(['.', '/']));
     let uri = utf8_percent_encode(uri.trim_end_matches('/'), PATH).to_string();
     let physical = Physical {
         artifact_location: Artifact { uri },
-        // Code hosts refuse a place without a line.
+        // Code hosts reject a location without a line.
         region: Region { start_line: 1 },
     };
     Finding {
@@ -169,7 +169,7 @@ fn result<'a>(id: &'a str, refused: bool, reason: &'a Reason, image: &str) -> Fi
     }
 }
 
-/// What refuses the image is an error, however bad it is by itself.
+/// Returns the SARIF level. A refusal is an error regardless of its score.
 const fn level(refused: bool, score: f32) -> &'static str {
     match score {
         _ if refused => "error",
@@ -179,7 +179,7 @@ const fn level(refused: bool, score: f32) -> &'static str {
     }
 }
 
-/// The CVSS score, or one that means the same severity to code hosts, which put "critical" above 9.0.
+/// Returns the CVSS score, or one that code hosts map to the same severity. They rate scores above 9.0 as critical.
 fn score(reason: &Reason) -> f32 {
     let Some(it) = &reason.vulnerability else { return 7.0 };
     it.score.unwrap_or(match it.severity.as_str() {

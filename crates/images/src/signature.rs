@@ -1,16 +1,15 @@
-//! Signatures of images as cosign makes them with a key of one's own: checked without any network, and made. Pure: somebody else
-//! fetches and uploads what lies in the registry.
+//! Creates and verifies key-based cosign image signatures offline. No I/O: the caller fetches and uploads them.
 //!
-//! | form | where it lies | module |
+//! | format | location | module |
 //! |---|---|---|
-//! | of cosign 1 and 2 | in the manifest with the tag [`tag`] | `simple` |
-//! | of cosign 3 | in manifests that refer to the image, of the type [`BUNDLE`] | `bundle` |
+//! | cosign 1 and 2 | the manifest with the tag [`tag`] | `simple` |
+//! | cosign 3 | referrers of the type [`BUNDLE`] | `bundle` |
 //!
-//! Lists of what belongs to an image may name another type for a bundle: cosign 3.0 itself writes `application/vnd.oci.empty.v1+json`
-//! where the registry keeps no such lists. So the manifests say what they are, not the lists.
+//! A referrers list may give a bundle another type: cosign 3.0 writes `application/vnd.oci.empty.v1+json` on registries
+//! without the referrers API. The type is therefore taken from the manifest, not from the list.
 //!
-//! The crate sigstore-verify (0.18.0) reads the second form only, and needs roots of trust and 20 more crates for certificates
-//! and logs that a key of one's own does without. What is left are JSON and one call of aws-lc-rs.
+//! The sigstore-verify crate (0.18.0) supports only the second format, and needs trust roots and 20 more crates for
+//! certificates and transparency logs. Key-based signatures need only JSON and one call to aws-lc-rs.
 
 use std::path::PathBuf;
 
@@ -31,21 +30,21 @@ pub use files::{sign_file, sign_statement};
 pub use key::{KeyError, PublicKey, SigningKey};
 pub use sign::{SignError, sign};
 
-/// The type of a manifest with a signature of cosign 3, and of its layer (Sigstore's bundle.proto).
+/// The type of a cosign 3 signature manifest and of its layer (Sigstore's bundle.proto).
 pub const BUNDLE: &str = "application/vnd.dev.sigstore.bundle.v0.3+json";
 
-/// The type of a layer with what cosign 1 and 2 sign.
+/// The type of a layer with a cosign 1 or 2 payload.
 const SIMPLE: &str = "application/vnd.dev.cosign.simplesigning.v1+json";
 
-/// Signatures have some kilobytes, with a certificate and a proof of a log too.
+/// The size limit. A signature has a few kilobytes, even with a certificate and a log proof.
 pub const LARGEST: usize = 1 << 20;
 
-/// The tag at which cosign 1 and 2 put the signatures of an image.
+/// Returns the tag under which cosign 1 and 2 store an image's signatures.
 pub fn tag(image: Digest) -> String {
     format!("sha256-{}.sig", image.hex())
 }
 
-/// The layers of a manifest that hold signatures: these are to be fetched.
+/// Returns the signature layers of a manifest, which the caller must fetch.
 pub fn layers(manifest: &Manifest) -> impl Iterator<Item = &Descriptor> {
     let is_signature = |it: &&Descriptor| {
         (it.media_type == SIMPLE || it.media_type == BUNDLE) && it.size <= LARGEST as u64
@@ -53,43 +52,43 @@ pub fn layers(manifest: &Manifest) -> impl Iterator<Item = &Descriptor> {
     manifest.layers.iter().filter(is_signature)
 }
 
-/// What was found of the signatures of an image.
+/// The result of verifying an image's signatures.
 #[derive(Debug, Default)]
 pub struct Checked {
-    /// The files with the public keys of those who have signed it, each once.
+    /// The public key files of its signers, without duplicates.
     pub signed_by: Vec<PathBuf>,
-    /// Signatures that count for nothing: the digest of the layer, and why.
+    /// The ignored signatures: each layer's digest and the reason.
     pub ignored: Vec<(Digest, Invalid)>,
 }
 
-/// Why a signature counts for nothing.
+/// The reason why a signature is ignored.
 #[derive(Debug, thiserror::Error)]
 pub enum Invalid {
-    /// It was not fetched, or is something else than its digest says.
-    #[error("its text is missing")]
+    /// It was not fetched, or does not match its digest.
+    #[error("its content is missing")]
     Missing,
-    /// It is not made as the signatures of this type are.
-    #[error("it is no signature")]
+    /// It is malformed.
+    #[error("it is not a valid signature")]
     Json(#[from] NoJson),
-    /// Something in it is not base64.
+    /// A field is not valid base64.
     #[error("its {0} is not valid base64")]
     Base64(&'static str),
-    /// Nobody says which of them counts. Bundles have one (Sigstore's bundle.proto).
-    #[error("it has {0} signatures where there must be one")]
+    /// It does not have exactly one signature, as bundles must (Sigstore's bundle.proto).
+    #[error("it has {0} signatures, expected exactly one")]
     NotOne(usize),
-    /// It was not made by any of the keys, or what was signed has been changed.
-    #[error("none of the given keys has made it")]
+    /// None of the keys signed it, or the signed content was modified.
+    #[error("it does not match any of the given keys")]
     Key,
-    /// It is valid, and says nothing of this image.
+    /// It is valid, but for another image.
     #[error("it is for another image")]
     OtherImage,
-    /// It is valid, and says something else of the image than that somebody signs it.
+    /// It is valid, but is an attestation instead of a signature.
     #[error("it is a statement of the type {0:?}, not a signature")]
     OtherStatement(String),
 }
 
-/// Checks the signatures in these manifests, each with the layers that were fetched for it, in any order.
-/// An image for several platforms is signed as a whole: then `image` is the digest of its index.
+/// Verifies the signatures in these manifests, each given with its fetched layers in any order. A multi-platform image
+/// is signed as a whole, so `image` is then the digest of its index.
 pub fn check<B: AsRef<[u8]>>(
     image: Digest,
     keys: &[PublicKey],

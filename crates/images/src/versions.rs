@@ -1,4 +1,4 @@
-//! Which of two versions is the newer one, by the rule of whoever numbers them.
+//! Compares versions by the rules of their ecosystem.
 
 mod alpine;
 mod debian;
@@ -14,19 +14,19 @@ pub use semantic::go_release;
 
 use crate::inventory::Ecosystem;
 
-/// The longest version that is read, in bytes. The longest of a Debian release has 60.
+/// The maximum length of a version, in bytes. The longest in a Debian release has 60.
 const LONGEST: usize = 256;
 
-/// A text that is no version.
+/// An invalid version.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{version:?} is no version as {rule} writes them")]
+#[error("{version:?} is not a valid {rule} version")]
 pub struct NoVersion {
     version: String,
     rule: &'static str,
 }
 
 impl Ecosystem {
-    /// Which of these is the newer one. The order is total among texts that pass [`Ecosystem::check`].
+    /// Compares two versions. The order is total among strings that pass [`Ecosystem::check`].
     pub fn order(self, left: &str, right: &str) -> Ordering {
         match self {
             Self::Alpine => alpine::order(left, right),
@@ -36,7 +36,7 @@ impl Ecosystem {
         }
     }
 
-    /// Whether this is a version at all.
+    /// Checks that this is a valid version.
     ///
     /// # Errors
     /// [`NoVersion`]

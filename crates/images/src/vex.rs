@@ -1,5 +1,5 @@
-//! Statements of others about vulnerabilities (OpenVEX 0.2.0): which of them do not concern a piece of software. They are read
-//! here, and written for findings of which the program does not hold the function.
+//! Reads and writes OpenVEX 0.2.0 statements, which declare whether a vulnerability affects a product. Vaultyard writes
+//! them for findings whose vulnerable function is not in the binary.
 
 use std::fmt;
 
@@ -19,41 +19,41 @@ mod tests;
 use product::Product;
 pub use write::{Origin, write};
 
-/// The form that is read and written.
+/// The supported OpenVEX version.
 const CONTEXT: &str = "https://openvex.dev/ns/v0.2.0";
 
-/// Distributions publish all their statements in one document; nothing that is written for one product comes near this.
+/// The size limit. Distributions publish all their statements in one document; one product's is far smaller.
 const LARGEST: usize = 32 << 20;
 
-/// What somebody says of a vulnerability in some products.
+/// A statement about a vulnerability in some products.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Statement {
-    /// The name of its document.
+    /// The id of its document.
     pub document: String,
-    /// Who says so.
+    /// The document's author.
     pub author: String,
-    /// When. A later statement takes the place of an earlier one.
+    /// Its time. A later statement supersedes an earlier one.
     pub at: Timestamp,
-    /// All names of the vulnerability.
+    /// All ids of the vulnerability.
     pub vulnerability: Vec<String>,
-    /// What is said.
+    /// The declared status.
     pub status: Status,
-    /// Why, in the words of the document.
+    /// The justification or impact statement.
     pub why: Option<String>,
     products: Vec<Product>,
 }
 
-/// What is said of a vulnerability.
+/// The status of a vulnerability in a product.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Status {
-    /// It does not concern the software.
+    /// The product is not affected.
     NotAffected,
-    /// It does.
+    /// The product is affected.
     Affected,
-    /// This version does not have it any more.
+    /// This version contains a fix.
     Fixed,
-    /// Nobody knows yet.
+    /// The status is not yet known.
     UnderInvestigation,
 }
 
@@ -68,25 +68,25 @@ enum Justification {
     InlineMitigationsAlreadyExist,
 }
 
-/// A document that is not taken.
+/// An error parsing an OpenVEX document.
 #[derive(Debug, thiserror::Error)]
 pub enum NoStatements {
-    /// It is no such document.
-    #[error("this is no OpenVEX document")]
+    /// The document is malformed.
+    #[error("not a valid OpenVEX document")]
     Json(#[from] NoJson),
-    /// It has another version.
-    #[error("this document is {0:?}, and only {CONTEXT} is read; `vexctl merge` writes it anew")]
+    /// The document has an unsupported version.
+    #[error("the document's context is {0:?}, but only {CONTEXT} is supported; convert it with `vexctl merge`")]
     Version(String),
-    /// The specification asks for something that is not there.
+    /// A required field is missing.
     #[error("statement {number} of {document:?}, about {vulnerability}, has no {missing}")]
     Incomplete {
-        /// The name of the document.
+        /// The document's id.
         document: String,
-        /// Which of them, counted from 1.
+        /// The statement's position, counted from 1.
         number: usize,
-        /// Of which vulnerability it speaks.
+        /// The statement's vulnerability.
         vulnerability: String,
-        /// What it lacks.
+        /// The missing field.
         missing: &'static str,
     },
 }
@@ -106,7 +106,7 @@ struct Document {
     statements: Vec<Written>,
 }
 
-/// A statement as it is written. The fields that nothing here depends on are left out.
+/// A statement in the document, with only the fields in use.
 #[derive(Deserialize)]
 struct Written {
     vulnerability: Vulnerability,
@@ -129,9 +129,9 @@ struct Vulnerability {
 /// Reads a document.
 ///
 /// # Errors
-/// [`NoStatements`] when it is something else, of another version, or says less than it must.
+/// Returns [`NoStatements`] if it is malformed, has another version, or lacks a required field.
 pub fn read(bytes: &[u8]) -> Result<Vec<Statement>, NoStatements> {
-    // The version comes first: another one may have another form.
+    // Check the version first, because another one may have a different structure.
     let Head { context } = json::read(bytes, LARGEST)?;
     if context != CONTEXT {
         return Err(NoStatements::Version(context.chars().take(100).collect()));
@@ -154,7 +154,7 @@ pub fn read(bytes: &[u8]) -> Result<Vec<Statement>, NoStatements> {
             return Err(missing("justification"));
         }
         let date = written.last_updated.or(written.timestamp).or(timestamp);
-        let date = date.ok_or_else(|| missing("timestamp, nor has the document"))?;
+        let date = date.ok_or_else(|| missing("timestamp, and neither does the document"))?;
         let mut vulnerability = vec![written.vulnerability.name];
         vulnerability.extend(written.vulnerability.aliases);
         Ok(Statement {
@@ -170,7 +170,7 @@ pub fn read(bytes: &[u8]) -> Result<Vec<Statement>, NoStatements> {
     statements.collect()
 }
 
-/// What was last said of this finding. Of two statements of the same time the later in the list counts.
+/// Returns the latest statement about this finding. On a tie, the later one in the list wins.
 pub(crate) fn find<'a>(
     statements: &'a [Statement],
     inventory: &Inventory,
@@ -185,7 +185,7 @@ pub(crate) fn find<'a>(
 }
 
 impl Status {
-    /// Whether the vulnerability needs no attention.
+    /// Returns whether the vulnerability needs no attention.
     pub const fn clears(self) -> bool {
         matches!(self, Self::NotAffected | Self::Fixed)
     }

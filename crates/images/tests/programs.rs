@@ -1,4 +1,4 @@
-//! The real program of OpenBao, some 180 MB, in a layer of an image.
+//! Scans a layer with the real OpenBao binary, of about 180 MB.
 
 use std::collections::BTreeSet;
 use std::fs::{File, read_to_string};
@@ -10,7 +10,7 @@ use vaultyard_testkit::openbao::program;
 
 #[test]
 fn all_modules_of_openbao_are_listed_with_their_names() {
-    // It passes as it is read: the archive is made on the way.
+    // Stream the archive while it is being built.
     let (input, output) = std::io::pipe().unwrap();
     let sender = std::thread::spawn(move || {
         let mut tar = tar::Builder::new(output);
@@ -26,7 +26,7 @@ fn all_modules_of_openbao_are_listed_with_their_names() {
         found.packages.iter().map(|it| format!("{} {}", it.name, it.version)).collect();
     let listed = Path::new(env!("CARGO_MANIFEST_DIR")).join("testdata/syft/bao");
     let theirs: BTreeSet<_> = read_to_string(listed).unwrap().lines().map(str::to_owned).collect();
-    // Syft names modules that a folder replaces by that folder, so that no advisory is found for them.
+    // syft names a module replaced by a directory after that directory, so no advisory matches it.
     let only_ours: Vec<_> = ours.difference(&theirs).collect();
     assert_eq!(
         only_ours,

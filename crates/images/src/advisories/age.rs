@@ -1,4 +1,4 @@
-//! Of when advisories are.
+//! Determines how current the advisories are.
 
 use std::collections::BTreeMap;
 
@@ -10,8 +10,7 @@ use super::{About, Database, TableError};
 use crate::inventory::{Ecosystem, Inventory};
 
 impl About {
-    /// Of when they are: when they were fetched from where they are published; of a file that somebody has imported, when the
-    /// newest of them was written.
+    /// Returns the advisories' date: the fetch time or, for an imported file, the time of its newest advisory.
     pub fn as_of(&self) -> Timestamp {
         let written = self.newest.filter(|_| self.tag.is_none());
         Timestamp::from_second(written.unwrap_or(self.brought)).unwrap_or_default()
@@ -19,10 +18,10 @@ impl About {
 }
 
 impl Database {
-    /// Of when the advisories are that speak of what an image holds, for each ecosystem that has any.
+    /// Returns the date of the advisories for each of an image's ecosystems that has any.
     ///
     /// # Errors
-    /// [`TableError`]: a file cannot be used.
+    /// Returns [`TableError`] if a file cannot be used.
     pub fn updated(
         &self,
         inventory: &Inventory,
@@ -34,7 +33,7 @@ impl Database {
             let source = Source::of_packages(ecosystem, inventory.distribution.as_ref());
             if let Some((source, release)) = source
                 && let Some(table) = self.table(source)?
-                // Not those of a distribution that say nothing of its release.
+                // Ignore a distribution's advisories if none covers this release.
                 && table.has_any(&name_of_package(&release, ""))
             {
                 updated.insert(ecosystem, table.about.as_of());

@@ -1,4 +1,4 @@
-//! Makes of advisories, one after the other, what is written into files.
+//! Builds the contents of the database files from a stream of advisories.
 
 use std::collections::BTreeMap;
 
@@ -7,25 +7,25 @@ use super::record::{self, Notice, Record};
 use super::source::Source;
 use super::table::Contents;
 
-/// How much may be kept of all advisories, in bytes. Ubuntu's, the most, need a tenth of it.
+/// The size limit for all advisories, in bytes. Ubuntu's, the largest set, need a tenth of it.
 const LARGEST: usize = 2 << 30;
-/// Of how many that were skipped it is said why.
+/// The number of skipped advisories whose reason is reported.
 const TOLD: usize = 20;
 
-/// What was read until now.
+/// The advisories read so far.
 #[derive(Default)]
 pub(super) struct Build {
-    /// How many speak of any package.
+    /// The number of advisories that affect any package.
     count: usize,
     found: BTreeMap<Source, Found>,
     pub(super) skipped: Skipped,
     size: usize,
 }
 
-/// Advisories that could not be read, or not wholly.
+/// Advisories that were skipped, wholly or in part.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Skipped {
-    /// How many.
+    /// Their number.
     pub count: usize,
     /// The first of them, each with its reason.
     pub first: Vec<(String, String)>,
@@ -38,16 +38,16 @@ struct Found {
     texts: BTreeMap<String, Vec<u8>>,
 }
 
-/// More than can be kept.
+/// The advisories exceed the size limit.
 #[derive(Debug, thiserror::Error)]
-#[error("it holds more advisories than anybody publishes")]
+#[error("the advisories exceed the size limit")]
 pub(super) struct TooMany;
 
 impl Skipped {
     fn add(&mut self, name: &str, why: String) {
         self.count += 1;
         if self.first.len() < TOLD {
-            // It may be a name in a stranger's archive, and ends up in a terminal.
+            // The name may come from an untrusted archive, and is printed to a terminal.
             let name = name.chars().filter(|it| !it.is_control()).take(200).collect();
             self.first.push((name, why));
         }
@@ -55,17 +55,17 @@ impl Skipped {
 }
 
 impl Build {
-    /// One advisory, as JSON. What cannot be read is skipped and counted.
+    /// Adds one advisory in JSON. An invalid one is skipped and counted.
     pub(super) fn add(&mut self, name: &str, json: &[u8]) -> Result<(), TooMany> {
         let advisory: Advisory = match serde_json::from_slice(json) {
             Ok(advisory) => advisory,
             Err(error) => {
-                self.skipped.add(name, format!("it is no advisory in the format of OSV: {error}"));
+                self.skipped.add(name, format!("not a valid OSV advisory: {error}"));
                 return Ok(());
             }
         };
         if !record::is_name(&advisory.id) {
-            self.skipped.add(name, "its id is no name".to_owned());
+            self.skipped.add(name, "invalid id".to_owned());
             return Ok(());
         }
         let mut sources = Vec::new();
@@ -75,7 +75,7 @@ impl Build {
                 continue;
             };
             if !record::is_name(&package.name) {
-                self.skipped.add(&advisory.id, "the name of its package is none".to_owned());
+                self.skipped.add(&advisory.id, "invalid package name".to_owned());
                 continue;
             }
             match Record::of(&advisory, affected, &package.name, record::rule(source)) {
@@ -106,7 +106,7 @@ impl Build {
         name: String,
         it: &T,
     ) -> Result<(), TooMany> {
-        // Neither has a key that is no text, nor any other way to fail.
+        // Serializing these types cannot fail: all their keys are strings.
         let Ok(mut line) = serde_json::to_vec(it) else { return Ok(()) };
         line.push(b'\n');
         self.size += line.len() + name.len();
@@ -114,15 +114,15 @@ impl Build {
             return Err(TooMany);
         }
         let text = self.found.entry(source).or_default().texts.entry(name).or_default();
-        // Red Hat says the same of each repository that a package is in.
+        // Red Hat repeats the same record for each repository that has the package.
         if !text.ends_with(&line) {
             text.extend_from_slice(&line);
         }
         Ok(())
     }
 
-    /// What to write. An archive of one ecosystem has advisories that speak of others too: those are not all of theirs, and must
-    /// not take the place of all. Where no ecosystem has a part in every advisory, they are a mixture that somebody has chosen.
+    /// Returns the files to write. One ecosystem's archive also has some advisories for others, and that partial set
+    /// must not replace a complete one. If no ecosystem appears in every advisory, the input is a deliberate mixture.
     pub(super) fn finish(
         self,
         only: Option<Source>,

@@ -1,4 +1,4 @@
-//! All advisories in one file, for machines without a network.
+//! Exports all advisories to one file, for air-gapped machines.
 
 use std::fs::{self, File};
 use std::io::{self, BufWriter};
@@ -9,10 +9,10 @@ use vaultyard_durable as durable;
 use super::source::Source;
 use super::table::{About, Table, TableError};
 
-/// Writes a tar archive that [`super::import`] takes, and says what is in it.
+/// Writes a tar archive for [`super::import`], and returns the metadata of its sources.
 ///
 /// # Errors
-/// [`TableError`]: a file of advisories cannot be used, or the archive not be written.
+/// Returns [`TableError`] if a database file cannot be used or the archive cannot be written.
 pub fn export(folder: &Path, file: &Path) -> Result<Vec<About>, TableError> {
     let mut sources = Vec::new();
     for source in Source::ALL {
@@ -23,7 +23,7 @@ pub fn export(folder: &Path, file: &Path) -> Result<Vec<About>, TableError> {
     let new = Path::new(&new);
     let written = write(folder, new, &sources).and_then(|()| durable::rename(new, file));
     written.map_err(|error| {
-        // What is half written is of no use; the error that is told is the first one.
+        // Remove the partial file, and report the original error.
         let _ = fs::remove_file(new);
         TableError::io(file)(error)
     })?;

@@ -1,4 +1,4 @@
-//! One finding of all advisories that speak of the same vulnerability of a package.
+//! Merges all advisories for the same vulnerability in a package into one finding.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -9,23 +9,23 @@ use super::record::Notice;
 use crate::finding::Finding;
 use crate::inventory::{Ecosystem, Package};
 
-/// An advisory that speaks of a package.
+/// An advisory that matches a package.
 #[derive(Debug, Clone, PartialEq)]
 pub(super) struct Match {
     pub(super) id: String,
     pub(super) fixed: Option<String>,
-    /// The distribution's word about this package.
+    /// The distribution's severity for this package.
     pub(super) severity: Option<Severity>,
     pub(super) reachable: Option<bool>,
-    /// It speaks of other machines than this one.
+    /// Whether it applies only to other platforms.
     pub(super) is_elsewhere: bool,
 }
 
-/// What is known of one vulnerability until now.
+/// The data merged so far for one vulnerability.
 #[derive(Default)]
 struct Group {
     names: BTreeSet<String>,
-    /// The notices of distributions that speak of it among others.
+    /// The distribution notices that cover it along with other vulnerabilities.
     notices: BTreeSet<String>,
     summary: String,
     fixed: Option<String>,
@@ -95,14 +95,14 @@ impl Group {
     }
 }
 
-/// One finding for each vulnerability, sorted.
+/// Returns one finding for each vulnerability, sorted.
 pub(super) fn findings(package: &Package, matches: &[(&Match, &Notice)]) -> Vec<Finding> {
     let mut groups: Vec<Option<Group>> = Vec::new();
     let mut places: HashMap<String, usize> = HashMap::new();
     for (found, notice) in matches {
         for names in &notice.vulnerabilities {
             let mut group = Group::of(names, found, notice);
-            // Names lead to others: all groups that share one with this are one.
+            // Aliases are transitive: merge all groups that share a name with this one.
             let mut known: Vec<_> =
                 group.names.iter().filter_map(|it| places.get(it)).copied().collect();
             known.sort_unstable();

@@ -1,5 +1,4 @@
-//! Advisories from a file or folder: OSV's archive of an ecosystem, JSON files, CISA's and FIRST's files, or what an export
-//! has written elsewhere.
+//! Imports advisories from a file or directory: an OSV ecosystem archive, JSON files, KEV and EPSS files, or an export.
 
 mod expansion;
 mod read;
@@ -17,60 +16,60 @@ use super::source::Source;
 use super::table::{About, Contents, Table, TableError};
 use read::{Found, read};
 
-/// What was brought into a folder of advisories.
+/// The result of an import.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Imported {
-    /// The files that are new.
+    /// The sources that were written.
     pub sources: Vec<About>,
-    /// What could not be read.
+    /// The advisories that were skipped.
     pub skipped: Skipped,
 }
 
-/// Nothing was brought in, and all is as it was.
+/// An error importing advisories. The database is unchanged.
 #[derive(Debug, thiserror::Error)]
 pub enum ImportError {
-    /// The file system refuses.
+    /// A file system operation failed.
     #[error("cannot read or write {path}")]
     Io {
-        /// What was read or written.
+        /// The file or directory.
         path: PathBuf,
-        /// Why.
+        /// The OS error.
         source: io::Error,
     },
-    /// It cannot be read to its end.
-    #[error("{path} is cut short or damaged ({why}); fetch it again")]
+    /// The file cannot be read completely.
+    #[error("{path} is truncated or damaged ({why}); download it again")]
     Damaged {
         /// The file.
         path: PathBuf,
         /// What is wrong with it.
         why: String,
     },
-    /// It would fill the memory.
+    /// The content exceeds the size limit.
     #[error(
-        "{path} is far larger when it is unpacked than advisories are; nothing was taken from it"
+        "cannot import {path}: its uncompressed size exceeds the limit for advisories"
     )]
     TooLarge {
         /// The file.
         path: PathBuf,
     },
-    /// Nothing in it is known here.
+    /// The input has no supported content.
     #[error(
-        "{path} holds no advisories that are known here; give OSV's all.zip of an ecosystem, a folder or tar archive of its JSON \
-         files, CISA's known_exploited_vulnerabilities.json, FIRST's epss_scores-….csv.gz, or an export of Vaultyard{first}"
+        "{path} contains no supported advisories; specify an OSV all.zip, a directory or tar archive of OSV JSON \
+ files, CISA's known_exploited_vulnerabilities.json, FIRST's epss_scores-….csv.gz, or a Vaultyard export{first}"
     )]
     Nothing {
         /// The file.
         path: PathBuf,
-        /// What was wrong with the first that was skipped.
+        /// The reason why the first advisory was skipped.
         first: String,
     },
-    /// Two would write the same files.
-    #[error("someone else is changing the advisories in {folder}; try again when that is done")]
+    /// Another process holds the lock.
+    #[error("another process is changing the advisories in {folder}; try again when it has finished")]
     Busy {
-        /// The folder.
+        /// The directory.
         folder: PathBuf,
     },
-    /// A file of advisories cannot be used, or not be written.
+    /// A database file cannot be read or written.
     #[error(transparent)]
     Table(#[from] TableError),
 }
@@ -81,7 +80,7 @@ impl ImportError {
     }
 }
 
-/// What becomes of the advisories of the same source that are there already.
+/// The treatment of existing advisories from the same source.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Existing {
     /// They stay, unless a new one has the same id.
@@ -108,7 +107,7 @@ pub fn replace(folder: &Path, file: &Path, now: Timestamp) -> Result<Imported, I
     take(folder, (file, Existing::Replace), None, None, now)
 }
 
-/// As long as it is open, nobody else changes the folder.
+/// Locks the directory until the returned file is closed.
 pub(super) fn lock(folder: &Path) -> Result<File, ImportError> {
     let path = folder.join("lock");
     let io = ImportError::io(&path);
@@ -121,7 +120,7 @@ pub(super) fn lock(folder: &Path) -> Result<File, ImportError> {
     }
 }
 
-/// Of a folder that is locked. `only`: the file was asked for as that, and has no other use.
+/// Imports a file into a locked directory. If `only` is set, advisories of other sources are ignored.
 pub(super) fn take(
     folder: &Path,
     (file, existing): (&Path, Existing),

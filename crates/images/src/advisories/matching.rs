@@ -1,4 +1,4 @@
-//! Which advisories speak of what an image holds.
+//! Matches an image's packages against the advisories.
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,27 +17,27 @@ use crate::finding::Finding;
 use crate::inventory::{Ecosystem, Inventory, Package};
 use crate::versions::go_release;
 
-/// Programs whose advisories name their module without the `/v2` that it has had since. What is a library has advisories for each.
+/// Applications whose advisories omit the module's later `/v2` suffix. Libraries have advisories per major version.
 const PROGRAMS: [&str; 2] = ["github.com/openbao/openbao", "github.com/hashicorp/vault"];
 
-/// What is known of an image.
+/// The result of matching an image.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct Findings {
     /// Its vulnerabilities, sorted by package and id.
     pub found: Vec<Finding>,
-    /// What could not be looked up: what it is, and why. It may be vulnerable.
+    /// The items that could not be checked, each with the reason. They may be vulnerable.
     pub unmatched: Vec<(String, String)>,
-    /// Who was asked. How old their advisories are says how much the findings are worth; where [`Source::Exploited`] is missing,
-    /// it is not known of any whether it is exploited.
+    /// The sources that were consulted, whose age limits how reliable the findings are. Without
+    /// [`Source::Exploited`], it is unknown whether any finding is exploited.
     pub asked: Vec<About>,
 }
 
 impl Database {
-    /// The known vulnerabilities of what an image holds, without those that were withdrawn by `now`. `architecture` is that of the
-    /// image, as Go names it: some vulnerabilities are of one alone. Reads files for up to a tenth of a second.
+    /// Returns an image's known vulnerabilities, except those withdrawn by `now`. `architecture` is the image's, as Go
+    /// names it, because some vulnerabilities affect only one. Blocks on file reads for up to a tenth of a second.
     ///
     /// # Errors
-    /// [`TableError`]: a file of advisories cannot be used.
+    /// Returns [`TableError`] if a database file cannot be used.
     pub fn findings(
         &self,
         inventory: &Inventory,
@@ -59,19 +59,19 @@ impl Database {
                 || "an unknown distribution".to_owned(),
                 |(name, version)| format!("{name} {version}"),
             );
-            let why = format!("no advisories are known for packages of {of}");
+            let why = format!("no advisory source supports packages of {of}");
             findings.unmatched.push((format!("{ecosystem:?}"), why));
         }
         for ((source, release), packages) in sources {
             let Some(table) = self.table(source)? else {
-                let why = format!("no advisories of {source} are here; update or import them");
+                let why = format!("the advisories for {source} are missing; update or import them");
                 findings.unmatched.push((source.to_string(), why));
                 continue;
             };
             findings.asked.push(table.about.clone());
-            // A release may be newer than the advisories, or so old that nobody writes any.
+            // The release may be newer than the advisories, or past its end of life.
             if !table.has_any(&record::name_of_package(&release, "")) {
-                let why = format!("{source} has no advisories for this release; is it supported?");
+                let why = format!("{source} has no advisories for this release; check that it is supported");
                 findings.unmatched.push((release, why));
                 continue;
             }
@@ -136,7 +136,7 @@ impl Search<'_> {
                 reachable: reachable(&here, package.functions.as_ref()),
                 is_elsewhere: here.is_empty() && !record.imports.is_empty(),
             };
-            // An advisory may speak of a package more than once. Where one part speaks of this machine, the advisory does.
+            // An advisory may list a package several times. It applies if any entry applies to this platform.
             match found.iter_mut().find(|it| it.id == new.id) {
                 None => found.push(new),
                 Some(known) if known.is_elsewhere => *known = new,
@@ -152,7 +152,7 @@ impl Search<'_> {
         Ok(())
     }
 
-    /// What these advisories say, without those that were withdrawn.
+    /// Loads the details of these advisories, omitting withdrawn ones.
     fn notices(&mut self, ids: BTreeSet<String>) -> Result<BTreeMap<String, Notice>, TableError> {
         let mut entries: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
         for id in ids {
@@ -169,8 +169,8 @@ impl Search<'_> {
     }
 }
 
-/// Headers of the kernel are all that an image has of it. They are built from the same source, but hold none of what its thousands
-/// of advisories speak of; grype passes over them too.
+/// Returns whether this is a kernel headers package. It shares the kernel's source package, but has none of the code
+/// that its thousands of advisories affect. grype skips these too.
 fn is_of_kernel(package: &Package) -> bool {
     let name = package.name.as_str();
     match package.ecosystem {
@@ -180,7 +180,7 @@ fn is_of_kernel(package: &Package) -> bool {
     }
 }
 
-/// Under which names, and with which version there, advisories speak of a package.
+/// Returns the names and versions under which advisories list a package.
 fn numbered(package: &Package) -> Vec<(&str, Cow<'_, str>)> {
     if is_of_kernel(package) {
         return Vec::new();
@@ -189,7 +189,7 @@ fn numbered(package: &Package) -> Vec<(&str, Cow<'_, str>)> {
     let source = package.source.as_ref().map(|(name, version)| (name.as_str(), version.into()));
     match package.ecosystem {
         Ecosystem::Alpine | Ecosystem::Debian => vec![source.unwrap_or(own)],
-        // Red Hat speaks of packages, Rocky Linux of their sources.
+        // Red Hat lists binary packages, and Rocky Linux lists source packages.
         Ecosystem::Rpm => {
             [own].into_iter().chain(source.filter(|it| it.0 != package.name)).collect()
         }

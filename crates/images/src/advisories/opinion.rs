@@ -1,5 +1,5 @@
-//! How bad a vulnerability is by the word of others, where its own advisory does not say. Go's advisories of its standard library
-//! never do, but the distributions that ship it pass on what NIST has found.
+//! Fills in missing severities from other sources. Go's advisories for its standard library never have one, but the
+//! distributions that ship it republish NIST's scores.
 
 use std::collections::BTreeSet;
 
@@ -11,11 +11,11 @@ use super::source::Source;
 use super::table::TableError;
 use crate::finding::Finding;
 
-/// They have an advisory for each CVE, which is named after it.
+/// The sources that have one advisory for each CVE, with their id prefixes.
 const OTHERS: [(Source, &str); 3] =
     [(Source::Debian, "DEBIAN"), (Source::Ubuntu, "UBUNTU"), (Source::Alpine, "ALPINE")];
 
-/// Adds it to the findings that lack it, if any of these advisories are here.
+/// Adds a severity to the findings that lack one, if any of these sources is available.
 pub(super) fn join(database: &Database, findings: &mut [Finding]) -> Result<(), TableError> {
     let is_open = |it: &Finding| it.severity == Severity::Unknown && it.id.starts_with("CVE-");
     for (source, name) in OTHERS {

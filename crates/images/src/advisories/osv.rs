@@ -1,5 +1,5 @@
-//! What is read of an advisory in the format of OSV, version 1 (<https://ossf.github.io/osv-schema/>). Everything else is passed
-//! over; a field that is `null` is taken as absent.
+//! The fields in use of an OSV version 1 advisory (<https://ossf.github.io/osv-schema/>). Other fields are ignored, and
+//! `null` is treated as absent.
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer};
@@ -10,10 +10,10 @@ pub(super) struct Advisory {
     pub(super) id: String,
     #[serde(default, deserialize_with = "given")]
     pub(super) aliases: Vec<String>,
-    /// What a notice of a distribution repairs.
+    /// The vulnerabilities that a distribution's notice fixes.
     #[serde(default, deserialize_with = "given")]
     pub(super) upstream: Vec<String>,
-    /// The same in older notices.
+    /// The equivalent of `upstream` in older notices.
     #[serde(default, deserialize_with = "given")]
     pub(super) related: Vec<String>,
     #[serde(default, deserialize_with = "given")]
@@ -48,7 +48,7 @@ pub(super) struct Reference {
 
 #[derive(Default, Deserialize)]
 pub(super) struct DatabaseSpecific {
-    /// GitHub's word.
+    /// GitHub's severity rating.
     pub(super) severity: Option<String>,
 }
 
@@ -89,17 +89,17 @@ pub(super) struct Event {
 
 #[derive(Default, Deserialize)]
 pub(super) struct EcosystemSpecific {
-    /// Debian's word.
+    /// Debian's severity rating.
     pub(super) urgency: Option<String>,
-    /// What of a Go module is affected (<https://go.dev/security/vuln/database>).
+    /// The affected packages of a Go module (<https://go.dev/security/vuln/database>).
     #[serde(default)]
     pub(super) imports: Vec<Import>,
-    /// Where those versions lie that are none to Go's modules.
+    /// The ranges for versions that are not valid Go module versions.
     #[serde(default)]
     pub(super) custom_ranges: Vec<Range>,
 }
 
-/// A package of Go.
+/// An affected Go package.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize, serde::Serialize)]
 pub(super) struct Import {
     pub(super) path: String,
@@ -115,7 +115,7 @@ fn given<'de, D: Deserializer<'de>, T: Default + Deserialize<'de>>(it: D) -> Res
     Ok(Option::deserialize(it)?.unwrap_or_default())
 }
 
-/// What each database writes as it likes.
+/// Deserializes a database-specific field, using the default if it has another shape.
 fn lenient<'de, D: Deserializer<'de>, T: Default + DeserializeOwned>(it: D) -> Result<T, D::Error> {
     Ok(serde_json::from_value(Value::deserialize(it)?).unwrap_or_default())
 }

@@ -1,7 +1,7 @@
-//! Which versions an advisory speaks of: OSV's "Evaluation" (<https://ossf.github.io/osv-schema/#evaluation>).
+//! Evaluates the affected version ranges of an advisory (<https://ossf.github.io/osv-schema/#evaluation>).
 //!
-//! A set of ranges is kept as a text, since nearly all are looked at once and then forgotten: ranges are separated by `;`, their
-//! events, sorted, by a space, and each begins with a letter for its kind. No version has one of these signs.
+//! Ranges are stored as text, because most are evaluated only once. `;` separates ranges, and a space separates their
+//! sorted events, each of which starts with a letter for its kind. No version contains either separator.
 
 use std::cmp::Ordering;
 
@@ -13,11 +13,11 @@ const INTRODUCED: char = 'i';
 const FIXED: char = 'f';
 const LAST: char = 'l';
 const LIMIT: char = 'x';
-/// Before all versions; behind all limits.
+/// The lowest version; `ENDLESS` is an infinite limit.
 const ZERO: &str = "0";
 const ENDLESS: &str = "*";
 
-/// As text. Ranges of commits (`GIT`) are left out.
+/// Encodes ranges as text, omitting commit ranges (`GIT`).
 ///
 /// # Errors
 /// [`NoVersion`]
@@ -40,7 +40,7 @@ pub(super) fn write(ranges: &[osv::Range], rule: Ecosystem) -> Result<String, No
                 events.push((kind, version.as_str()));
             }
         }
-        // Those of the same version stay as they were: `introduced 0, fixed 0` says that there is none.
+        // The sort must be stable: `introduced 0, fixed 0` means that no version is affected.
         events.sort_by(|left, right| order(rule, left.1, right.1));
         let events: Vec<_> = events.into_iter().map(|(kind, it)| format!("{kind}{it}")).collect();
         if !events.is_empty() {
@@ -64,7 +64,7 @@ fn events(range: &str) -> impl Iterator<Item = (char, &str)> {
     })
 }
 
-/// Whether the version lies in one of the ranges.
+/// Returns whether any of the ranges contains the version.
 pub(super) fn holds(ranges: &str, rule: Ecosystem, version: &str) -> bool {
     ranges.split(';').any(|range| {
         let mut is_affected = false;
@@ -84,7 +84,7 @@ pub(super) fn holds(ranges: &str, rule: Ecosystem, version: &str) -> bool {
     })
 }
 
-/// The lowest version above this one that repairs it.
+/// Returns the lowest fixed version above this one.
 pub(super) fn fixed<'a>(ranges: &'a str, rule: Ecosystem, version: &str) -> Option<&'a str> {
     let fixes = ranges.split(';').flat_map(events).filter(|(kind, _)| *kind == FIXED);
     fixes

@@ -1,15 +1,15 @@
-//! Whether a vulnerability of a Go module concerns a program that was built with it.
+//! Decides whether a Go module's vulnerability affects a binary that was built with it.
 
 use super::osv::Import;
 use crate::inventory::Functions;
 
-/// Images run on Linux.
+/// Returns whether the import applies to Linux on this architecture.
 pub(super) fn is_here(import: &Import, architecture: Option<&str>) -> bool {
     let is_among = |all: &[String], one: &str| all.is_empty() || all.iter().any(|it| it == one);
     is_among(&import.goos, "linux") && architecture.is_none_or(|it| is_among(&import.goarch, it))
 }
 
-/// Whether the program has a function that is named; `None` where that cannot be said, or none is named.
+/// Returns whether the binary contains a listed function, or `None` if that is unknown or none is listed.
 pub(super) fn reachable(imports: &[&Import], functions: Option<&Functions>) -> Option<bool> {
     reachable_by(imports, |import, symbol| Some(functions?.holds(import, symbol)))
 }
@@ -17,7 +17,7 @@ pub(super) fn reachable(imports: &[&Import], functions: Option<&Functions>) -> O
 fn reachable_by(imports: &[&Import], holds: impl Fn(&str, &str) -> Option<bool>) -> Option<bool> {
     let mut is_known = !imports.is_empty();
     for Import { path, symbols, .. } in imports {
-        // Some advisories name a package and nothing in it: then only its absence says something.
+        // If an advisory lists a package without symbols, only the package's absence is conclusive.
         let whole = [String::new()];
         let symbols = if symbols.is_empty() { &whole[..] } else { symbols };
         for symbol in symbols {

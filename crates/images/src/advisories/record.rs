@@ -1,5 +1,5 @@
-//! What is kept of an advisory: which versions of which packages it speaks of, which is read for every package that is looked for,
-//! and apart from that what it says, which is read for what was found.
+//! The stored form of an advisory. Its affected versions are read for every package. Its details are stored
+//! separately, and read only for matches.
 
 use serde::{Deserialize, Serialize};
 use vaultyard_model::cluster::Severity;
@@ -12,12 +12,12 @@ use crate::inventory::Ecosystem;
 use crate::versions::NoVersion;
 use vaultyard_registry::digest::Digest;
 
-/// The longest summary that is kept, in letters.
+/// The maximum length of a summary, in characters.
 const LONGEST_SUMMARY: usize = 200;
-/// Whose identifiers begin so says which versions of Go's modules are affected, and of others apart.
+/// The id prefix of Go's advisories, which list module versions and other versions separately.
 const OF_GO: &str = "GO-";
 
-/// Which versions of one package an advisory speaks of.
+/// The versions of one package that an advisory affects.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct Record {
     #[serde(rename = "i")]
@@ -25,16 +25,16 @@ pub(super) struct Record {
     /// See [`range`].
     #[serde(rename = "r")]
     ranges: String,
-    /// Single versions that lie in no range.
+    /// Individual versions outside the ranges.
     #[serde(rename = "v", default, skip_serializing_if = "Vec::is_empty")]
     versions: Vec<String>,
-    /// The ranges of versions that are none to Go's modules: OpenBao 2.5.4 is called `github.com/openbao/openbao`, which to Go
-    /// would have to end with `/v2`.
+    /// The ranges for versions that are not valid Go module versions. For example, OpenBao 2.5.4 has the path
+    /// `github.com/openbao/openbao`, although Go requires the suffix `/v2`.
     #[serde(rename = "o", default, skip_serializing_if = "String::is_empty")]
     others: String,
     #[serde(rename = "m", default, skip_serializing_if = "Vec::is_empty")]
     pub(super) imports: Vec<Import>,
-    /// The place in [`Severity::ALL`] of the distribution's word about this package.
+    /// The distribution's severity for this package, as an index into [`Severity::ALL`].
     #[serde(rename = "s", default, skip_serializing_if = "Option::is_none")]
     severity: Option<usize>,
 }
@@ -47,12 +47,12 @@ impl Record {
         rule: Ecosystem,
     ) -> Result<Self, NoVersion> {
         let ranges = range::write(&affected.ranges, rule)?;
-        // What is no version is that of no package either.
+        // An invalid version cannot match any package.
         let is_single = |it: &&String| rule.check(it).is_ok() && !range::holds(&ranges, rule, it);
         let versions = affected.versions.iter().filter(is_single).cloned().collect();
         let specific = &affected.ecosystem_specific;
         let others = match advisory.id.starts_with(OF_GO) {
-            // Some are names of builds, which no package has for a version.
+            // Some are build names, which no package uses as its version.
             true => others(advisory, specific, package, rule).unwrap_or_default(),
             false => String::new(),
         };
@@ -67,7 +67,7 @@ impl Record {
         })
     }
 
-    /// The ranges that speak of this version.
+    /// Returns the ranges that apply to this version.
     fn ranges(&self, package: &str, version: &str) -> &str {
         match self.id.starts_with(OF_GO) && !is_of_module(package, version) {
             true => &self.others,
@@ -80,7 +80,7 @@ impl Record {
             || self.versions.iter().any(|it| rule.order(it, version).is_eq())
     }
 
-    /// The lowest version above this one that repairs it.
+    /// Returns the lowest fixed version above this one.
     pub(super) fn fixed(&self, package: &str, version: &str, rule: Ecosystem) -> Option<&str> {
         range::fixed(self.ranges(package, version), rule, version)
     }
@@ -94,8 +94,8 @@ fn place(severity: Severity) -> Option<usize> {
     Severity::ALL.iter().position(|it| *it == severity)
 }
 
-/// Go's database writes them apart where it has them. Else a release that is named among the references is the one that repairs it:
-/// of such advisories it has only the commit.
+/// Returns the ranges for non-module versions. Uses Go's custom ranges if present. Otherwise the advisory has only a
+/// commit, and a release linked in its references is taken as the fix.
 fn others(
     advisory: &osv::Advisory,
     specific: &osv::EcosystemSpecific,
@@ -111,7 +111,7 @@ fn others(
     Ok(named.map_or_else(String::new, |release| format!("i0 f{release}")))
 }
 
-/// Whether Go takes this for a version of that module (<https://go.dev/ref/mod#major-version-suffixes>).
+/// Returns whether this is a valid version for the module path (<https://go.dev/ref/mod#major-version-suffixes>).
 fn is_of_module(path: &str, version: &str) -> bool {
     let major = version.trim_start_matches('v').split('.').next().unwrap_or_default();
     matches!(major, "0" | "1")
@@ -119,10 +119,10 @@ fn is_of_module(path: &str, version: &str) -> bool {
         || path.strip_suffix(major).is_some_and(|it| it.ends_with("/v") || it.ends_with(".v"))
 }
 
-/// What an advisory says.
+/// The details of an advisory.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct Notice {
-    /// The vulnerabilities, each with all its names. A notice of a distribution may speak of several.
+    /// The vulnerabilities, each with all its ids. A distribution's notice may cover several.
     #[serde(rename = "n")]
     pub(super) vulnerabilities: Vec<Vec<String>>,
     #[serde(rename = "t")]
@@ -130,7 +130,7 @@ pub(super) struct Notice {
     /// In seconds since 1970.
     #[serde(rename = "p", default, skip_serializing_if = "Option::is_none")]
     pub(super) published: Option<i64>,
-    /// The same.
+    /// In seconds since 1970.
     #[serde(rename = "w", default, skip_serializing_if = "Option::is_none")]
     pub(super) withdrawn: Option<i64>,
     /// The time of this revision, in seconds since 1970.
@@ -165,7 +165,7 @@ impl Notice {
     }
 }
 
-/// `None` for the year 1, which Go writes where it knows no date.
+/// Parses a time. Returns `None` for the year 1, which Go uses for an unknown date.
 pub(super) fn seconds(time: &str) -> Option<i64> {
     let time = time.parse::<jiff::Timestamp>().ok()?.as_second();
     (time > 0).then_some(time)
@@ -195,7 +195,7 @@ fn vulnerabilities(advisory: &osv::Advisory) -> Vec<Vec<String>> {
     }
 }
 
-/// In one line, without signs that a terminal would obey.
+/// Returns a one-line summary without control characters.
 fn summary(advisory: &osv::Advisory) -> String {
     let given = match advisory.summary.trim() {
         "" => advisory.details.trim(),
@@ -205,25 +205,25 @@ fn summary(advisory: &osv::Advisory) -> String {
     line.chars().filter(|it| !it.is_control()).take(LONGEST_SUMMARY).collect()
 }
 
-/// Where the advisories about a package stand in a file.
+/// Returns the name of the entry with a package's advisories.
 pub(super) fn name_of_package(release: &str, package: &str) -> String {
     format!("{release}/{package}")
 }
 
-/// Where what an advisory says stands in a file: with a few others, so that there are no hundred thousand entries.
+/// Returns the name of the entry with an advisory's details. Advisories share entries to limit their number.
 pub(super) fn name_of_notice(id: &str) -> String {
     let digest = Digest::of(id.as_bytes()).hex();
     format!("notices/{}", digest.chars().take(3).collect::<String>())
 }
 
-/// Whether this can be the name of a package or an advisory. They become names in an archive and parts of lines.
+/// Returns whether this is a valid package name or advisory id. These are used in entry names and within lines.
 pub(super) fn is_name(text: &str) -> bool {
     (1..=500).contains(&text.len())
         && text.bytes().all(|it| it.is_ascii_graphic())
         && !text.ends_with('/')
 }
 
-/// See [`Source::rule`]: each of the sources that have advisories has one.
+/// Returns [`Source::rule`], which exists for every source of advisories.
 pub(super) fn rule(source: Source) -> Ecosystem {
     source.rule().unwrap_or(Ecosystem::Go)
 }

@@ -1,24 +1,24 @@
-//! How bad a vulnerability is: by its CVSS vector, the newest kind first, else by a word.
+//! Derives a vulnerability's severity from its newest CVSS vector, or else from a textual rating.
 
 use cvss::Cvss;
 use vaultyard_model::cluster::Severity;
 
 use super::osv;
 
-/// The kinds of vectors, as OSV names them, the best first.
+/// The OSV names of the vector types, in order of preference.
 const KINDS: [&str; 2] = ["CVSS_V4", "CVSS_V3"];
 
-/// By vector. What is no vector says nothing.
+/// Returns the severity and score of the best valid vector.
 pub(super) fn of_vectors(given: &[osv::Severity]) -> Option<(Severity, f32)> {
     let vectors = KINDS.iter().flat_map(|kind| given.iter().filter(move |it| it.kind == *kind));
     vectors.filter_map(|it| it.score.parse::<Cvss>().ok()).next().map(|vector| {
-        // One digit behind the point, by all versions of the standard.
+        // All versions of the standard use one decimal place.
         let score = vector.score() as f32;
         (of_score(score), score)
     })
 }
 
-/// The bounds of CVSS 3.0 to 4.0 ("Qualitative Severity Rating Scale").
+/// Applies the "Qualitative Severity Rating Scale" of CVSS 3.0 to 4.0.
 fn of_score(score: f32) -> Severity {
     match score {
         score if score >= 9.0 => Severity::Critical,
@@ -29,7 +29,7 @@ fn of_score(score: f32) -> Severity {
     }
 }
 
-/// The word of a distribution or of GitHub. Debian's `not yet assigned` and `end-of-life` are none.
+/// Parses a distribution's or GitHub's rating. Debian's `not yet assigned` and `end-of-life` are not ratings.
 pub(super) fn of_word(word: &str) -> Option<Severity> {
     Some(match word.to_ascii_lowercase().as_str() {
         "critical" => Severity::Critical,
@@ -41,7 +41,8 @@ pub(super) fn of_word(word: &str) -> Option<Severity> {
     })
 }
 
-/// Ubuntu's priority stands among the vectors; Red Hat and AlmaLinux begin the summary with a word: `Important: openssl…`.
+/// Finds a textual rating. Ubuntu lists it with the vectors; Red Hat and AlmaLinux prefix the summary with it
+/// (`Important: openssl…`).
 pub(super) fn of_words(
     given: &[osv::Severity],
     word: Option<&str>,

@@ -1,4 +1,4 @@
-//! Who publishes what is kept here, and for which packages it speaks.
+//! The sources of vulnerability data, and the packages that each covers.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::inventory::{Ecosystem, Inventory};
 
-/// Somebody's advisories, or what is known of their use.
+/// A source of advisories or exploit data.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Source {
     /// Go modules, and Go itself.
@@ -20,7 +20,7 @@ pub enum Source {
     Debian,
     /// Ubuntu.
     Ubuntu,
-    /// Red Hat Enterprise Linux, and the universal base images made of it.
+    /// Red Hat Enterprise Linux and its Universal Base Images.
     RedHat,
     /// AlmaLinux.
     AlmaLinux,
@@ -28,15 +28,15 @@ pub enum Source {
     RockyLinux,
     /// Crates.
     CratesIo,
-    /// Which vulnerabilities are known to be exploited: CISA's KEV catalogue.
+    /// Known exploited vulnerabilities: CISA's KEV catalogue.
     Exploited,
-    /// How likely one is to be exploited: FIRST's EPSS.
+    /// Exploit probabilities: FIRST's EPSS.
     Likelihood,
 }
 
-/// A name of no [`Source`].
+/// An error parsing the name of a [`Source`].
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{0:?} is nobody whose advisories are known here; write one of: {names}", names = names())]
+#[error("unknown advisory source {0:?}; use one of: {names}", names = names())]
 pub struct NoSource(String);
 
 fn names() -> String {
@@ -44,7 +44,7 @@ fn names() -> String {
 }
 
 impl Source {
-    /// All of them.
+    /// All sources.
     pub const ALL: [Self; 10] = [
         Self::Go,
         Self::Alpine,
@@ -58,12 +58,12 @@ impl Source {
         Self::Likelihood,
     ];
 
-    /// Whether OSV publishes it; else it is known by another place.
+    /// Returns whether OSV publishes this source.
     pub const fn is_of_osv(self) -> bool {
         !matches!(self, Self::Exploited | Self::Likelihood)
     }
 
-    /// As OSV names its ecosystems.
+    /// Returns the source's name, which for advisories is the OSV ecosystem.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Go => "Go",
@@ -79,14 +79,14 @@ impl Source {
         }
     }
 
-    /// Those whose advisories speak of what an image holds.
+    /// Returns the sources that cover an image's packages.
     pub fn of(inventory: &Inventory) -> BTreeSet<Self> {
         let ecosystems: BTreeSet<_> = inventory.packages.iter().map(|it| it.ecosystem).collect();
         let source = |ecosystem| Self::of_packages(ecosystem, inventory.distribution.as_ref());
         ecosystems.into_iter().filter_map(source).map(|(source, _)| source).collect()
     }
 
-    /// Its file.
+    /// Returns the path of the source's file.
     pub(super) fn path(self, folder: &Path) -> PathBuf {
         folder.join(self.file())
     }
@@ -95,7 +95,7 @@ impl Source {
         format!("{}.advisories", self.as_str().replace(' ', ""))
     }
 
-    /// By whose rule its versions are ordered; `None`: it has none.
+    /// Returns the ecosystem that orders this source's versions, if any.
     pub(super) fn rule(self) -> Option<Ecosystem> {
         match self {
             Self::Go => Some(Ecosystem::Go),
@@ -107,8 +107,8 @@ impl Source {
         }
     }
 
-    /// For which packages an advisory speaks that names this ecosystem: `Debian:12`, `Red Hat:enterprise_linux:9::baseos`. `None`:
-    /// for none that are looked for here, such as those that need a contract.
+    /// Maps an OSV ecosystem, such as `Debian:12` or `Red Hat:enterprise_linux:9::baseos`, to a source and release.
+    /// Returns `None` for unsupported ones, such as those that need a subscription.
     pub(super) fn of_ecosystem(name: &str) -> Option<(Self, String)> {
         let (first, rest) = name.split_once(':').unwrap_or((name, ""));
         let source =
@@ -120,8 +120,7 @@ impl Source {
         source.release(release.split(':').next()?.trim_start_matches('v')).map(|it| (source, it))
     }
 
-    /// Whose advisories speak of packages of this ecosystem in this distribution. The names of distributions are those of
-    /// `os-release`.
+    /// Returns the source and release for this ecosystem in this distribution, which is named as in `os-release`.
     pub(super) fn of_packages(
         ecosystem: Ecosystem,
         distribution: Option<&(String, String)>,
@@ -141,7 +140,7 @@ impl Source {
         source.release(version).map(|it| (source, it))
     }
 
-    /// What advisories call a release: Alpine's and Ubuntu's by two numbers, others by one.
+    /// Returns a release's name in advisories: two version components for Alpine and Ubuntu, and one for the others.
     fn release(self, version: &str) -> Option<String> {
         let parts = match self {
             Self::Go | Self::CratesIo => return Some(self.as_str().to_owned()),

@@ -1,4 +1,4 @@
-//! One file: texts by name, and what they are.
+//! Reads and writes one database file: named entries and their metadata.
 
 use std::fs::{self, File};
 use std::io::{self, BufReader, Read, Write};
@@ -15,45 +15,45 @@ use zip::{ZipArchive, ZipWriter};
 use super::source::Source;
 use vaultyard_registry::digest::{Digest, Digesting};
 
-/// Changes with what the texts mean.
+/// The format version. Increase it when the meaning of entries changes.
 const FORMAT: u32 = 1;
-/// No other entry is named so: they all have a slash.
+/// The metadata entry. It cannot collide with the others, whose names all have a slash.
 const ABOUT: &str = "about.json";
-/// The largest text that is read, in bytes. That of the kernel of a release of Debian has 2 MB.
+/// The size limit for an entry, in bytes. The kernel entry of a Debian release has 2 MB.
 const LARGEST: u64 = 256 << 20;
 
-/// What a file of advisories holds.
+/// The metadata of a database file.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct About {
     format: u32,
-    /// Whose they are.
+    /// The source.
     pub source: Source,
-    /// How many.
+    /// The number of advisories.
     pub count: usize,
-    /// How many could not be read, and are missed.
+    /// The number of advisories that were skipped as invalid.
     pub skipped: usize,
-    /// When the newest was written, in seconds since 1970; `None` where they bear no dates.
+    /// The time of the newest advisory, in seconds since 1970, or `None` if they are undated.
     pub newest: Option<i64>,
-    /// When they were brought here, in seconds since 1970.
+    /// The time of the fetch or import, in seconds since 1970.
     pub brought: i64,
-    /// What the server calls this version of them.
+    /// The server's `ETag` or `Last-Modified` value.
     pub(super) tag: Option<String>,
-    /// Of the names of all entries: the archive has sums of the texts alone.
+    /// The digest of all entry names, because zip checksums cover only the contents.
     names: Digest,
 }
 
-/// A file of advisories that cannot be used.
+/// An error using a database file.
 #[derive(Debug, thiserror::Error)]
 pub enum TableError {
-    /// The file system refuses.
+    /// A file system operation failed.
     #[error("{path}: {source}")]
     Io {
         /// The file.
         path: PathBuf,
-        /// Why.
+        /// The OS error.
         source: io::Error,
     },
-    /// Bytes of it are lost or changed.
+    /// The file is truncated or corrupt.
     #[error("{path} is damaged ({why}); update the advisories, or import them again")]
     Damaged {
         /// The file.
@@ -61,7 +61,7 @@ pub enum TableError {
         /// What is wrong with it.
         why: String,
     },
-    /// It is of another version of this program.
+    /// The file has another format version.
     #[error(
         "{path} was written by another version of Vaultyard; update the advisories, or import them again"
     )]
@@ -77,7 +77,7 @@ impl TableError {
     }
 }
 
-/// A file that is open. Who replaces it meanwhile does not change what is read.
+/// An open database file. Replacing the file does not affect this reader.
 pub(super) struct Table {
     path: PathBuf,
     archive: Archive,
@@ -87,7 +87,7 @@ pub(super) struct Table {
 type Archive = ZipArchive<BufReader<File>>;
 
 impl Table {
-    /// `None`: there is none.
+    /// Opens a file. Returns `None` if it does not exist.
     pub(super) fn open(path: &Path) -> Result<Option<Self>, TableError> {
         let damaged = |why: String| TableError::Damaged { path: path.to_owned(), why };
         let Some(file) = durable::absent(File::open(path)).map_err(TableError::io(path))? else {
@@ -96,24 +96,24 @@ impl Table {
         let archive = ZipArchive::new(BufReader::new(file));
         let mut archive = archive.map_err(|it| damaged(it.to_string()))?;
         let about = text(&mut archive, ABOUT).map_err(|it| damaged(it.to_string()))?;
-        let about = about.ok_or_else(|| damaged("it does not say what it is".to_owned()))?;
+        let about = about.ok_or_else(|| damaged("its metadata is missing".to_owned()))?;
         let about: Value = serde_json::from_slice(&about).map_err(|it| damaged(it.to_string()))?;
         if about.get("format") != Some(&FORMAT.into()) {
             return Err(TableError::OtherFormat { path: path.to_owned() });
         }
         let about: About = serde_json::from_value(about).map_err(|it| damaged(it.to_string()))?;
         if about.names != digest_of(archive.file_names_raw()) {
-            return Err(damaged("names in it have changed".to_owned()));
+            return Err(damaged("its entry names do not match their checksum".to_owned()));
         }
         Ok(Some(Self { path: path.to_owned(), archive, about }))
     }
 
-    /// Whether there is a text whose name begins so.
+    /// Returns whether any entry's name has this prefix.
     pub(super) fn has_any(&self, beginning: &str) -> bool {
         self.archive.file_names_raw().any(|name| name.starts_with(beginning.as_bytes()))
     }
 
-    /// Notes that nothing newer was published until this moment: the file is written anew with the same texts.
+    /// Records that the advisories were still current at `brought`, by rewriting the file with the same entries.
     pub(super) fn confirm(mut self, brought: i64) -> Result<(), TableError> {
         self.about.brought = brought;
         let Self { path, mut archive, about } = self;
@@ -144,7 +144,7 @@ impl Table {
         Ok(Contents { source, count, skipped, newest, brought, tag, texts })
     }
 
-    /// The lines of JSON of this name; none where there is no such text.
+    /// Parses an entry's JSON lines. A missing entry has none.
     pub(super) fn lines<T: DeserializeOwned>(&mut self, name: &str) -> Result<Vec<T>, TableError> {
         let damaged = |why: String| TableError::Damaged { path: self.path.clone(), why };
         let text = text(&mut self.archive, name).map_err(|it| damaged(it.to_string()))?;
@@ -165,7 +165,7 @@ fn text(archive: &mut Archive, name: &str) -> Result<Option<Vec<u8>>, ZipError> 
     Ok(Some(text))
 }
 
-/// Of the names of all entries but that of what is said about them.
+/// Returns the digest of all entry names except that of the metadata.
 fn digest_of<'a>(names: impl Iterator<Item = &'a [u8]>) -> Digest {
     let mut digesting = Digesting::default();
     for name in names.filter(|name| *name != ABOUT.as_bytes()) {
@@ -175,7 +175,7 @@ fn digest_of<'a>(names: impl Iterator<Item = &'a [u8]>) -> Digest {
     digesting.finish()
 }
 
-/// What is about to become a file.
+/// The contents of a database file, in memory.
 pub(super) struct Contents {
     pub(super) source: Source,
     pub(super) count: usize,
@@ -188,7 +188,7 @@ pub(super) struct Contents {
 }
 
 impl Contents {
-    /// Writes the file, which then takes the place of the old one.
+    /// Writes the file, replacing the old one.
     pub(super) fn write(self, folder: &Path) -> Result<About, TableError> {
         let path = self.source.path(folder);
         let names = digest_of(self.texts.iter().map(|(name, _)| name.as_bytes()));
@@ -214,12 +214,12 @@ impl Contents {
     }
 }
 
-/// Has a file written beside this one, which then takes its place.
+/// Writes a temporary file and renames it to `path`.
 fn replace(path: &Path, write: impl FnOnce(&Path) -> io::Result<()>) -> Result<(), TableError> {
     let new = path.with_extension("new");
     let written = write(&new).and_then(|()| durable::rename(&new, path));
     written.map_err(|source| {
-        // What is half written is of no use; the error that is told is the first one.
+        // Remove the partial file, and report the original error.
         let _ = fs::remove_file(&new);
         TableError::Io { path: path.to_owned(), source }
     })

@@ -1,4 +1,4 @@
-//! From files of advisories to findings.
+//! Tests from advisory files to findings.
 
 mod input;
 mod server;
@@ -42,7 +42,7 @@ fn image(distribution: &str, packages: impl IntoIterator<Item = Package>) -> Inv
     }
 }
 
-/// Those that were written down for tests.
+/// Returns a database of the Go advisories in the test data.
 fn of_go() -> (TempDir, Database) {
     let folder = TempDir::new().unwrap();
     let data = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/advisories/tests/data");
@@ -88,7 +88,7 @@ fn found(database: &Database, inventory: &Inventory) -> Vec<Finding> {
     findings.found
 }
 
-/// The ids and what repairs them.
+/// Returns the ids and fixed versions.
 fn repairs(findings: &[Finding]) -> Vec<(&str, Option<&str>)> {
     findings.iter().map(|it| (it.id.as_str(), it.fixed.as_deref())).collect()
 }
@@ -131,7 +131,7 @@ fn a_server_is_matched_by_its_release_and_the_fixed_one_is_named() {
     };
     let fixed = |id: &str, by: &str| (id.to_owned(), by.to_owned());
     let (old, new) = (fixed("CVE-2025-54998", "2.3.2"), fixed("CVE-2026-55775", "2.5.5"));
-    // Go's database knows only commits of these modules, and takes all their releases for affected for ever.
+    // Go's database has only commits for these modules, and treats all their releases as affected.
     assert_eq!(server("github.com/openbao/openbao", "v2.3.1"), [old, new.clone()]);
     assert_eq!(server("github.com/openbao/openbao/v2", "v2.5.4"), [new]);
     assert_eq!(server("github.com/openbao/openbao/v2", "v2.7.2"), []);
@@ -140,7 +140,7 @@ fn a_server_is_matched_by_its_release_and_the_fixed_one_is_named() {
     assert_eq!(server("github.com/hashicorp/vault", "v1.21.1"), []);
 }
 
-/// GitHub names releases and commits apart, where Go's database has commits alone.
+/// GitHub lists releases and commits separately, whereas Go's database has only commits.
 #[test]
 fn what_github_says_of_a_server_is_joined_with_what_go_says() {
     let name = "github.com/openbao/openbao";
@@ -207,7 +207,7 @@ fn what_concerns_other_machines_alone_is_no_finding() {
     assert_eq!(found(&database, &go("1.23.5")), []);
     let findings = database.findings(&go("1.23.5"), Some("ppc64le"), now()).unwrap().found;
     assert_eq!(repairs(&findings), [("CVE-2025-22866", Some("1.23.6"))]);
-    // The other one is of Windows.
+    // The other advisory affects only Windows.
     let findings = database.findings(&go("go1.12.1"), None, now()).unwrap().found;
     assert_eq!(repairs(&findings), [("CVE-2025-22866", Some("1.22.12"))]);
 }
@@ -253,10 +253,10 @@ fn packages_of_a_distribution_are_matched_by_their_source_and_release() {
     let old = image("debian 7", [installed(Ecosystem::Debian, "libssl1.0.0", "1.0.1e-2")]);
     let findings = database.findings(&old, None, now()).unwrap();
     assert_eq!(findings.unmatched[0].0, "Debian:7");
-    // Headers of a kernel are no kernel.
+    // Kernel headers do not match the kernel's advisories.
     let headers = installed(Ecosystem::Debian, "linux-libc-dev", "1.0");
     assert_eq!(found(&database, &image("debian 12", [headers])), []);
-    // One notice that repairs two vulnerabilities.
+    // One notice that fixes two vulnerabilities.
     let image = image("rhel 9.6", [installed(Ecosystem::Rpm, "openssl-libs", "1:3.5.1-3.el9")]);
     let findings = found(&database, &image);
     let fixed = Some("1:3.5.1-4.el9");
@@ -293,7 +293,7 @@ fn advisories_with_a_common_name_are_one_finding() {
     assert_eq!(finding.aliases, ["GHSA-1", "GO-2026-1"]);
     assert_eq!((finding.severity, finding.score), (Severity::High, Some(8.7)));
     assert_eq!(finding.published, "2026-12-01T00:00:00Z".parse().ok());
-    // Before it was withdrawn it was one.
+    // The advisory matches before its withdrawal.
     let before = "2026-12-22T00:00:00Z".parse().unwrap();
     assert_eq!(database.findings(&image, None, before).unwrap().found.len(), 2);
 }
@@ -382,7 +382,7 @@ fn what_cannot_be_looked_up_is_named() {
     assert_eq!(what, ["golang.org/x/crypto", "Debian"]);
     assert_eq!(findings.asked, database.sources().unwrap());
     let findings = database.findings(&image("haiku 1", packages), None, now()).unwrap();
-    assert_eq!(findings.unmatched[0].1, "no advisories are known for packages of haiku 1");
+    assert_eq!(findings.unmatched[0].1, "no advisory source supports packages of haiku 1");
 }
 
 #[test]

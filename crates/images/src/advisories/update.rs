@@ -1,4 +1,4 @@
-//! Advisories from those who publish them.
+//! Downloads advisories from their publishers.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -17,63 +17,63 @@ use super::import::{Existing, ImportError, Imported, lock, take};
 use super::source::Source;
 use super::table::Table;
 
-/// Where OSV has its archives.
+/// The base URL of OSV's archives.
 const OSV: &str = "https://osv-vulnerabilities.storage.googleapis.com";
 const KEV: &str =
     "https://www.cisa.gov/sites/default/files/feeds/known_exploited_vulnerabilities.json";
 const EPSS: &str = "https://epss.empiricalsecurity.com/epss_scores-current.csv.gz";
 
 const CONNECTING: Duration = Duration::from_secs(10);
-/// How long a server may be silent. A whole archive may take longer.
+/// The read timeout. A whole download may take longer.
 const SILENCE: Duration = Duration::from_secs(60);
-/// The largest archive that is fetched, in bytes. Ubuntu's, the largest, has some hundred million.
+/// The download size limit, in bytes. Ubuntu's archive, the largest, has a few hundred megabytes.
 const LARGEST: u64 = 4 << 30;
 const IN_PATHS: &AsciiSet = &CONTROLS.add(b' ');
 
-/// Where the advisories of somebody are.
+/// The download location of a source.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Feed {
-    /// Whose they are.
+    /// The source.
     pub source: Source,
-    /// The address of the file.
+    /// The file's URL.
     pub address: String,
 }
 
-/// What became of one.
+/// The result of updating one source.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Updated {
-    /// There are no others than those that are here.
+    /// The local advisories are current.
     Unchanged,
-    /// These are new.
+    /// New advisories were imported.
     Changed(Imported),
 }
 
-/// Nothing new has come, and all is as it was.
+/// An error updating advisories. The database is unchanged.
 #[derive(Debug, thiserror::Error)]
 pub enum UpdateError {
-    /// The server does not answer, or breaks off.
-    #[error("{address}: {why}; the advisories are as they were")]
+    /// The server did not respond, or the download was interrupted.
+    #[error("cannot download {address}: {why}; the advisories are unchanged")]
     Lost {
-        /// What was asked for.
+        /// The URL.
         address: String,
         /// What happened.
         why: String,
     },
-    /// It does not give the file.
-    #[error("{address}: the server says {status}; the advisories are as they were")]
+    /// The server returned an error status.
+    #[error("cannot download {address}: the server returned {status}; the advisories are unchanged")]
     Refused {
-        /// What was asked for.
+        /// The URL.
         address: String,
-        /// Its answer.
+        /// The response status.
         status: StatusCode,
     },
-    /// What it gives cannot be used.
+    /// The downloaded file cannot be imported.
     #[error(transparent)]
     Import(#[from] ImportError),
 }
 
 impl Source {
-    /// Where it publishes.
+    /// Returns the source's official feed.
     pub fn feed(self) -> Feed {
         let address = match self {
             Self::Exploited => KEV.to_owned(),
@@ -83,17 +83,17 @@ impl Source {
         Feed { source: self, address }
     }
 
-    /// In a copy of OSV's storage: `BASE/Red%20Hat/all.zip`.
+    /// Returns the feed in a mirror of OSV's storage, such as `BASE/Red%20Hat/all.zip`.
     pub fn feed_below(self, base: &str) -> Feed {
         let name = utf8_percent_encode(self.as_str(), IN_PATHS);
         Feed { source: self, address: format!("{}/{name}/all.zip", base.trim_end_matches('/')) }
     }
 }
 
-/// Fetches what has changed. One that fails is in nobody's way.
+/// Downloads the feeds that have changed. A failed feed does not affect the others.
 ///
 /// # Errors
-/// [`UpdateError`]: nothing can be fetched at all.
+/// Returns [`UpdateError`] if no feed can be attempted.
 pub async fn update(
     folder: &Path,
     feeds: &[Feed],
@@ -108,8 +108,8 @@ pub async fn update(
     Ok(all)
 }
 
-/// Fetches what [`export`](super::export) has written elsewhere. `known` is what the last call has returned: by that the server
-/// says that nothing has changed.
+/// Downloads and imports a file written by [`export`](super::export). `known` is the result of the previous call, and
+/// makes the request conditional.
 ///
 /// # Errors
 /// [`UpdateError`]
@@ -129,7 +129,7 @@ pub async fn update_from_export(
         take(&folder, (&file, Existing::Replace), None, None, now)
     })
     .await;
-    // One that is left is overwritten by the next update.
+    // The next update overwrites a leftover file.
     let _ = fs::remove_file(&download).await;
     taken.map_err(|error| lost(address)(error.to_string()))??;
     Ok(tag)
@@ -141,7 +141,7 @@ fn client() -> Result<Client, UpdateError> {
         .connect_timeout(CONNECTING)
         .read_timeout(SILENCE)
         .build()
-        .map_err(|error| UpdateError::Lost { address: "HTTPS".into(), why: chain(&error) })
+        .map_err(|error| UpdateError::Lost { address: "over HTTPS".into(), why: chain(&error) })
 }
 
 async fn update_one(
@@ -151,7 +151,7 @@ async fn update_one(
     now: Timestamp,
 ) -> Result<Updated, UpdateError> {
     let path = feed.source.path(folder);
-    // One that cannot be used is fetched anew, whatever it was.
+    // If the local file is unusable, download unconditionally.
     let known = Table::open(&path).ok().flatten().and_then(|table| table.about.tag);
     let download = path.with_extension("download");
     let fetched = fetch(http, &feed.address, known, &download).await;
@@ -163,7 +163,7 @@ async fn update_one(
         }
         Ok(Some(tag)) => {
             let (folder, file, source) = (folder.to_owned(), download.clone(), feed.source);
-            // Minutes of work for the largest ones.
+            // This takes minutes for the largest archives.
             let work = move || take(&folder, (&file, Existing::Keep), Some(source), tag, now);
             match tokio::task::spawn_blocking(work).await {
                 Ok(taken) => taken.map(Updated::Changed).map_err(UpdateError::from),
@@ -172,12 +172,12 @@ async fn update_one(
         }
         Err(error) => Err(error),
     };
-    // One that is left is overwritten by the next update.
+    // The next update overwrites a leftover file.
     let _ = fs::remove_file(&download).await;
     updated
 }
 
-/// What has not changed is as good as fetched now.
+/// Marks an unchanged file as fetched at `now`.
 fn confirm(path: &Path, now: Timestamp) -> Result<(), UpdateError> {
     let table = Table::open(path).map_err(ImportError::from)?;
     table.map_or(Ok(()), |table| table.confirm(now.as_second())).map_err(ImportError::from)?;
@@ -188,7 +188,7 @@ fn lost(address: &str) -> impl Fn(String) -> UpdateError {
     |why| UpdateError::Lost { address: address.to_owned(), why }
 }
 
-/// `None`: nothing has changed. Else what the server calls this version, if it says so.
+/// Downloads a file. Returns `None` if it is unchanged, or else its `ETag` or `Last-Modified` value, if any.
 async fn fetch(
     http: &Client,
     address: &str,

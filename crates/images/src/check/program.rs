@@ -1,4 +1,4 @@
-//! A program that runs without an image, held against a policy.
+//! Checks a standalone binary against an image policy.
 
 use jiff::Timestamp;
 use vaultyard_model::cluster::ImagePolicy;
@@ -8,8 +8,8 @@ use crate::advisories::Database;
 use crate::gate::{Facts, Verdict, judge};
 use crate::inventory::Inventory;
 
-/// Judges a program that was listed by [`read_program`](crate::inventory::read_program). What a policy asks of images alone, their
-/// signatures and their age, is not asked of it. `architecture` is as Go names it.
+/// Checks a binary that was scanned by [`read_program`](crate::inventory::read_program). Skips the rules for signatures
+/// and age, which apply only to images. `architecture` is as Go names it.
 ///
 /// # Errors
 /// [`CheckError`]

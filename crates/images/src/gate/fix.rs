@@ -1,4 +1,4 @@
-//! Which release of the software in an image may be without what the image is refused for.
+//! Finds releases of an image's software that may fix the vulnerabilities for which it is refused.
 
 use std::collections::BTreeMap;
 
@@ -7,14 +7,14 @@ use vaultyard_model::Version;
 use super::{Refusal, Verdict};
 use crate::inventory::{Ecosystem, Inventory, Package};
 
-/// The modules of the servers' own software.
+/// The Go modules of OpenBao and Vault.
 const SERVERS: [&str; 2] = ["github.com/openbao/openbao", "github.com/hashicorp/vault"];
-/// The crate of our own program.
+/// The crate of the Vaultyard binary.
 const VAULTYARD: &str = "vaultyard-cli";
-/// Each must be read as a whole to be judged.
+/// The number of candidates is limited, because each must be scanned in full.
 const MOST_CANDIDATES: usize = 3;
 
-/// The first release of the server's software that has none of its own vulnerabilities, and the last one that it fixes.
+/// Returns the first release that fixes all of the server's own fixable refusals, with the refusal that requires it.
 pub fn of_server(verdict: &Verdict) -> Option<(&Refusal, &str)> {
     let fixes = verdict.refusals.iter().filter_map(|refusal| {
         let Refusal::Vulnerable { finding, .. } = refusal else { return None };
@@ -23,8 +23,8 @@ pub fn of_server(verdict: &Verdict) -> Option<(&Refusal, &str)> {
     fixes.max_by(|(_, one), (_, other)| Ecosystem::Go.order(one, other))
 }
 
-/// The least version that may pass: images are also built anew under the same one. `None` where no other image would help, and for
-/// software of whose tags nothing is known here.
+/// Returns the lowest version that may pass, which can be the current one, because images get rebuilt. Returns `None`
+/// if no other image would help, or if the software's tag scheme is unknown.
 pub fn least(inventory: &Inventory, verdict: &Verdict) -> Option<Version> {
     verdict.refusals.iter().find(|it| it.is_vulnerability())?;
     let own = inventory.packages.iter().find(|it| is_server(it) || it.name == VAULTYARD)?;
@@ -32,7 +32,7 @@ pub fn least(inventory: &Inventory, verdict: &Verdict) -> Option<Version> {
     Version::new(least.split('+').next()?).ok()
 }
 
-/// The tags that are worth a look, the smallest step first: the last patch level of each minor version.
+/// Returns the tags to try, smallest upgrade first: the latest patch release of each minor version.
 pub fn candidates(tags: Vec<String>, least: &Version) -> Vec<(Version, String)> {
     // Neither betas nor variants such as `2.7.2-arm64`.
     let releases = tags.into_iter().filter(|tag| !tag.contains('-'));

@@ -1,4 +1,4 @@
-//! What a policy asks of an image beside its vulnerabilities: who signed it, its age, and that all of it was looked at.
+//! Evaluates the policy rules other than vulnerabilities: signatures, age, and completeness of the scan.
 
 use std::collections::BTreeSet;
 
@@ -7,14 +7,14 @@ use vaultyard_model::cluster::ImagePolicy;
 
 use super::{Facts, Note, Refusal, Verdict};
 
-/// Where distributions keep the lists of their packages.
+/// The directories of package databases.
 const PACKAGE_LISTS: [&str; 5] =
     ["lib/apk/", "usr/lib/apk/", "var/lib/dpkg/", "var/lib/rpm/", "usr/lib/sysimage/rpm/"];
 
-/// The first release of Docker. Images that can be built again to the same bytes say that they are of 1970 or 1980.
+/// The date of Docker's first release. Reproducible builds report a creation time in 1970 or 1980.
 const FIRST_IMAGES: Timestamp = Timestamp::constant(1_363_737_600, 0);
 
-/// Adds what is wrong to the verdict, and the moments at which that changes.
+/// Adds the violations to the verdict, and their deadlines to `moments`.
 pub(super) fn judge(
     policy: &ImagePolicy,
     facts: &Facts<'_>,

@@ -1,4 +1,4 @@
-//! A verdict for programs, as JSON. Names and values stay as they are once released; new ones may come.
+//! The JSON form of a verdict. Released names and values are stable; new ones may be added.
 
 use std::time::Duration;
 
@@ -10,7 +10,7 @@ use super::{Excess, Excuse, Note, Refusal, Verdict};
 use crate::finding::Finding;
 use vaultyard_registry::digest::Digest;
 
-/// What a policy says of an image.
+/// The policy verdict for an image.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Report {
@@ -18,17 +18,17 @@ pub struct Report {
     pub image: Option<Digest>,
     /// Whether it may run.
     pub allowed: bool,
-    /// Why not, the worst first.
+    /// The reasons for refusal, worst first.
     pub refusals: Vec<Reason>,
-    /// Vulnerabilities that refuse nothing, the worst first.
+    /// The non-blocking vulnerabilities, worst first.
     pub passed: Vec<Reason>,
-    /// What somebody should know.
+    /// Non-blocking warnings.
     pub notes: Vec<Reason>,
-    /// When the verdict can next change by itself.
+    /// The next time at which a deadline may change the verdict.
     pub again: Option<Timestamp>,
 }
 
-/// One reason: its kind, a sentence for people, and whatever of the rest belongs to it.
+/// One reason: its kind, a message, and the fields that apply to that kind.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Reason {
@@ -36,30 +36,30 @@ pub struct Reason {
     /// `ageUnknown`; `notInProgram`, `stated`, `withinLimit`, `allowed`, `grace`; `allowanceEnds`, `unread`,
     /// `notLookedUp`.
     pub kind: String,
-    /// The same in words.
+    /// A human-readable description.
     pub message: String,
-    /// Of which vulnerability it speaks.
+    /// The vulnerability.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub vulnerability: Option<Vulnerability>,
-    /// The worst severity that is allowed.
+    /// The highest allowed severity.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub limit: Option<String>,
-    /// How old something may be.
+    /// The maximum age.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub limit_seconds: Option<u64>,
-    /// Of when something is.
+    /// The date of the image or the advisories.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub since: Option<Timestamp>,
-    /// When something ends.
+    /// The end of the exception or grace period.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub until: Option<Timestamp>,
-    /// Who answers for it.
+    /// The owner of the exception.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub owner: Option<String>,
-    /// The document that says so.
+    /// The id of the VEX document.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub statement: Option<String>,
-    /// Whose packages they are.
+    /// The ecosystem of the affected packages.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ecosystem: Option<String>,
     /// The file in the image.
@@ -71,11 +71,11 @@ pub struct Reason {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Vulnerability {
-    /// Its name.
+    /// Its id.
     pub id: String,
-    /// Its other names.
+    /// Its other ids.
     pub aliases: Vec<String>,
-    /// What it is.
+    /// A one-line summary.
     pub summary: String,
     /// `critical`, `high`, `medium`, `low`, `negligible`, `unknown`.
     pub severity: String,
@@ -83,21 +83,21 @@ pub struct Vulnerability {
     pub score: Option<f32>,
     /// Whether it is known to be exploited.
     pub exploited: bool,
-    /// How likely it is to be exploited within 30 days.
+    /// The probability of exploitation within 30 days.
     pub likelihood: Option<f32>,
-    /// Since when it is known.
+    /// The publication time.
     pub published: Option<Timestamp>,
-    /// Who numbers the versions of the package.
+    /// The package's ecosystem.
     pub ecosystem: String,
     /// The package.
     pub package: String,
     /// Its version in the image.
     pub installed: String,
-    /// The first version without it.
+    /// The first fixed version.
     pub fixed: Option<String>,
-    /// The file that says that the package is there.
+    /// The file that lists or contains the package.
     pub path: String,
-    /// Who says that it is vulnerable.
+    /// The sources that report the vulnerability.
     pub sources: Vec<String>,
 }
 

@@ -1,4 +1,4 @@
-//! An image to judge in tests, and files to compare with.
+//! Sample images, policies and golden file support for tests.
 
 use std::path::Path;
 
@@ -7,7 +7,7 @@ use crate::inventory::Package;
 
 pub(crate) const DAY: u64 = 24 * 60 * 60;
 
-/// The moment at which tests judge.
+/// Returns the fixed current time of the tests.
 pub(crate) fn now() -> Timestamp {
     at("2026-12-24T12:00:00Z")
 }
@@ -20,7 +20,7 @@ pub(crate) fn days(count: u64) -> Duration {
     Duration::from_secs(count * DAY)
 }
 
-/// Nothing above medium where it can be fixed, nothing critical at all, two weeks of grace.
+/// Returns a policy that allows up to medium if fixable and up to high otherwise, with two weeks of grace.
 pub(crate) fn policy() -> ImagePolicy {
     ImagePolicy {
         fixable: Severity::Medium,
@@ -49,7 +49,7 @@ pub(crate) fn package(ecosystem: Ecosystem, name: &str, version: &str) -> Packag
     }
 }
 
-/// Known since summer, in a program, and fixed in a later version.
+/// Returns a fixable finding in a Go binary, published in July.
 pub(crate) fn finding(id: &str, severity: Severity) -> Finding {
     Finding {
         id: id.to_owned(),
@@ -80,7 +80,7 @@ pub(crate) fn image() -> Digest {
     Digest::of(b"image")
 }
 
-/// Judges an image with these findings about which everything else is in order.
+/// Evaluates an image whose only problems are these findings.
 pub(crate) fn judged(policy: &ImagePolicy, findings: &[Finding]) -> Verdict {
     let packages = findings.iter().map(|it| it.package.clone()).collect();
     let inventory = Inventory { image: Some(image()), packages, ..Inventory::default() };
@@ -96,13 +96,13 @@ pub(crate) fn judged(policy: &ImagePolicy, findings: &[Finding]) -> Verdict {
     judge(policy, &facts, now())
 }
 
-/// An error with all that it comes from, as people see it.
+/// Formats an error with its chain of sources.
 pub(crate) fn whole(error: &dyn std::error::Error) -> String {
     let causes = std::iter::successors(error.source(), |it| it.source());
     causes.fold(error.to_string(), |text, cause| format!("{text}: {cause}"))
 }
 
-/// Compares with the file under `golden/`; writes it anew when `UPDATE_GOLDEN` is set.
+/// Compares `text` with a file under `golden/`, which is rewritten if `UPDATE_GOLDEN` is set.
 pub(crate) fn golden(name: &str, text: &str) {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("golden").join(name);
     if std::env::var_os("UPDATE_GOLDEN").is_some() {

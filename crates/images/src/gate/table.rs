@@ -1,4 +1,4 @@
-//! A verdict's vulnerabilities as rows for people.
+//! A verdict's vulnerabilities as table rows.
 
 use vaultyard_model::cluster::Severity;
 
@@ -10,28 +10,28 @@ use crate::finding::Finding;
 pub struct Row {
     /// Whether the image is refused for it.
     pub refused: bool,
-    /// How bad it is.
+    /// Its severity.
     pub severity: Severity,
-    /// Its name.
+    /// Its id.
     pub id: String,
-    /// Where it is.
+    /// The affected package.
     pub package: String,
     /// The version that the image has.
     pub installed: String,
-    /// The first version without it, where there is one.
+    /// The first fixed version, if any.
     pub fixed: Option<String>,
-    /// Why it refuses the image, or why it does not.
+    /// Why it does or does not block the image.
     pub why: String,
 }
 
 impl Verdict {
-    /// Those that refuse the image, then the others, the worst first.
+    /// Returns the blocking vulnerabilities and then the others, each worst first.
     pub fn rows(&self) -> Vec<Row> {
         let refused = self.refusals.iter().filter_map(|it| match it {
             Refusal::Vulnerable { finding, why, expired } => {
                 let why = match expired {
                     None => why.to_string(),
-                    Some(expired) => format!("{why}, no longer allowed by {}", expired.owner),
+                    Some(expired) => format!("{why}, the exception by {} has expired", expired.owner),
                 };
                 Some(row(true, finding, why))
             }
@@ -39,7 +39,7 @@ impl Verdict {
         });
         let passed = self.passed.iter().map(|it| row(false, &it.finding, it.why.to_string()));
         let mut rows: Vec<_> = refused.chain(passed).collect();
-        // The same module in several programs of the image.
+        // The same module may be in several binaries of the image.
         rows.dedup();
         rows
     }

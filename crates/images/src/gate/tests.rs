@@ -39,7 +39,7 @@ fn a_new_vulnerability_refuses_nothing_until_its_grace_period_ends() {
     assert_eq!(verdict.passed[0].why, Excuse::Grace { until });
     assert_eq!(verdict.again, Some(until));
     assert!(!judged(&policy(), &[new("2026-12-10T12:00:00Z")]).is_allowed());
-    // Nobody knows when it was published, or it says a time to come: then nothing is put off.
+    // An unknown or future publication time gets no grace period.
     let unknown = Finding { published: None, ..finding("CVE-2026-1", Severity::Critical) };
     assert!(!judged(&policy(), &[unknown]).is_allowed());
     assert!(!judged(&policy(), &[new("2036-12-10T12:00:00Z")]).is_allowed());
@@ -69,7 +69,7 @@ fn an_allowance_ends_and_somebody_is_told_before() {
     let soon = with("2027-01-01T00:00:00Z");
     assert!(soon.is_allowed());
     assert_eq!(soon.notes, [Note::AllowanceEnds(allowed("CVE-2026-1", "2027-01-01T00:00:00Z"))]);
-    // The advisories will be too old before.
+    // The advisories become outdated first.
     assert_eq!(soon.again, Some(at("2026-12-27T12:00:00Z")));
     let over = with("2026-12-24T12:00:00Z");
     assert!(
@@ -89,7 +89,7 @@ fn a_function_that_is_not_in_the_program_harms_nobody() {
     assert!(!judged(&policy(), &[present]).is_allowed());
 }
 
-/// What is wrong with an image that has no vulnerabilities.
+/// Returns the refusals for an image without vulnerabilities.
 fn refusals(
     policy: &ImagePolicy,
     change: impl Fn(&mut Inventory),
@@ -135,7 +135,7 @@ fn an_image_may_have_a_greatest_age() {
         found(Some("2026-01-01T00:00:00Z")),
         [Refusal::OldImage { created, limit: days(90) }]
     );
-    // As images say that are built to the same bytes each time.
+    // Reproducible builds report these times.
     for unknown in [None, Some("1970-01-01T00:00:00Z"), Some("1980-01-01T00:00:00Z")] {
         assert_eq!(found(unknown), [Refusal::AgeUnknown { limit: days(90) }]);
     }
@@ -169,7 +169,7 @@ fn an_image_whose_packages_cannot_be_listed_is_refused() {
     assert_eq!(unread("usr/bin/odd"), []);
 }
 
-/// One of each kind: what is shown of it stands in files.
+/// Returns a verdict with every kind of reason, for the golden files.
 fn everything() -> Verdict {
     let policy = ImagePolicy {
         allowed: vec![
@@ -272,7 +272,7 @@ fn one_sentence_says_why_an_image_is_refused_and_what_to_do() {
         ..finding("CVE-2026-1", Severity::High)
     };
     let sentence = judged(&policy(), &[library]).sentence("openbao:2.7.2").unwrap();
-    assert!(sentence.ends_with("; take an image that was built with Go 1.26.5 or later"));
+    assert!(sentence.ends_with("; use an image built with Go 1.26.5 or later"));
 }
 
 #[test]
@@ -288,7 +288,7 @@ fn a_module_in_several_programs_has_one_row() {
 proptest! {
     #![proptest_config(ProptestConfig { cases: 300, ..ProptestConfig::default() })]
 
-    /// Otherwise images that run would be judged again too late.
+    /// Otherwise running images would be re-evaluated too late.
     #[test]
     fn nothing_changes_before_the_moment_that_the_verdict_names(
         given in prop::collection::vec((0_usize..6, 0_u64..40, any::<bool>(), any::<bool>()), 0..6),

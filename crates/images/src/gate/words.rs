@@ -1,4 +1,4 @@
-//! The reasons of a verdict in plain words.
+//! Human-readable messages for a verdict.
 
 use std::fmt;
 use std::time::Duration;
@@ -11,7 +11,7 @@ use super::{Excess, Excuse, Note, Refusal, Verdict};
 
 const DAY: u64 = 24 * 60 * 60;
 
-/// A period as people say it.
+/// A duration, displayed in days where possible.
 struct Period(Duration);
 
 impl fmt::Display for Period {
@@ -24,7 +24,7 @@ impl fmt::Display for Period {
     }
 }
 
-/// The day alone: nobody plans such things by the minute.
+/// A time, displayed as a date only.
 struct Day(Timestamp);
 
 impl fmt::Display for Day {
@@ -34,7 +34,7 @@ impl fmt::Display for Day {
 }
 
 impl Verdict {
-    /// Why the image is refused and what to do about it, in one sentence; `None` where it is allowed.
+    /// Returns one sentence with the reason for refusal and the remedy, or `None` if the image is allowed.
     pub fn sentence(&self, image: &str) -> Option<String> {
         let first = self.refusals.first()?;
         let others = match self.refusals.len() - 1 {
@@ -60,7 +60,7 @@ impl fmt::Display for Refusal {
                 match expired {
                     None => Ok(()),
                     Some(it) => {
-                        write!(f, ", and {} allowed it until {} only", it.owner, Day(it.expires))
+                        write!(f, ", and the exception by {} expired on {}", it.owner, Day(it.expires))
                     }
                 }
             }
@@ -76,14 +76,14 @@ impl fmt::Display for Refusal {
                 write!(f, "one of its layers cannot be read ({why})")
             }
             Self::PackagesUnread { path, why } => {
-                write!(f, "the list of its packages, {path}, cannot be read ({why})")
+                write!(f, "its package database {path} cannot be read ({why})")
             }
             Self::NoAdvisories { ecosystem } => {
                 write!(f, "there are no advisories for its {} packages", ecosystem.as_str())
             }
             Self::OldAdvisories { ecosystem, updated, limit } => write!(
                 f,
-                "the advisories for its {} packages are of {}, and may be at most {} old",
+                "the advisories for its {} packages date from {}, and the maximum age is {}",
                 ecosystem.as_str(),
                 Day(*updated),
                 Period(*limit)
@@ -91,7 +91,7 @@ impl fmt::Display for Refusal {
             Self::OldImage { created, limit } => {
                 write!(
                     f,
-                    "it was made on {}, and may be at most {} old",
+                    "it was built on {}, and the maximum age is {}",
                     Day(*created),
                     Period(*limit)
                 )
@@ -99,7 +99,7 @@ impl fmt::Display for Refusal {
             Self::AgeUnknown { limit } => {
                 write!(
                     f,
-                    "it does not say when it was made, and may be at most {} old",
+                    "it has no build date, and the maximum age is {}",
                     Period(*limit)
                 )
             }
@@ -108,28 +108,28 @@ impl fmt::Display for Refusal {
 }
 
 impl Refusal {
-    /// What a person can do.
+    /// Returns the remedy for this refusal.
     fn remedy(&self) -> String {
         match self {
             Self::Vulnerable { finding, .. } => match &finding.fixed {
                 Some(fixed) if finding.package.name == "stdlib" => {
-                    format!("take an image that was built with Go {fixed} or later")
+                    format!("use an image built with Go {fixed} or later")
                 }
                 Some(fixed) => {
-                    format!("take an image with {} {fixed} or later", finding.package.name)
+                    format!("use an image with {} {fixed} or later", finding.package.name)
                 }
                 None => {
-                    "no version without it is known: take an image without the package, or let \
-                         somebody answer for it in the policy's `allowed`"
+                    "no fix is available: use an image without the package, or add an exception to \
+ the policy's `allowed`"
                         .to_owned()
                 }
             },
-            Self::NotSigned { .. } => "sign it, or take one that is signed".to_owned(),
-            Self::PackagesUnread { .. } => "take an image of which all can be read".to_owned(),
-            Self::NoAdvisories { .. } | Self::OldAdvisories { .. } => "fetch them anew".to_owned(),
-            Self::OldImage { .. } => "take a newer one".to_owned(),
+            Self::NotSigned { .. } => "sign it, or use a signed image".to_owned(),
+            Self::PackagesUnread { .. } => "use an image that can be scanned completely".to_owned(),
+            Self::NoAdvisories { .. } | Self::OldAdvisories { .. } => "update the advisories".to_owned(),
+            Self::OldImage { .. } => "use a newer image".to_owned(),
             Self::AgeUnknown { .. } => {
-                "take one that does, or leave the limit out of the policy".to_owned()
+                "use an image with a build date, or remove the limit from the policy".to_owned()
             }
         }
     }
@@ -148,9 +148,9 @@ impl fmt::Display for Excess {
 impl fmt::Display for Excuse {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::NotInProgram => f.write_str("the program does not contain the function"),
+            Self::NotInProgram => f.write_str("the binary does not contain the function"),
             Self::Stated { author, status, why, .. } => {
-                write!(f, "{status}, says {author}")?;
+                write!(f, "{status} according to {author}")?;
                 why.iter().try_for_each(|why| write!(f, ": {why}"))
             }
             Self::WithinLimit { limit } => write!(f, "not worse than {limit}"),
@@ -168,7 +168,7 @@ impl fmt::Display for Note {
             }
             Self::Unread { path, why } => write!(f, "{path} could not be read ({why})"),
             Self::NotLookedUp { what, why } => {
-                write!(f, "whether {what} is vulnerable was not looked up: {why}")
+                write!(f, "{what} was not checked for vulnerabilities: {why}")
             }
         }
     }

@@ -1,16 +1,16 @@
-//! A program that lies on a machine, without an image around it.
+//! Scans a standalone binary, outside any image.
 
 use std::io::{self, Read};
 
 use super::found::Found;
 use super::{Inventory, file};
 
-/// Lists what a program of `size` bytes was built of, as if it were the only file of an image. `path` names it in what is found.
+/// Lists the dependencies of a binary of `size` bytes, as if it were the only file in an image, at `path`.
 ///
 /// # Errors
-/// It cannot be read to its end.
+/// Fails if the input cannot be read completely.
 pub fn read_program(path: &str, size: u64, input: impl Read) -> io::Result<Inventory> {
-    // No path without folders is that of a list of packages.
+    // An empty path never matches a package database.
     let Found { mut packages, unread, .. } = file::read("", size, false, input)?;
     for package in &mut packages {
         path.clone_into(&mut package.path);

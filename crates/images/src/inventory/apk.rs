@@ -1,4 +1,4 @@
-//! The database of apk, of Alpine, Wolfi and Chainguard: lines with a letter, a colon and a value, an empty line behind each package
+//! Parses the apk database of Alpine, Wolfi and Chainguard: `LETTER:value` lines, with an empty line after each package
 //! (apk-tools, `doc/apk-installed.5`).
 
 use std::io::{self, BufRead};
@@ -6,7 +6,7 @@ use std::io::{self, BufRead};
 use super::lines::{MOST_PACKAGES, each_line};
 use super::{Ecosystem, Package};
 
-/// The packages that are installed.
+/// Returns the installed packages.
 pub(super) fn read(input: &mut impl BufRead) -> io::Result<Vec<Package>> {
     let mut found = Vec::new();
     let (mut name, mut version, mut origin) = (String::new(), String::new(), String::new());
@@ -16,7 +16,7 @@ pub(super) fn read(input: &mut impl BufRead) -> io::Result<Vec<Package>> {
         if name.is_empty() || version.is_empty() || found.len() >= MOST_PACKAGES {
             return;
         }
-        // Advisories speak of what it was built from, which has the same version.
+        // Advisories refer to the origin package, which has the same version.
         let origin = if origin.is_empty() { name.clone() } else { origin };
         found.push(Package {
             ecosystem: Ecosystem::Alpine,

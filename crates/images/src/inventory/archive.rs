@@ -1,5 +1,5 @@
-//! The files of a layer, one after the other, as its tar archive has them. The crate `tar` reads the headers; the walk is ours, since
-//! its own holds names and extensions of any length in memory.
+//! Iterates over the files in a layer's tar archive. The `tar` crate parses the headers, but its iterator is not used,
+//! because it buffers names and extensions of unlimited length.
 
 use std::io::{self, Read};
 
@@ -8,14 +8,14 @@ use tar::{EntryType, Header, PaxExtensions};
 use super::refused::{LayerError, Limits};
 
 const BLOCK: usize = 512;
-/// Where a header has its checksum, which counts as spaces in it.
+/// The position of a header's checksum, whose bytes count as spaces in the sum.
 const CHECKSUM: std::ops::Range<usize> = 148..156;
-/// The longest name, or set of extensions, of a file.
+/// The size limit for a file's name or extended headers.
 const LONGEST_EXTENSION: u64 = 1 << 20;
 
-/// A file, or what else has a name.
+/// An archive entry.
 pub(super) struct Entry {
-    /// As it stands there.
+    /// The raw name.
     pub(super) name: Vec<u8>,
     pub(super) kind: Kind,
 }
@@ -23,29 +23,29 @@ pub(super) struct Entry {
 pub(super) enum Kind {
     File {
         size: u64,
-        /// Only the parts that are no zeros are there.
+        /// Whether only the non-zero parts are stored.
         sparse: bool,
     },
     Folder,
-    /// Another name for a file that came before.
+    /// A hard link to an earlier file.
     Link(Vec<u8>),
-    /// Links by name, devices, pipes.
+    /// Symbolic links, devices and pipes.
     Other,
 }
 
-/// An archive; reading gives the contents of the file that came last.
+/// A tar archive. Reading it yields the content of the current entry.
 pub(super) struct Archive<R> {
     input: R,
     limits: Limits,
-    /// How far it is read.
+    /// The number of bytes read.
     at: u64,
     entries: u64,
-    /// What is left of the file, and behind it up to the next block.
+    /// The remaining bytes of the current file; `padding` follows, up to the next block.
     left: u64,
     padding: u64,
 }
 
-/// What extensions say of the next file.
+/// The extended headers for the next file.
 #[derive(Default)]
 struct Extensions {
     name: Option<Vec<u8>>,
@@ -59,7 +59,7 @@ impl<R: Read> Archive<R> {
         Self { input, limits, at: 0, entries: 0, left: 0, padding: 0 }
     }
 
-    /// The next one, or `None` behind the last.
+    /// Returns the next entry, or `None` at the end.
     pub(super) fn next(&mut self) -> Result<Option<Entry>, LayerError> {
         let mut extensions = Extensions::default();
         loop {
@@ -70,7 +70,7 @@ impl<R: Read> Archive<R> {
             if self.entries > self.limits.entries {
                 return Err(LayerError::TooManyFiles(self.limits.entries));
             }
-            let size = header.entry_size().map_err(|_| self.damaged("a size is no number"))?;
+            let size = header.entry_size().map_err(|_| self.damaged("invalid file size"))?;
             match header.entry_type() {
                 EntryType::GNULongName => extensions.name = Some(self.text(size)?),
                 EntryType::GNULongLink => extensions.link = Some(self.text(size)?),
@@ -95,7 +95,7 @@ impl<R: Read> Archive<R> {
         let name = name.unwrap_or_else(|| header.path_bytes().into_owned());
         let size = larger.unwrap_or(size);
         let kind = match kind {
-            // What has no contents may state a size nevertheless (Go's archive/tar, `isHeaderOnly`).
+            // An entry without content may still declare a size (Go's archive/tar, `isHeaderOnly`).
             EntryType::Directory => Kind::Folder,
             EntryType::Link => Kind::Link(link.unwrap_or_else(|| {
                 header.link_name_bytes().map(|it| it.into_owned()).unwrap_or_default()
@@ -107,12 +107,12 @@ impl<R: Read> Archive<R> {
                 let old_sparse = kind == EntryType::GNUSparse;
                 let mut more = old_sparse && header.as_gnu().is_some_and(|it| it.is_extended());
                 while more {
-                    // More places of its parts: 21 in a block, then whether there is another one.
-                    let block = self.block()?.ok_or_else(|| self.damaged("it ends in a file"))?;
+                    // Skip the extended sparse map: 21 entries in a block, then a continuation flag.
+                    let block = self.block()?.ok_or_else(|| self.damaged("truncated file"))?;
                     more = block.get(504).is_some_and(|it| *it != 0);
                 }
                 self.begin(size);
-                // The oldest archives have folders as files whose names end so.
+                // The oldest archives store directories as files with a trailing slash.
                 match name.ends_with(b"/") {
                     true => Kind::Folder,
                     false => Kind::File { size, sparse: sparse || old_sparse },
@@ -140,18 +140,18 @@ impl<R: Read> Archive<R> {
         });
         match header.cksum() {
             Ok(stated) if stated == sum.sum::<u32>() => Ok(Some(header)),
-            _ => Err(self.damaged("there is no header of a file")),
+            _ => Err(self.damaged("invalid file header")),
         }
     }
 
-    /// The next 512 bytes, or nothing at the end.
+    /// Reads the next 512 bytes, or returns `None` at the end.
     fn block(&mut self) -> Result<Option<[u8; BLOCK]>, LayerError> {
         let mut block = [0; BLOCK];
         let mut filled = 0;
         while let Some(rest) = block.get_mut(filled..).filter(|it| !it.is_empty()) {
             match self.pull(rest)? {
                 0 if filled == 0 => return Ok(None),
-                0 => return Err(self.damaged("it ends within a header")),
+                0 => return Err(self.damaged("truncated header")),
                 more => filled += more,
             }
         }
@@ -160,7 +160,7 @@ impl<R: Read> Archive<R> {
 
     fn extension(&mut self, size: u64) -> Result<Vec<u8>, LayerError> {
         if size > LONGEST_EXTENSION {
-            return Err(self.damaged("a file has a name or attributes of more than a megabyte"));
+            return Err(self.damaged("a file's name or attributes exceed 1 MiB"));
         }
         self.begin(size);
         let mut text = Vec::new();
@@ -168,7 +168,7 @@ impl<R: Read> Archive<R> {
         Ok(text)
     }
 
-    /// A name of GNU tar, which ends with a zero.
+    /// Reads a NUL-terminated GNU long name.
     fn text(&mut self, size: u64) -> Result<Vec<u8>, LayerError> {
         let mut text = self.extension(size)?;
         text.truncate(text.iter().position(|it| *it == 0).unwrap_or(text.len()));
@@ -181,7 +181,7 @@ impl<R: Read> Archive<R> {
         Ok(())
     }
 
-    /// Reads what is behind the archive: the sender of a layer sends it whole, and its last bytes say whether it is.
+    /// Drains the input after the archive, because only the last bytes show whether the layer is intact.
     pub(super) fn finish(mut self) -> Result<(), LayerError> {
         let mut buffer = vec![0; 1 << 16];
         while self.pull(&mut buffer)? > 0 {}
@@ -210,7 +210,7 @@ impl<R: Read> Read for Archive<R> {
         };
         let got = self.pull(buffer)?;
         if got == 0 {
-            return Err(io::Error::other(self.damaged("it ends within a file")));
+            return Err(io::Error::other(self.damaged("truncated file")));
         }
         self.left -= got as u64;
         Ok(got)
@@ -218,7 +218,7 @@ impl<R: Read> Read for Archive<R> {
 }
 
 impl Extensions {
-    /// Of POSIX (pax), and what GNU tar adds for files with holes.
+    /// Parses POSIX pax headers, including GNU tar's additions for sparse files.
     fn read(&mut self, text: &[u8]) {
         for extension in PaxExtensions::new(text).flatten() {
             let value = extension.value_bytes();

@@ -1,51 +1,51 @@
-//! What Go records in a program of how it was built (`.go.buildinfo`, in Go's source `debug/buildinfo`).
+//! Parses the build information in a Go binary (`.go.buildinfo`; see `debug/buildinfo` in Go's source).
 
 use std::io::{self, BufRead, Read};
 
 use super::window::Window;
 use super::{Ecosystem, Package};
 
-/// What it begins with, at an address that 16 divides.
+/// The magic bytes, at a 16-byte aligned address.
 pub(super) const MAGIC: &[u8] = b"\xff Go buildinf:";
 const HEADER: usize = 32;
-/// The longest that is taken. That of a program of 300 modules has 28 kB.
+/// The size limit. A binary with 300 modules has 28 kB.
 const LONGEST: u64 = 1 << 20;
-/// The lines of modules stand between two marks of so many bytes.
+/// The length of the sentinels around the module lines.
 const MARK: usize = 16;
 
-/// What was recorded.
+/// Parsed build information.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct BuildInfo {
-    /// The path of its own package.
+    /// The path of the main package.
     pub(super) path: String,
     pub(super) packages: Vec<Package>,
-    /// What it does not say.
+    /// Descriptions of missing information.
     pub(super) unread: Vec<String>,
 }
 
-/// A line of a module: its path and version, and those of what was taken in its place.
+/// A module line: its path and version, and those of its replacement.
 struct Module<'a> {
     path: &'a str,
     version: &'a str,
     replaced: Option<(&'a str, &'a str)>,
 }
 
-/// Reads what begins here.
+/// Reads the build information at the current position.
 pub(super) fn read<R: Read>(window: &mut Window<R>) -> io::Result<BuildInfo> {
     let unread = |why: &str| BuildInfo { unread: vec![why.to_owned()], ..BuildInfo::default() };
     let inline = window.look(HEADER)?.get(15).is_some_and(|flags| flags & 2 != 0);
     window.consume(HEADER);
     if !inline {
-        return Ok(unread("it was built by Go before 1.18, whose records are not read"));
+        return Ok(unread("binaries built by Go before 1.18 are not supported"));
     }
     let (Some(go), Some(modules)) = (text(window)?, text(window)?) else {
-        return Ok(unread("the record of how Go built it is damaged"));
+        return Ok(unread("its Go build information is damaged"));
     };
     let modules = modules.get(MARK..modules.len().saturating_sub(MARK)).unwrap_or_default();
     Ok(parse(&String::from_utf8_lossy(&go), &String::from_utf8_lossy(modules)))
 }
 
-/// A text with its length before it, seven bits in a byte.
+/// Reads a string with a varint length prefix.
 fn text<R: Read>(window: &mut Window<R>) -> io::Result<Option<Vec<u8>>> {
     let mut length = 0;
     for (index, byte) in window.look(10)?.iter().take(10).enumerate() {
@@ -91,11 +91,11 @@ fn parse(go: &str, lines: &str) -> BuildInfo {
             _ => {}
         }
     }
-    // `go1.26.4 X:experiment`; advisories say 1.26.4.
+    // For `go1.26.4 X:experiment`, advisories use 1.26.4.
     let go = go.split(' ').next().unwrap_or_default();
     found.packages.push(package("stdlib", go.strip_prefix("go").unwrap_or(go)));
     if modules.is_empty() && !found.path.starts_with("cmd/") {
-        found.unread.push("it does not say of which modules it was built".to_owned());
+        found.unread.push("its Go build information lists no modules".to_owned());
     }
     for (index, module) in modules.iter().enumerate() {
         let Module { path, mut version, replaced } = *module;
@@ -109,10 +109,10 @@ fn parse(go: &str, lines: &str) -> BuildInfo {
         match replaced {
             Some((other, theirs)) if is_known(theirs) => match other == path {
                 true => version = theirs,
-                // A copy that somebody else keeps. Advisories speak of the original, seldom of the copy: it stands there as both.
+                // A fork. Advisories usually cover only the original, so list both.
                 false => found.packages.push(package(other, theirs)),
             },
-            // A folder has no version; that of the module it stands for is the best that is known.
+            // A directory has no version, so the replaced module's is the best available.
             _ => {}
         }
         found.packages.push(package(path, linked.as_deref().unwrap_or(version)));
@@ -131,21 +131,21 @@ fn package(name: &str, version: &str) -> Package {
     }
 }
 
-/// Whether a version is none: or that of a commit without a tag, which is before all that advisories name.
+/// Returns whether a version is unknown, or is that of an untagged commit, which sorts before all advisory versions.
 pub(super) fn says_nothing(version: &str) -> bool {
     !is_known(version) || version.starts_with("v0.0.0-")
 }
 
-/// What is said of a program of which only its makers know which version it is.
+/// Returns the message for a binary that does not record its own version.
 pub(super) fn no_version(module: &str) -> String {
-    format!("it does not say which version of {module} it is")
+    format!("it does not record its version of {module}")
 }
 
 fn is_known(version: &str) -> bool {
     !version.is_empty() && version != "(devel)"
 }
 
-/// Whether a version was made up from a commit, or says nothing at all. Such ones end in `-20261026193227-9e0a0d3c3504`.
+/// Returns whether a version is unknown, dirty, or a pseudo-version, which ends like `-20261026193227-9e0a0d3c3504`.
 fn is_vague(version: &str) -> bool {
     let plain = version.split('+').next().unwrap_or_default();
     let mut words = plain.rsplit('-');
@@ -158,14 +158,14 @@ fn is_vague(version: &str) -> bool {
             && all(words.next(), 14, u8::is_ascii_digit))
 }
 
-/// The version that whoever built it gave to the linker: `-X example.com/tool/version.Version=1.2.3`.
+/// Returns the version set through linker flags, such as `-X example.com/tool/version.Version=1.2.3`.
 fn linked_version(flags: &str, module: &str) -> Option<String> {
     let best = words(flags).into_iter().filter_map(|word| {
         let (variable, value) = word.strip_prefix("-X=").unwrap_or(&word).split_once('=')?;
         let (package, name) = variable.rsplit_once('.')?;
         let number = value.strip_prefix('v').unwrap_or(value);
         let is_number = number.starts_with(|it: char| it.is_ascii_digit()) && number.contains('.');
-        // Not that of Go, an API, or another program that it brings.
+        // Exclude the versions of Go, of APIs and of bundled tools.
         let rank = match name.to_lowercase().as_str() {
             "version" | "fullversion" => 0,
             "appversion" | "buildversion" | "gitversion" | "releaseversion" | "programversion" => 1,
@@ -177,12 +177,12 @@ fn linked_version(flags: &str, module: &str) -> Option<String> {
     best.min_by_key(|(order, _)| *order).map(|(_, version)| version)
 }
 
-/// Go writes settings with spaces in quotes.
+/// Unquotes a build setting. Go quotes those that contain spaces.
 fn unquoted(value: &str) -> String {
     serde_json::from_str(value).unwrap_or_else(|_| value.trim_matches(['"', '`']).to_owned())
 }
 
-/// The words of a line of flags, in which both quotes hold words together (Go's `cmd/internal/quoted`).
+/// Splits flags into words, honoring single and double quotes (Go's `cmd/internal/quoted`).
 fn words(flags: &str) -> Vec<String> {
     let mut words = vec![String::new()];
     let mut quote = None;

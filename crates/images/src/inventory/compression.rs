@@ -1,4 +1,4 @@
-//! How a layer is compressed: its first bytes say so, as for containerd, since media types are sometimes wrong.
+//! Decompresses a layer. Like containerd, detects the format from magic bytes, because media types can be wrong.
 
 use std::io::{self, BufRead, BufReader, Chain, Cursor, Read};
 
@@ -6,17 +6,17 @@ use flate2::read::MultiGzDecoder;
 use ruzstd::decoding::FrameDecoder;
 use ruzstd::decoding::errors::{FrameDecoderError, ReadFrameHeaderError};
 
-/// The largest part of a zstd stream that must be held at once. The encoders that images are made with ask for 32 MiB at most.
+/// The largest supported zstd window. The encoders used for images need at most 32 MiB.
 const LARGEST_WINDOW: u64 = 32 << 20;
 
 type Input<R> = Chain<Cursor<Vec<u8>>, R>;
 
-/// The unpacked bytes of a layer.
+/// The decompressed bytes of a layer.
 pub(super) enum Unpacked<R: Read> {
     Plain(Input<R>),
     Gzip(Box<MultiGzDecoder<Input<R>>>),
     Zstd(Box<Frames<Input<R>>>),
-    /// With what it is compressed, and what is left to read.
+    /// The name of an unsupported format, and the remaining input.
     Unknown(&'static str, Input<R>),
 }
 
@@ -27,7 +27,7 @@ impl<R: Read> Unpacked<R> {
         let starts = |magic: &[u8]| first.starts_with(magic);
         let (gzip, bzip2) = (starts(&[0x1f, 0x8b]), starts(b"BZh"));
         let (xz, lz4) = (starts(b"\xfd7zXZ\0"), starts(&[4, 0x22, 0x4d, 0x18]));
-        // RFC 8878, 3.1: a frame, or one that holds something else.
+        // RFC 8878, 3.1: a regular or a skippable frame.
         let zstd = starts(&[0x28, 0xb5, 0x2f, 0xfd])
             || (first.first().is_some_and(|it| it & 0xf0 == 0x50)
                 && first.get(1..4) == Some(&[0x2a, 0x4d, 0x18]));
@@ -53,7 +53,7 @@ impl<R: Read> Read for Unpacked<R> {
     }
 }
 
-/// All frames of a zstd stream: the decoder knows one at a time, and layers that can be read in parts (zstd:chunked) have many.
+/// A reader for all frames of a zstd stream. The decoder handles one at a time, and zstd:chunked layers have many.
 pub(super) struct Frames<R> {
     input: BufReader<R>,
     decoder: FrameDecoder,
@@ -66,7 +66,7 @@ impl<R: Read> Frames<R> {
         Self { input: BufReader::new(input), decoder }
     }
 
-    /// Whether there is another one.
+    /// Starts the next frame, and returns whether there is one.
     fn next(&mut self) -> io::Result<bool> {
         loop {
             if self.input.fill_buf()?.is_empty() {
@@ -98,7 +98,7 @@ impl<R: Read> Read for Frames<R> {
             }
             let stated = self.decoder.get_checksum_from_data();
             if stated.is_some() && stated != self.decoder.get_calculated_checksum() {
-                return Err(io::Error::new(io::ErrorKind::InvalidData, "a checksum is wrong"));
+                return Err(io::Error::new(io::ErrorKind::InvalidData, "zstd checksum mismatch"));
             }
             if !self.next()? {
                 return Ok(0);

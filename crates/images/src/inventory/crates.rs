@@ -1,5 +1,5 @@
-//! The crates of a program in Rust, where it was built by `cargo auditable`: JSON under zlib in the section `.dep-v0`
-//! (its description: rust-secure-code/cargo-auditable, PARSING.md).
+//! Lists the crates in a Rust binary built by `cargo auditable`: zlib-compressed JSON in the `.dep-v0` section
+//! (rust-secure-code/cargo-auditable, PARSING.md).
 
 use std::io::{self, BufRead, Read};
 
@@ -9,9 +9,9 @@ use serde::Deserialize;
 
 use super::{Ecosystem, Package};
 
-/// How each list begins when unpacked.
+/// The prefix of every decompressed list.
 const START: &[u8] = b"{\"packages\":[";
-/// The longest list that is taken; there it is 8 MiB too.
+/// The size limit, which is the same as cargo-auditable's.
 const LONGEST: usize = 8 << 20;
 
 #[derive(Deserialize)]
@@ -23,20 +23,20 @@ struct List {
 struct Crate {
     name: String,
     version: String,
-    /// `build` for what helped to build the program and is no part of it.
+    /// `build` for a build dependency, which is not part of the binary.
     #[serde(default)]
     kind: String,
 }
 
-/// Whether a list begins here.
+/// Returns whether a list starts at these bytes.
 pub(super) fn begin_here(bytes: &[u8]) -> bool {
     let mut start = [0; START.len()];
     ZlibDecoder::new(bytes).read_exact(&mut start).is_ok() && start == START
 }
 
-/// Reads the list that begins here; `None` if it is damaged.
+/// Reads the list at the current position. Returns `None` if it is damaged.
 pub(super) fn read(input: &mut impl BufRead) -> io::Result<Option<Vec<Package>>> {
-    // Not by `ZlibDecoder`: its errors could not be told from those of the layer around it.
+    // Avoid `ZlibDecoder`, whose errors are indistinguishable from those of the enclosing layer.
     let mut decoder = Decompress::new(true);
     let mut text = Vec::new();
     loop {

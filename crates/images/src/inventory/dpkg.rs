@@ -1,4 +1,4 @@
-//! The database of dpkg: paragraphs of fields (`deb-control(5)`), an empty line behind each package.
+//! Parses the dpkg database: one paragraph of fields (`deb-control(5)`) for each package, separated by empty lines.
 
 use std::io::{self, BufRead};
 
@@ -13,7 +13,7 @@ struct Paragraph {
     status: String,
 }
 
-/// The packages whose files are there.
+/// Returns the packages whose files are installed.
 pub(super) fn read(input: &mut impl BufRead) -> io::Result<Vec<Package>> {
     let mut found = Vec::new();
     let mut paragraph = Paragraph::default();
@@ -27,7 +27,7 @@ pub(super) fn read(input: &mut impl BufRead) -> io::Result<Vec<Package>> {
             end(std::mem::take(&mut paragraph));
             return;
         }
-        // Further lines of a field begin with a space, so that none of them looks like one of these.
+        // Continuation lines start with a space, so they never match these fields.
         let Some((field, value)) = line.split_once(':') else { return };
         let place = match field {
             "Package" => &mut paragraph.name,
@@ -45,12 +45,12 @@ pub(super) fn read(input: &mut impl BufRead) -> io::Result<Vec<Package>> {
 impl Paragraph {
     fn package(self) -> Option<Package> {
         let Self { name, version, source, status } = self;
-        // The third word is the state (`dpkg(1)`). In all others the files, or some of them, are there; distroless images have none.
+        // The third word is the state (`dpkg(1)`). Other states have at least some files; distroless images omit it.
         let gone = matches!(status.split(' ').nth(2), Some("not-installed" | "config-files"));
         if gone || name.is_empty() || version.is_empty() {
             return None;
         }
-        // `openssl (3.0.17-1)`, where the version is another one; nothing, where both are the same.
+        // `openssl (3.0.17-1)` if the source version differs; empty if name and version are the same.
         let (source, source_version) = source.split_once(' ').unwrap_or((&source, ""));
         let or = |text: &str, other: &str| if text.is_empty() { other } else { text }.to_owned();
         let source_version = or(source_version.trim_matches(['(', ')', ' ']), &version);

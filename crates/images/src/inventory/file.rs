@@ -1,4 +1,4 @@
-//! Which files say what an image holds.
+//! Recognizes and parses the files that describe an image's packages.
 
 use std::io::{self, Read};
 
@@ -7,12 +7,12 @@ use super::lines::MOST_PACKAGES;
 use super::window::Window;
 use super::{apk, dpkg, os_release, program, rpm};
 
-/// The largest database that is read: some five times what the largest images have.
+/// The size limit for a database, about five times that of the largest images.
 const LARGEST_DATABASE: u64 = 128 << 20;
-/// The largest one of rpm: it is in memory while it is read.
+/// The size limit for an rpm database, which is read into memory.
 const LARGEST_RPM: u64 = 64 << 20;
 
-/// The databases of packages, by their place.
+/// The kinds of package database, recognized by path.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Database {
     OsRelease,
@@ -21,27 +21,27 @@ enum Database {
     /// One file for each package, as distroless images have them.
     DpkgPart,
     Rpm,
-    /// What SQLite has not written to the database yet; empty in nearly all images.
+    /// SQLite's write-ahead log, which is empty in nearly all images.
     RpmChanges,
 }
 
-/// What one file says.
+/// Scans one file.
 pub(super) fn read(path: &str, size: u64, sparse: bool, mut input: impl Read) -> io::Result<Found> {
     let database = database(path);
-    // Of a file with holes, a list of them may come before the contents.
+    // In a sparse file, the sparse map may precede the content.
     let mut first = Vec::new();
     input.by_ref().take(if sparse { 64 << 10 } else { 4 }).read_to_end(&mut first)?;
     if database.is_none() && !first.chunks(512).any(|it| it.starts_with(program::MAGIC)) {
         return Ok(Found::default());
     }
     if sparse {
-        return Ok(Found::unread("it is stored with holes (sparse), and not read"));
+        return Ok(Found::unread("sparse files are not supported"));
     }
     let mut window = Window::new(first.chain(input));
     let Some(database) = database else { return program::read(&mut window, size) };
     let largest = if database == Database::Rpm { LARGEST_RPM } else { LARGEST_DATABASE };
     if size > largest {
-        return Ok(Found::unread("a database so large is not read"));
+        return Ok(Found::unread("the package database is too large"));
     }
     let mut found = Found::default();
     let packages = match database {
@@ -51,21 +51,21 @@ pub(super) fn read(path: &str, size: u64, sparse: bool, mut input: impl Read) ->
         }
         Database::Rpm => match rpm::read(&mut window)? {
             Some(packages) => packages,
-            None => return Ok(Found::unread("a damaged database of rpm")),
+            None => return Ok(Found::unread("damaged rpm database")),
         },
         Database::RpmChanges if size == 0 => return Ok(found),
         Database::RpmChanges => {
-            return Ok(Found::unread("the last changes of the database of rpm are not read"));
+            return Ok(Found::unread("the rpm database's write-ahead log is not supported"));
         }
         Database::Apk => apk::read(&mut window)?,
         Database::Dpkg | Database::DpkgPart => dpkg::read(&mut window)?,
     };
-    // A new image of Debian has an empty one.
+    // A fresh Debian image has an empty database file.
     if packages.is_empty() && size > 0 {
-        return Ok(Found::unread("a damaged database: it names no package"));
+        return Ok(Found::unread("damaged database: it lists no packages"));
     }
     if packages.len() >= MOST_PACKAGES {
-        found.unread.push("a database with too many packages; the first 20000 are read".to_owned());
+        found.unread.push("too many packages; only the first 20000 were read".to_owned());
     }
     found.packages = packages;
     Ok(found)

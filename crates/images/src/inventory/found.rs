@@ -1,16 +1,16 @@
-//! What one file says of an image.
+//! The scan result for one file.
 
 use super::Package;
 
-/// What a package takes in memory beside its texts, about.
+/// The approximate memory use of a package, excluding its strings.
 const PACKAGE: usize = 200;
 
-/// What one file says of the image.
+/// The distribution and packages found in one file.
 #[derive(Debug, Default)]
 pub(super) struct Found {
     pub(super) distribution: Option<(String, String)>,
     pub(super) packages: Vec<Package>,
-    /// What was not understood.
+    /// Descriptions of what could not be parsed.
     pub(super) unread: Vec<String>,
 }
 

@@ -1,11 +1,11 @@
-//! The functions of all programs of an image, in one file beside the list of its packages.
+//! Stores the functions of all binaries in an image, in one file that accompanies its SBOM.
 
 use std::collections::BTreeMap;
 
 use super::{Ecosystem, Functions, Inventory, NoFunctions};
 
 impl Inventory {
-    /// Path and functions of each program, each with its length before it.
+    /// Serializes the path and functions of each binary, each with a length prefix.
     pub fn functions_to_bytes(&self) -> Vec<u8> {
         let sets: BTreeMap<_, _> = self
             .packages
@@ -20,10 +20,10 @@ impl Inventory {
         })
     }
 
-    /// Gives the packages of each program its functions back.
+    /// Restores the functions to the packages of each binary.
     ///
     /// # Errors
-    /// The bytes are damaged.
+    /// Fails if the bytes are damaged.
     pub fn functions_from_bytes(&mut self, mut bytes: &[u8]) -> Result<(), NoFunctions> {
         let mut next = || {
             let (length, rest) = bytes.split_first_chunk()?;

@@ -1,6 +1,5 @@
-//! The names of the functions of a program in Go, from its table of functions (`.gopclntab`, in Go's source
-//! `cmd/link/internal/ld/pcln.go` and `debug/gosym`). It has all functions that are in the program, also those that were made a part
-//! of others.
+//! Reads function names from a Go binary's function table (`.gopclntab`; see `cmd/link/internal/ld/pcln.go` and
+//! `debug/gosym` in Go's source). The table lists all functions, including inlined ones.
 
 use std::io::{self, BufRead, Read};
 
@@ -9,11 +8,11 @@ use super::functions::hash;
 use super::numbers::Numbers;
 use super::window::Window;
 
-/// The most functions of a program: some five times what the largest ones in use have.
+/// The function limit, about five times that of the largest binaries in use.
 const MOST_FUNCTIONS: usize = 2_000_000;
-/// The most functions of a program's own package that are known by its path too.
+/// The limit for functions of the main package that are also recorded under its import path.
 const MOST_OWN: usize = 10_000;
-/// Most words in the header of a table are places in it; these two are where the names begin and end.
+/// The number of words in the table's header. `NAMES` and `NAMES_END` index the offsets that delimit the names.
 const WORDS: usize = 8;
 const NAMES: usize = 3;
 const NAMES_END: usize = 4;
@@ -22,21 +21,21 @@ const NAMES_END: usize = 4;
 #[derive(Default)]
 pub(super) struct Names {
     hashes: Vec<u64>,
-    /// Those of the program's own package, which is `main` there and has its path in advisories.
+    /// The symbols of the main package, which the table calls `main` and advisories call by its path.
     own: Vec<String>,
-    /// The package that came last: the functions of one stand together.
+    /// The previous package. A package's functions are contiguous.
     last: String,
     /// Whether there were too many to keep them.
     pub(super) too_many: bool,
 }
 
 impl Names {
-    /// Whether a table of functions begins here.
+    /// Returns whether a function table starts at these bytes.
     pub(super) fn begin_here(bytes: &[u8], numbers: Numbers) -> bool {
         places(bytes, numbers).is_some()
     }
 
-    /// Reads the names of the table that begins here.
+    /// Reads the names from the table at the current position.
     pub(super) fn read<R: Read>(
         &mut self,
         window: &mut Window<R>,
@@ -54,7 +53,7 @@ impl Names {
             if bytes.is_empty() {
                 break;
             }
-            // A name longer than what can be seen is one of generated code with types in it; its start says enough.
+            // A name longer than the window is generated code with type arguments, and its prefix is enough.
             let whole = memchr::memrchr(0, bytes).map_or(bytes.len(), |last| last + 1);
             for name in bytes.get(..whole).unwrap_or_default().split(|it| *it == 0) {
                 self.add(&String::from_utf8_lossy(name));
@@ -81,36 +80,36 @@ impl Names {
         self.last = package;
     }
 
-    /// The set, where there was a table, for the program whose own package has this path.
+    /// Returns the set, if a table was found. `path` is the import path of the main package.
     pub(super) fn finish(mut self, path: &str) -> Option<Functions> {
         self.hashes.extend(self.own.iter().map(|symbol| hash(path, symbol)));
         (!self.hashes.is_empty() && !self.too_many).then(|| Functions::of(self.hashes))
     }
 }
 
-/// Where in a table the names begin and end. Tables of Go 1.18 and 1.19 begin with 0xfffffff0, those since with 0xfffffff1.
+/// Returns the start and end of a table's names. The magic is 0xfffffff0 in Go 1.18 and 1.19, and 0xfffffff1 later.
 fn places(bytes: &[u8], numbers: Numbers) -> Option<(u64, u64)> {
     let magic = numbers.read(bytes, 0, 4)?;
     let [_, _, _, _, 0, 0, 1 | 2 | 4, size @ (4 | 8), ..] = *bytes else { return None };
     let size = usize::from(size);
     let word = |index: usize| numbers.read(bytes, 8 + index * size, size);
     let (start, end) = (word(NAMES)?, word(NAMES_END)?);
-    // The names are the first part of the table, where 32 divides its place in old ones. That tells it from the same number in code.
+    // The names follow the header, 32-byte aligned in old tables. This distinguishes a table from the magic in code.
     let header = (8 + WORDS * size) as u64;
     let begins = (header..header + 32).contains(&start) && start < end && word(0)? > 0;
     ((0xffff_fff0..=0xffff_fff1).contains(&magic) && begins).then_some((start, end))
 }
 
-/// The package of a function as the linker names it, and what advisories may call it: `Parse`, `Decoder.Decode`.
+/// Splits a linker symbol into its package and the names that advisories may use, such as `Parse` or `Decoder.Decode`.
 ///
-/// `a/b.(*T).M.func1` is a closure in the method `M`. For `a/b.F.G` nothing says whether `F` is a function and `G` a closure, or
-/// `F` a type and `G` its method: both are taken, for no package has a type and a function of the same name.
+/// `a/b.(*T).M.func1` is a closure in the method `M`. `a/b.F.G` could be a closure in the function `F` or a method of
+/// the type `F`. Both are recorded, which is safe because a type and a function in one package cannot share a name.
 fn parts(name: &str) -> Option<(String, Option<String>, Option<String>)> {
     let plain = name.find('[').map_or(name, |it| name.split_at(it).0);
     let folder = plain.rfind('/').map_or(0, |it| it + 1);
     let dot = folder + plain.get(folder..)?.find('.')?;
     let (package, rest) = (name.get(..dot)?, name.get(dot + 1..)?);
-    // `type:.eq.T` and the like are made by the compiler.
+    // Skip compiler-generated symbols such as `type:.eq.T`.
     if package.contains(':') {
         return None;
     }
@@ -120,13 +119,13 @@ fn parts(name: &str) -> Option<(String, Option<String>, Option<String>)> {
     let second = words.next().filter(|it| !it.is_empty());
     let pointer = first.strip_prefix("(*").and_then(|it| it.strip_suffix(')'));
     let kind = pointer.unwrap_or(first);
-    // Dots and other signs in the last part of a path are escaped (`objabi.PathToPrefix`).
+    // Dots and other special characters in the last path element are escaped (`objabi.PathToPrefix`).
     let package = percent_encoding::percent_decode_str(package).decode_utf8_lossy().into_owned();
     let function = pointer.is_none().then(|| first.to_owned());
     Some((package, function, second.map(|it| format!("{kind}.{it}"))))
 }
 
-/// Without the types of generics: `Map[go.shape.int].Get` is `Map.Get`.
+/// Strips type arguments: `Map[go.shape.int].Get` becomes `Map.Get`.
 fn without_types(name: &str) -> String {
     let mut depth = 0_usize;
     let mut keep = |sign: &char| {

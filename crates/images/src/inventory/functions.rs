@@ -1,4 +1,4 @@
-//! The set in which the functions of a program are kept.
+//! The compact set that stores a binary's functions.
 
 use std::sync::Arc;
 
@@ -6,22 +6,22 @@ use aws_lc_rs::digest::{SHA256, digest};
 
 use super::Functions;
 
-/// What the bytes of a set begin with.
+/// The magic bytes of a serialized set.
 const FORMAT: &[u8; 4] = b"VYF1";
 
-/// Bytes that are no set of functions.
+/// An error parsing a stored set of functions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("a stored set of functions is damaged; list the image again")]
+#[error("a stored set of functions is damaged; scan the image again")]
 pub struct NoFunctions;
 
-/// What stands for a function in the set.
+/// Returns the hash that represents a function in the set.
 pub(super) fn hash(package: &str, symbol: &str) -> u64 {
     let hash = digest(&SHA256, format!("{package}.{symbol}").as_bytes());
     hash.as_ref().iter().take(8).fold(0, |sum, byte| sum << 8 | u64::from(*byte))
 }
 
-/// The set as Elias and Fano had it: a list of `n` sorted hashes is divided into `n` shelves by their upper bits. First come
-/// the shelves, a one for each hash and a zero at the end of each shelf, then the lower 16 bits of each hash.
+/// Elias-Fano encoding: `n` sorted hashes are divided into `n` buckets by their upper bits. The buckets come first,
+/// with a one for each hash and a zero after each bucket, followed by the lower 16 bits of each hash.
 impl Functions {
     pub(super) fn of(mut hashes: Vec<u64>) -> Self {
         hashes.sort_unstable();
@@ -37,28 +37,29 @@ impl Functions {
         }
         let mut bytes = Vec::with_capacity(8 + 8 * shelves + 2 * count);
         bytes.extend(FORMAT);
-        // Never more than `MOST_FUNCTIONS` and a few.
+        // The count is at most slightly above `MOST_FUNCTIONS`.
         bytes.extend(u32::try_from(count).unwrap_or_default().to_le_bytes());
         bytes.extend(bits.iter().flat_map(|it| it.to_le_bytes()));
         bytes.extend(hashes.iter().flat_map(|it| it.to_le_bytes().into_iter().take(2)));
         Self(bytes.into())
     }
 
-    /// Whether the program has this function. `package` is its path, `symbol` as in advisories: `Parse`, `Decoder.Decode`.
+    /// Returns whether the binary has this function. `package` is the import path, and `symbol` is as in advisories:
+    /// `Parse`, `Decoder.Decode`.
     pub fn holds(&self, package: &str, symbol: &str) -> bool {
         self.find(hash(package, symbol)).unwrap_or(false)
     }
 
-    /// Whether the program has any function of this package: some advisories name no more than that.
+    /// Returns whether the binary has any function of this package, for advisories that list no symbols.
     pub fn holds_any(&self, package: &str) -> bool {
         self.holds(package, "")
     }
 
-    /// `None` if the bytes are no set.
+    /// Looks up a hash. Returns `None` if the bytes are not a valid set.
     fn find(&self, hash: u64) -> Option<bool> {
         let (count, bits, ends) = self.split()?;
         let mut zeros = shelf(hash, count);
-        // Where the shelf begins: behind as many zeros as there are shelves before it.
+        // The bucket starts after one zero for each preceding bucket.
         let mut place = 0_usize;
         for word in bits.chunks_exact(8) {
             let word = u64::from_le_bytes(word.try_into().ok()?);
@@ -94,15 +95,15 @@ impl Functions {
         (ends.len() == 2 * count).then_some((count, bits, ends))
     }
 
-    /// As it is stored.
+    /// Returns the serialized set.
     pub fn to_bytes(&self) -> &[u8] {
         &self.0
     }
 
-    /// From what was stored.
+    /// Parses a serialized set.
     ///
     /// # Errors
-    /// The bytes are no set, or not all of one.
+    /// Fails if the bytes are invalid or truncated.
     pub fn from_bytes(bytes: &[u8]) -> Result<Self, NoFunctions> {
         let found = Self(Arc::from(bytes));
         let whole = found.split().is_some_and(|(count, bits, _)| {
@@ -112,7 +113,7 @@ impl Functions {
     }
 }
 
-/// On which of `count` shelves a hash stands. They are in the order of the hashes.
+/// Returns a hash's bucket among `count`, preserving the order of hashes.
 fn shelf(hash: u64, count: usize) -> usize {
     ((u128::from(hash) * count as u128) >> 64) as usize
 }
@@ -138,7 +139,7 @@ mod tests {
         assert_eq!(Functions::from_bytes(bytes), Ok(set.clone()));
         for end in 0..bytes.len() {
             assert_eq!(Functions::from_bytes(&bytes[..end]), Err(NoFunctions));
-            // Whoever makes such a value must not bring the program down with it.
+            // A malformed value must not cause a panic.
             assert!(!Functions(bytes[..end].into()).holds("a", "F"));
         }
     }

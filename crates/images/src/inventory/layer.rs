@@ -1,4 +1,4 @@
-//! One layer of an image, read once and in passing.
+//! Scans one image layer in a single streaming pass.
 
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -12,26 +12,26 @@ use super::refused::{LayerError, Limits};
 
 const LIMITS: Limits = Limits { unpacked: 8 << 30, entries: 2_000_000, kept: 64 << 20 };
 
-/// What a file in a layer begins with that takes away the one below it, and what takes away a whole folder's (OCI image
-/// specification, layer.md, "Whiteouts").
+/// The whiteout prefix, which deletes a file of a lower layer, and the opaque whiteout, which hides a directory's
+/// content (OCI image specification, layer.md, "Whiteouts").
 const DELETED: &str = ".wh.";
 const HIDDEN: &str = ".wh..wh..opq";
 
-/// What was found in one layer.
+/// The scan result for one layer.
 #[derive(Debug, Default)]
 pub struct Layer {
     pub(super) files: Vec<Found>,
-    /// Which of these a name stands for. A file may have several.
+    /// The index into `files` for each path. A file may have several paths.
     pub(super) names: BTreeMap<String, usize>,
-    /// What it takes away from the layers below it, as hashes, sorted.
+    /// The sorted hashes of the paths that this layer replaces or deletes in lower layers.
     covers: Vec<u64>,
 }
 
-/// Reads a layer as it lies in a registry: one pass, nothing is written, a few MiB of memory. It is read to its end, so that
-/// a reader that counts or hashes what passes sees all of it.
+/// Scans a layer as stored in a registry, in one pass, with no writes and a few MiB of memory. Consumes the whole
+/// input, so that a reader that counts or hashes it sees every byte.
 ///
 /// # Errors
-/// It does not arrive whole, is no archive, or larger than any honest one.
+/// Fails if the layer is incomplete, is not an archive, or exceeds the limits.
 pub fn read_layer(media_type: &str, input: impl Read) -> Result<Layer, LayerError> {
     read_limited(media_type, input, LIMITS)
 }
@@ -45,12 +45,12 @@ pub(super) fn read_limited(
     let kind = media_type.split(';').next().unwrap_or_default();
     if !kind.contains(".tar") || kind.ends_with("+encrypted") {
         io::copy(&mut input, &mut io::sink())?;
-        return Ok(Layer::unread(&format!("a layer of the kind {media_type:?} is not read")));
+        return Ok(Layer::unread(&format!("layers of type {media_type:?} are not supported")));
     }
     let mut input = Unpacked::new(input)?;
     if let Unpacked::Unknown(compression, _) = input {
         io::copy(&mut input, &mut io::sink())?;
-        return Ok(Layer::unread(&format!("a layer compressed by {compression} is not read")));
+        return Ok(Layer::unread(&format!("layers compressed by {compression} are not supported")));
     }
     let mut layer = Layer::default();
     let mut archive = Archive::new(input, limits);
@@ -62,7 +62,7 @@ pub(super) fn read_limited(
     while let Some(entry) = archive.next()? {
         let name = String::from_utf8_lossy(&entry.name);
         let Some(path) = inside(&name) else {
-            let found = Found::unread("its name leads out of the image; it is left out");
+            let found = Found::unread("its path is outside the image, so it was skipped");
             keep(layer.add(name.into_owned(), found))?;
             continue;
         };
@@ -104,18 +104,18 @@ pub(super) fn read_limited(
     Ok(layer)
 }
 
-/// What a name takes in memory beside its text, about.
+/// The approximate memory use of a path, excluding its string.
 const NAME: usize = 64;
 
 impl Layer {
-    /// One of which nothing is known.
+    /// Returns a layer that could not be scanned.
     fn unread(why: &str) -> Self {
         let mut layer = Self::default();
         layer.add(String::new(), Found::unread(why));
         layer
     }
 
-    /// Says how much memory that takes.
+    /// Adds a file, and returns its approximate memory use.
     fn add(&mut self, path: String, found: Found) -> usize {
         let size = NAME + path.len() + found.size();
         self.names.insert(path, self.files.len());
@@ -123,7 +123,7 @@ impl Layer {
         size
     }
 
-    /// Whether a file of a lower layer is gone: something else has its place, or that of a folder above it.
+    /// Returns whether this layer replaces or deletes a lower layer's file, or one of its parent directories.
     pub(super) fn covers(&self, path: &str) -> bool {
         let has = |hash: u64| self.covers.binary_search(&hash).is_ok();
         let folders = path.match_indices('/').filter_map(|(end, _)| path.get(..end));
@@ -133,7 +133,7 @@ impl Layer {
     }
 }
 
-/// A path without what means nothing; `None` if it leads out. An absolute one begins at the root of the image.
+/// Normalizes a path relative to the image root. Returns `None` if it contains `..`.
 fn inside(name: &str) -> Option<String> {
     let parts: Vec<_> = name.split('/').filter(|it| !it.is_empty() && *it != ".").collect();
     (!parts.contains(&"..")).then(|| parts.join("/"))
@@ -143,7 +143,7 @@ fn join(folder: &str, name: &str) -> String {
     if folder.is_empty() { name.to_owned() } else { format!("{folder}/{name}") }
 }
 
-/// Hashes stand for paths, since a layer may have a million. They are compared within one run of one program only.
+/// Hashes a path, because a layer may have a million. The hashes are compared only within one process.
 fn exactly(path: &str) -> u64 {
     hash((path, false))
 }
@@ -158,10 +158,10 @@ fn hash(value: impl Hash) -> u64 {
     hasher.finish()
 }
 
-/// Shows the name and the contents of each file in a layer to `look`.
+/// Calls `look` with the name and content of each file in a layer.
 ///
 /// # Errors
-/// [`LayerError`], or that of `look`.
+/// Returns [`LayerError`], or the error from `look`.
 pub fn each_file<E: From<LayerError>>(
     layer: impl Read,
     mut look: impl FnMut(&str, &mut dyn Read) -> Result<(), E>,

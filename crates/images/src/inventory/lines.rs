@@ -1,13 +1,13 @@
-//! Databases of packages as lines of text.
+//! Reads line-based package databases.
 
 use std::io::{self, BufRead, Read};
 
-/// The most packages of one database: some five times what the largest images have.
+/// The package limit for one database, about five times that of the largest images.
 pub(super) const MOST_PACKAGES: usize = 20_000;
-/// The longest name or version with what stands before it.
+/// The maximum length of a name or version, including its field name.
 pub(super) const LONGEST_LINE: usize = 1024;
 
-/// Goes through the lines of a database. What is behind the first KiB of a line is left out.
+/// Calls `each` for every line, truncated to 1 KiB.
 pub(super) fn each_line(input: &mut impl BufRead, mut each: impl FnMut(&str)) -> io::Result<()> {
     let mut line = Vec::new();
     loop {

@@ -1,15 +1,15 @@
-//! The layers of an image make one inventory.
+//! Merges an image's layers into one inventory.
 
 use super::build_info::{no_version, says_nothing};
 use super::layer::Layer;
 use super::{Inventory, Package};
 use vaultyard_registry::digest::Digest;
 
-/// The place that counts where an image has both (`os-release(5)`).
+/// The file that takes precedence if an image has both (`os-release(5)`).
 const FIRST_RELEASE: &str = "etc/os-release";
 
 impl Inventory {
-    /// What an image holds whose layers are these, the lowest first. What a later one has replaced, deleted or hidden is not there.
+    /// Merges these layers, base layer first. Omits files that a later layer replaced, deleted or hid.
     pub fn of(image: Digest, layers: impl IntoIterator<Item = Layer>) -> Self {
         let layers: Vec<_> = layers.into_iter().collect();
         let mut found = Self { image: Some(image), ..Self::default() };
@@ -22,7 +22,7 @@ impl Inventory {
                 else {
                     continue;
                 };
-                // A file with several names is listed once, by the first that is still there.
+                // A hard-linked file is listed once, under its first remaining path.
                 if *listed || (!path.is_empty() && above.iter().any(|it| it.covers(path))) {
                     continue;
                 }
@@ -45,11 +45,11 @@ impl Inventory {
         found
     }
 
-    /// Gives the version that the image's label states (`org.opencontainers.image.version`) to the program of the image that does
-    /// not say its own. HashiCorp's builds of Vault are such. Where there are several, the label may speak of any: nothing changes.
+    /// Assigns the image's version label (`org.opencontainers.image.version`) to the binary that records no version,
+    /// as in HashiCorp's builds of Vault. Does nothing if there are several, because the label is then ambiguous.
     pub fn take_version(&mut self, label: &str) {
         let number = label.strip_prefix('v').unwrap_or(label);
-        // Labels such as `latest` say nothing.
+        // Ignore labels such as `latest`.
         if !number.starts_with(|it: char| it.is_ascii_digit()) {
             return;
         }

@@ -1,6 +1,6 @@
-//! Numbers as files of other machines have them.
+//! Reads integers in either byte order.
 
-/// How a file writes numbers.
+/// A file's byte order.
 #[derive(Clone, Copy)]
 pub(super) struct Numbers {
     /// The most significant byte first.
@@ -8,7 +8,7 @@ pub(super) struct Numbers {
 }
 
 impl Numbers {
-    /// That of `size` bytes at `place`, if there is one.
+    /// Reads an integer of `size` bytes at offset `place`, if it is in bounds.
     pub(super) fn read(self, bytes: &[u8], place: usize, size: usize) -> Option<u64> {
         let bytes = bytes.get(place..place.checked_add(size)?)?;
         let join = |sum: u64, byte: &u8| sum << 8 | u64::from(*byte);

@@ -1,10 +1,10 @@
-//! Which distribution an image is (`os-release(5)`).
+//! Identifies an image's distribution (`os-release(5)`).
 
 use std::io::{self, BufRead};
 
 use super::lines::each_line;
 
-/// Its `ID` and `VERSION_ID`. Distributions without releases have no version.
+/// Returns `ID` and `VERSION_ID`. Rolling distributions have no version.
 pub(super) fn read(input: &mut impl BufRead) -> io::Result<Option<(String, String)>> {
     let (mut id, mut version) = (String::new(), String::new());
     each_line(input, |line| {

@@ -1,5 +1,5 @@
-//! Programs (ELF) say of what they were built. The table of their parts is at their end, and a program passes only once: so its
-//! parts are known by how they begin.
+//! Lists the dependencies of an ELF binary. The section table is at the end and the file is streamed only once, so
+//! sections are recognized by their first bytes.
 
 use std::io::{self, BufRead, Read};
 use std::ops::Range;
@@ -13,42 +13,42 @@ use super::function_names::Names;
 use super::numbers::Numbers;
 use super::window::Window;
 
-/// What a program begins with.
+/// The ELF magic bytes.
 pub(super) const MAGIC: &[u8] = b"\x7fELF";
-/// So many bytes tell what begins with them.
+/// The number of bytes needed to recognize a section.
 const TELLING: usize = 1024;
-/// What the packer of programs UPX writes behind their first headers.
+/// The marker that the UPX packer writes after the first headers.
 const PACKED: &[u8] = b"UPX!";
 
-/// What is told by how it begins.
+/// The sections that are recognized by their first bytes.
 enum Part {
     Functions,
     BuildInfo,
     Crates,
 }
 
-/// The first headers of a program.
+/// The ELF header and program headers.
 struct Head {
     numbers: Numbers,
-    /// The parts that it may write to: there is its record of how it was built. Empty where nothing says so.
+    /// The writable segments, which contain the Go build information. Empty if unknown.
     writable: Vec<Range<u64>>,
-    /// Where its table of parts ends.
+    /// The end of the section table.
     end: u64,
 }
 
-/// Reads a program of `size` bytes.
+/// Scans a binary of `size` bytes.
 pub(super) fn read<R: Read>(window: &mut Window<R>, size: u64) -> io::Result<Found> {
     let mut found = Found::default();
     let first = window.look(4096)?;
     let Some(head) = head(first) else {
-        found.unread.push("a damaged program: its header is not whole".to_owned());
+        found.unread.push("damaged binary: its header is truncated".to_owned());
         return Ok(found);
     };
     if head.end > size {
-        found.unread.push("a damaged program: it ends before its table of parts does".to_owned());
+        found.unread.push("damaged binary: its section table is truncated".to_owned());
     }
     if memmem::find(first.get(..TELLING).unwrap_or(first), PACKED).is_some() {
-        found.unread.push("a program packed by UPX".to_owned());
+        found.unread.push("binaries packed by UPX are not supported".to_owned());
         return Ok(found);
     }
     let mut names = None;
@@ -60,7 +60,7 @@ pub(super) fn read<R: Read>(window: &mut Window<R>, size: u64) -> io::Result<Fou
         }
         let in_go = names.is_some() || info.is_some();
         let Some((place, part)) = next_part(bytes, at, &head, info.is_some(), in_go) else {
-            // A part may begin in the last of them, unless they are the last of all.
+            // A section may start in the last bytes of the window, so keep them unless the file ends here.
             let last = bytes.len() < TELLING;
             let seen = if last { bytes.len() } else { bytes.len() + 1 - TELLING };
             window.consume(seen);
@@ -68,7 +68,7 @@ pub(super) fn read<R: Read>(window: &mut Window<R>, size: u64) -> io::Result<Fou
         };
         window.consume(place);
         match part {
-            // A program may hold another one: all functions count.
+            // A binary may embed another one. The functions of both count.
             Part::Functions => {
                 names.get_or_insert_with(Names::default).read(window, head.numbers)?;
             }
@@ -82,7 +82,7 @@ pub(super) fn read<R: Read>(window: &mut Window<R>, size: u64) -> io::Result<Fou
     match info {
         Some(info) => add_go(&mut found, info, names),
         None if names.is_some() => {
-            found.unread.push("a program in Go without a record of how it was built".to_owned());
+            found.unread.push("a Go binary without build information".to_owned());
         }
         None => {}
     }
@@ -93,7 +93,7 @@ fn add_go(found: &mut Found, info: BuildInfo, names: Option<Names>) {
     let functions = names.and_then(|names| names.finish(&info.path));
     found.unread.extend(info.unread);
     if functions.is_none() && !info.packages.is_empty() {
-        found.unread.push("the table of its functions is not understood, or too long".to_owned());
+        found.unread.push("its function table is unreadable or too large".to_owned());
     }
     found.packages.extend(info.packages.into_iter().map(|mut package| {
         package.functions.clone_from(&functions);
@@ -124,7 +124,7 @@ fn next_part(
             && place.is_multiple_of(16)
             && (writable.is_empty() || writable.iter().any(|it| it.contains(&place)))
     });
-    // The two that zlib writes for all but the fastest compression.
+    // The two zlib headers for all but the fastest compression.
     let crates = (!in_go)
         .then(|| {
             memchr::memchr2_iter(0x9c, 0xda, bytes)
@@ -138,7 +138,7 @@ fn next_part(
     there.min_by_key(|(place, _)| *place)
 }
 
-/// `elf(5)`: the places differ between programs of 32 and of 64 bits.
+/// Parses the headers (`elf(5)`). Offsets differ between 32-bit and 64-bit binaries.
 fn head(bytes: &[u8]) -> Option<Head> {
     let (wide, big_endian) = (bytes.get(4)? == &2, bytes.get(5)? == &2);
     let numbers = Numbers { big_endian };

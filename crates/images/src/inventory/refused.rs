@@ -1,40 +1,40 @@
-//! Layers that are not listed.
+//! Limits and errors for scanning layers.
 
 use std::io;
 
-/// What a layer may hold. Larger ones are refused: they are made to fill a disk.
+/// The limits for a layer. Larger ones are rejected as decompression bombs.
 #[derive(Clone, Copy)]
 pub(super) struct Limits {
-    /// So many bytes when unpacked,
+    /// The uncompressed size, in bytes.
     pub(super) unpacked: u64,
-    /// so many files,
+    /// The number of files.
     pub(super) entries: u64,
-    /// and so many bytes of what is listed, about.
+    /// The approximate size of the scan result, in bytes.
     pub(super) kept: usize,
 }
 
-/// A layer that cannot be listed.
+/// An error scanning a layer.
 #[derive(Debug, thiserror::Error)]
 pub enum LayerError {
-    /// It does not arrive, or is damaged.
-    #[error("the layer cannot be read to its end; copy the image again")]
+    /// The layer is incomplete or damaged.
+    #[error("cannot read the whole layer; copy the image again")]
     Read(#[source] io::Error),
-    /// It is no archive, or a damaged one.
-    #[error("the layer is a damaged tar archive: at byte {at} of it, {why}; build the image again")]
+    /// The layer is not a valid tar archive.
+    #[error("the layer's tar archive is damaged at byte {at}: {why}; rebuild the image")]
     Damaged {
-        /// Unpacked.
+        /// The offset in the uncompressed data.
         at: u64,
         /// What is wrong there.
         why: &'static str,
     },
-    /// It may be made to fill a disk.
-    #[error("the layer unpacks to more than {0} bytes, which no image of a server needs")]
+    /// The uncompressed size exceeds the limit.
+    #[error("cannot scan the layer: it unpacks to more than {0} bytes")]
     TooLarge(u64),
-    /// As above.
-    #[error("the layer has more than {0} files, which no image of a server needs")]
+    /// The number of files exceeds the limit.
+    #[error("cannot scan the layer: it has more than {0} files")]
     TooManyFiles(u64),
-    /// As above.
-    #[error("the lists of packages in the layer take more than {0} bytes")]
+    /// The scan result exceeds the limit.
+    #[error("cannot scan the layer: its package lists need more than {0} bytes")]
     TooMuch(usize),
 }
 

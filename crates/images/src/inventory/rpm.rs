@@ -1,5 +1,5 @@
-//! The database of rpm: a header for each package (rpm's `docs/manual/format_header.md`). It is one of SQLite since Fedora 33 and Red
-//! Hat Enterprise Linux 9.
+//! Parses the rpm database, which has one header for each package (rpm's `docs/manual/format_header.md`). It uses
+//! SQLite since Fedora 33 and Red Hat Enterprise Linux 9.
 
 use std::io::{self, Read};
 
@@ -13,11 +13,11 @@ const VERSION: u32 = 1001;
 const RELEASE: u32 = 1002;
 const EPOCH: u32 = 1003;
 const SOURCE: u32 = 1044;
-/// So many bytes say what a field is and where.
+/// The size of an index entry, which holds a field's tag and offset.
 const FIELD: usize = 16;
 
-/// The packages that are installed; `None` if the database is damaged. It is in memory as a whole meanwhile, since its pages
-/// stand in any order.
+/// Returns the installed packages, or `None` if the database is damaged. Reads it into memory, because its pages are in
+/// arbitrary order.
 pub(super) fn read(input: &mut impl Read) -> io::Result<Option<Vec<Package>>> {
     let mut bytes = Vec::new();
     input.read_to_end(&mut bytes)?;
@@ -52,7 +52,7 @@ fn package(header: &[u8]) -> Option<Package> {
         Some(String::from_utf8_lossy(text).into_owned())
     };
     let name = text(NAME)?;
-    // The keys that packages are signed with stand there as packages.
+    // Signing keys are stored as pseudo-packages.
     if name == "gpg-pubkey" {
         return None;
     }

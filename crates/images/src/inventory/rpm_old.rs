@@ -1,33 +1,33 @@
-//! The databases of rpm that are none of SQLite: those of Berkeley DB up to Red Hat Enterprise Linux 8 (libdb, `src/dbinc/db_page.h`),
-//! and rpm's own one, as SUSE has it (rpm, `lib/backend/ndb/rpmpkg.c`). Both give the header of each package.
+//! Reads package headers from the non-SQLite rpm databases: Berkeley DB, used up to Red Hat Enterprise Linux 8 (libdb,
+//! `src/dbinc/db_page.h`), and rpm's ndb, used by SUSE (rpm, `lib/backend/ndb/rpmpkg.c`).
 
 use super::numbers::Numbers;
 
-/// Where a database of Berkeley DB says that it is a hash, and in which order it writes numbers.
+/// The offset and value of the Berkeley DB hash magic, which also reveals the byte order.
 const HASH: (usize, u64) = (12, 0x0006_1561);
-/// Kinds of its pages: those with keys and values, and those with what does not fit there.
+/// The types of pages with keys and values; `REST` is an overflow page.
 const KEYS: [u8; 2] = [2, 13];
 const REST: u8 = 7;
-/// A value that is on other pages.
+/// The type of a value that is stored on overflow pages.
 const ELSEWHERE: u8 = 3;
 const PAGE_HEADER: usize = 26;
 
-/// `None` if it is damaged.
+/// Calls `each` with every header in a Berkeley DB file. Returns `None` if it is damaged.
 pub(super) fn berkeley(bytes: &[u8], mut each: impl FnMut(&[u8])) -> Option<()> {
     let is_hash = |it: &Numbers| it.read(bytes, HASH.0, 4) == Some(HASH.1);
     let numbers =
         [false, true].map(|big_endian| Numbers { big_endian }).into_iter().find(is_hash)?;
     let number = |bytes, place, size| Some(numbers.read(bytes, place, size)? as usize);
     let size = number(bytes, 20, 4).filter(|it| (512..=65_536).contains(it))?;
-    // A damaged one may point in circles: no more is copied than there is.
+    // A damaged file may have cycles, so never copy more than its size.
     let mut room = bytes.len();
     for page in
         bytes.chunks_exact(size).filter(|it| it.get(25).is_some_and(|kind| KEYS.contains(kind)))
     {
-        // Keys and values take turns.
+        // Keys and values alternate.
         for index in (1..number(page, 20, 2)?).step_by(2) {
             let value = page.get(number(page, PAGE_HEADER + 2 * index, 2)?..)?;
-            // Smaller ones are no headers.
+            // Inline values are too small to be headers.
             if value.first() != Some(&ELSEWHERE) {
                 continue;
             }
@@ -50,13 +50,13 @@ pub(super) fn berkeley(bytes: &[u8], mut each: impl FnMut(&[u8])) -> Option<()> 
     Some(())
 }
 
-/// What rpm's own database begins with.
+/// The magic bytes of an ndb database.
 const OWN: &[u8] = b"RpmP";
-/// Its first pages list the places of the packages: their size, and that of an entry.
+/// The size of the slot pages that list the packages' offsets; `ENTRY` is the size of a slot.
 const LIST_PAGE: usize = 4096;
 const ENTRY: usize = 16;
 
-/// `None` if it is damaged.
+/// Calls `each` with every header in an ndb file. Returns `None` if it is damaged.
 pub(super) fn own(bytes: &[u8], mut each: impl FnMut(&[u8])) -> Option<()> {
     let numbers = Numbers { big_endian: false };
     let number = |bytes, place| Some(numbers.read(bytes, place, 4)? as usize);
@@ -64,7 +64,7 @@ pub(super) fn own(bytes: &[u8], mut each: impl FnMut(&[u8])) -> Option<()> {
     let mut room = bytes.len();
     let list = bytes.get(2 * ENTRY..pages.checked_mul(LIST_PAGE)?)?;
     for entry in list.chunks_exact(ENTRY).filter(|it| it.starts_with(b"Slot")) {
-        // Those without a number are free.
+        // Slots with the package number 0 are free.
         let package = number(entry, 4)?;
         if package == 0 {
             continue;

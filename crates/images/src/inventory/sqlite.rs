@@ -1,23 +1,23 @@
-//! The rows of one table of a SQLite database, read only (<https://www.sqlite.org/fileformat2.html>). rpm keeps its packages so.
-//! SQLite itself would be a million bytes of C that read a stranger's file, beside the keys of a cluster.
+//! A minimal reader for one SQLite table (<https://www.sqlite.org/fileformat2.html>), for the rpm database. Using
+//! SQLite itself would run a megabyte of C on untrusted input in a process that holds a cluster's keys.
 
-/// What a database begins with.
+/// The magic bytes of a database.
 pub(super) const MAGIC: &[u8] = b"SQLite format 3\0";
-/// Kinds of pages: those that point to others, and those with rows.
+/// The types of interior and leaf table pages.
 const INNER: u8 = 5;
 const LEAF: u8 = 13;
-/// Where the first page has its own header, behind that of the database.
+/// The offset of the first page's header, after the database header.
 const FIRST: usize = 100;
 
-/// A database that is in memory as a whole.
+/// A database in memory.
 pub(super) struct Database<'a> {
     bytes: &'a [u8],
     page: usize,
-    /// Of a page, what may hold something.
+    /// The usable size of a page.
     usable: usize,
 }
 
-/// A value of a row; numbers and texts that nobody asks for are left out.
+/// A column value. Only the types in use are distinguished.
 #[derive(Clone, Copy)]
 pub(super) enum Value<'a> {
     Number(u64),
@@ -31,14 +31,14 @@ impl<'a> Database<'a> {
             size => usize::try_from(size).ok()?,
         };
         let usable = page.checked_sub((*bytes.get(20)?).into())?;
-        // 480 is the least that SQLite itself takes.
+        // 480 is SQLite's own minimum.
         (bytes.starts_with(MAGIC) && usable >= 480).then_some(Self { bytes, page, usable })
     }
 
     /// Calls `each` with the values of each row of a table. `None` if the database is damaged or has no such table.
     pub(super) fn rows(&self, table: &[u8], mut each: impl FnMut(&[Value<'_>])) -> Option<()> {
         let mut root = None;
-        // The first page has the list of tables: kind, name, table, place, text.
+        // The first page has the schema table: type, name, table, root page, SQL.
         self.tree(1, |row| {
             if let [Value::Bytes(b"table"), Value::Bytes(name), _, Value::Number(place), ..] = row
                 && *name == table
@@ -51,7 +51,7 @@ impl<'a> Database<'a> {
 
     fn tree(&self, root: usize, mut each: impl FnMut(&[Value<'_>])) -> Option<()> {
         let mut left = vec![root];
-        // A damaged one may point in circles: no page is read, and no byte copied, more often than there are such.
+        // A damaged file may have cycles, so never read more pages or copy more bytes than it has.
         let mut pages = self.bytes.len() / self.page;
         let mut room = self.bytes.len();
         while let Some(number) = left.pop() {
@@ -88,7 +88,7 @@ impl<'a> Database<'a> {
         self.bytes.get(start..start.checked_add(self.page)?)
     }
 
-    /// All bytes of a row: what does not fit into its page is on others.
+    /// Returns a row's payload, including its overflow pages.
     fn row(&self, mut cell: &[u8], room: &mut usize) -> Option<Vec<u8>> {
         let size = usize::try_from(variable(&mut cell)?).ok()?;
         let _row_number = variable(&mut cell)?;
@@ -113,7 +113,7 @@ impl<'a> Database<'a> {
     }
 }
 
-/// The values of a row: first the kinds of all, then their contents.
+/// Parses a row: the types of all values, then their contents.
 fn values(row: &[u8]) -> Option<Vec<Value<'_>>> {
     let mut kinds = row;
     let header = usize::try_from(variable(&mut kinds)?).ok()?;
@@ -136,7 +136,7 @@ fn values(row: &[u8]) -> Option<Vec<Value<'_>>> {
     Some(found)
 }
 
-/// A number of up to nine bytes, of which all but the ninth have seven bits and say whether there are more.
+/// Reads a varint of up to nine bytes. All but the ninth have seven data bits and a continuation bit.
 fn variable(bytes: &mut &[u8]) -> Option<u64> {
     let mut sum = 0;
     for index in 0..9 {

@@ -1,4 +1,4 @@
-//! Whole layers, made here and read back.
+//! Tests that build whole layers and scan them.
 
 use std::io::Write;
 use std::path::Path;
@@ -47,7 +47,7 @@ fn names(inventory: &Inventory) -> Vec<&str> {
     inventory.packages.iter().map(|it| it.name.as_str()).collect()
 }
 
-/// A small program in Go, of a module that is replaced by a folder.
+/// Builds a small Go binary with a module that is replaced by a directory.
 fn go_program(folder: &Path) -> Vec<u8> {
     let write = |name: &str, text: &str| {
         let path = folder.join(name);
@@ -99,14 +99,14 @@ fn a_layer_with_packages_and_a_program_is_listed() {
     assert_eq!((&*part.version, &*part.path), ("v2.3.4", "usr/bin/tool"));
     assert_eq!(tool.version, "v1.2.3");
     let functions = part.functions.as_ref().unwrap();
-    // `Small` is so small that it became a part of `main`.
+    // `Small` is inlined into `main`.
     for symbol in ["Tree.Walk", "Small"] {
         assert!(functions.holds("example.com/part/v2", symbol), "{symbol}");
     }
     assert!(functions.holds("example.com/tool", "main") && !functions.holds("fmt", "Println"));
     assert!(!functions.holds("example.com/part/v2", "Unused"));
 
-    // What Go's own tool finds in the program.
+    // Compare with the symbols that `go tool nm` reports.
     let listed = Command::new("go")
         .args(["tool", "nm", "-type", "tool"])
         .current_dir(folder.path())
@@ -150,7 +150,7 @@ fn the_same_packages_are_found_as_syft_finds() {
             }
         });
         let expected = std::fs::read_to_string(data.join("syft").join(file)).unwrap();
-        // It lists a package without a version too, which no advisory can be compared with.
+        // syft also lists a package without a version, which cannot be matched against advisories.
         let expected = expected.lines().filter(|it| !it.ends_with(" UNKNOWN"));
         assert_eq!(lines.collect::<Vec<_>>(), expected.collect::<Vec<_>>());
     }
@@ -201,9 +201,9 @@ fn bad_layers_are_refused_or_said_to_be_unread() {
     let says = |bytes: &[u8]| read_limited(GZIP, bytes, limits).unwrap_err().to_string();
     let packed = gzip(&whole);
     assert!(says(&packed[..packed.len() / 2]).contains("copy the image again"));
-    assert!(says(&whole[..700]).contains("ends within a file"));
-    assert!(says(&[&whole[..1024], b"no header"].concat()).contains("ends within a header"));
-    assert!(says(&[b'x'; 2000]).contains("no header of a file"));
+    assert!(says(&whole[..700]).contains("truncated file"));
+    assert!(says(&[&whole[..1024], b"no header"].concat()).contains("truncated header"));
+    assert!(says(&[b'x'; 2000]).contains("invalid file header"));
     assert!(says(&gzip(&vec![0; 2 << 20])).contains("more than 1048576 bytes"));
     assert!(says(&tar(&[("a", &b""[..]); 4])).contains("more than 3 files"));
     let outside = ["../a", "../b"].map(|it| format!("{it}{}", "c".repeat(80)));
@@ -231,17 +231,17 @@ fn bad_layers_are_refused_or_said_to_be_unread() {
     assert!(unread("application/vnd.in-toto+json", b"{}").contains("in-toto"));
     for (path, content, why) in [
         ("var/lib/dpkg/status", &b"\xff\xfe"[..], "damaged database"),
-        ("var/lib/rpm/rpmdb.sqlite", b"SQLite", "damaged database of rpm"),
-        ("var/lib/rpm/Packages", b"old", "damaged database of rpm"),
-        ("usr/lib/sysimage/rpm/rpmdb.sqlite-wal", b"new", "last changes"),
-        ("bin/a", b"\x7fELF", "damaged program"),
+        ("var/lib/rpm/rpmdb.sqlite", b"SQLite", "damaged rpm database"),
+        ("var/lib/rpm/Packages", b"old", "damaged rpm database"),
+        ("usr/lib/sysimage/rpm/rpmdb.sqlite-wal", b"new", "write-ahead log"),
+        ("bin/a", b"\x7fELF", "damaged binary"),
         ("bin/a", &[b"\x7fELF\x02\x01", &[0; 90][..], b"UPX!"].concat(), "packed by UPX"),
     ] {
         assert!(unread(GZIP, &tar(&[(path, content)])).contains(why), "{path}");
     }
 }
 
-/// A file that says of itself all that a program can say: crates, functions, and how Go built it.
+/// Returns a synthetic binary with crates, a function table and Go build information.
 fn small_program(big_endian: bool, old: bool) -> Vec<u8> {
     let lines = "path\texample.com/a/cmd\nmod\texample.com/a\tv1.0.0\t\n";
     small_program_of(lines, big_endian, old)
@@ -344,7 +344,7 @@ fn names_of_all_kinds_lead_into_the_image_or_are_left_out() {
         let mut header = Header::new_gnu();
         header.set_size(STATUS.len() as u64);
         if name.len() < 100 {
-            // As it stands: the crate's own way refuses the bad ones.
+            // Write the raw name, because the `tar` crate rejects invalid ones.
             header.as_old_mut().name[..name.len()].copy_from_slice(name.as_bytes());
             header.set_cksum();
             tar.append(&header, STATUS.as_bytes()).unwrap();
@@ -382,11 +382,11 @@ fn a_file_of_ten_gigabytes_with_holes_is_passed_quickly() {
         assert_eq!(names(&found), ["libssl3"], "{format}");
         let paths = ["var/lib/dpkg/program", "var/lib/dpkg/status"];
         assert_eq!(found.unread.iter().map(|it| &it.0).collect::<Vec<_>>(), paths);
-        assert!(found.unread[1].1.contains("holes"));
+        assert!(found.unread[1].1.contains("sparse"));
     }
 }
 
-/// rpm's own database, with what is in that of SQLite.
+/// Returns an ndb database with the same content as the SQLite one.
 fn own_database() -> Vec<u8> {
     let database = include_bytes!("../../testdata/rpmdb.sqlite");
     let (mut list, mut headers) = (b"RpmP".to_vec(), Vec::new());
@@ -423,7 +423,7 @@ fn older_databases_of_rpm_are_read_too() {
     assert_eq!(of(&own_database()), of(include_bytes!("../../testdata/rpmdb.sqlite")));
 }
 
-/// A layer in which every byte means something.
+/// Returns a layer in which every byte is significant.
 fn dense() -> Vec<u8> {
     tar(&[
         ("a", &small_program(false, false)),
@@ -462,7 +462,7 @@ proptest::proptest! {
     fn no_database_of_rpm_crashes_it(changes: [(usize, u8); 3], early: [(u8, u8); 2], end: usize) {
         let (new, old) = (include_bytes!("../../testdata/rpmdb.sqlite"), include_bytes!("../../testdata/Packages"));
         for mut bytes in [new.to_vec(), old.to_vec(), own_database()] {
-            // The first bytes of a page say most.
+            // The first bytes of a page matter most.
             let early = early.map(|(place, byte)| {
                 (usize::from(place % 8) * 4096 + usize::from(place / 8), byte)
             });

@@ -1,17 +1,17 @@
-//! A part of a file, while the file passes.
+//! A sliding window over a streamed file.
 
 use std::io::{self, BufRead, Read};
 
-/// How much of a file is held.
+/// The window size.
 const SIZE: usize = 128 << 10;
 
-/// Reads a file once, and shows a part of what comes before it is taken.
+/// A reader with lookahead.
 pub(super) struct Window<R> {
     input: R,
     buffer: Vec<u8>,
     start: usize,
     end: usize,
-    /// Where in the file the part begins.
+    /// The window's offset in the file.
     at: u64,
 }
 
@@ -20,12 +20,12 @@ impl<R: Read> Window<R> {
         Self { input, buffer: vec![0; SIZE], start: 0, end: 0, at: 0 }
     }
 
-    /// Where in the file it is.
+    /// Returns the current offset in the file.
     pub(super) const fn at(&self) -> u64 {
         self.at
     }
 
-    /// At least so many of the next bytes, fewer at the end of the file only. It holds no more than 128 KiB.
+    /// Peeks at `least` or more bytes, or fewer at the end of the file. The window holds at most 128 KiB.
     pub(super) fn look(&mut self, least: usize) -> io::Result<&[u8]> {
         if self.end - self.start < least {
             self.buffer.copy_within(self.start..self.end, 0);
@@ -42,7 +42,7 @@ impl<R: Read> Window<R> {
         Ok(self.buffer.get(self.start..self.end).unwrap_or_default())
     }
 
-    /// The next bytes: so many, or all that there are.
+    /// Reads `count` bytes, or fewer at the end of the file.
     pub(super) fn bytes(&mut self, count: usize) -> io::Result<Vec<u8>> {
         let mut found = Vec::new();
         self.take(count as u64).read_to_end(&mut found)?;

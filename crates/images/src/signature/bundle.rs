@@ -1,5 +1,5 @@
-//! The form of cosign 3: a Sigstore bundle (bundle.proto, version 0.3) with a signed statement (DSSE, in-toto) that names the
-//! image, or with a signature of the image's manifest itself.
+//! Verifies the cosign 3 format: a Sigstore bundle (bundle.proto, version 0.3) with either a signed statement (DSSE,
+//! in-toto) about the image, or a signature of the image's manifest.
 
 use std::collections::BTreeMap;
 
@@ -11,13 +11,13 @@ use super::{Invalid, LARGEST, PublicKey};
 use crate::json;
 use vaultyard_registry::digest::Digest;
 
-/// The type of what is signed.
+/// The payload type.
 pub(super) const IN_TOTO: &str = "application/vnd.in-toto+json";
-/// The statement that an image is signed. The same key may also sign others, such as a list of its packages: these say nothing
-/// of whether somebody answers for the image.
+/// The predicate type of an image signature. The same key may sign other statements, such as an SBOM, which do not
+/// approve the image.
 pub(super) const SIGNED: &str = "https://sigstore.dev/cosign/sign/v1";
 
-/// What of a bundle is needed with a key of one's own: certificates and proofs of logs are not looked at.
+/// The bundle fields needed for key-based verification. Certificates and log proofs are ignored.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct Bundle {
@@ -56,7 +56,7 @@ struct Subject {
     digest: BTreeMap<String, String>,
 }
 
-/// The key that has signed the image with this bundle.
+/// Returns the key that signed the image in this bundle.
 pub(super) fn check<'a>(
     image: Digest,
     keys: &'a [PublicKey],
@@ -106,7 +106,7 @@ fn decode(text: &str, what: &'static str) -> Result<Vec<u8>, Invalid> {
     STANDARD.decode(text).map_err(|_| Invalid::Base64(what))
 }
 
-/// The bytes that are signed, with the type so that nobody reads them as something else (DSSE, protocol.md, "PAE").
+/// Returns the bytes to sign, which include the type to prevent confusion (DSSE, protocol.md, "PAE").
 pub(super) fn signed_bytes(kind: &str, payload: &[u8]) -> Vec<u8> {
     let head = format!("DSSEv1 {} {kind} {} ", kind.len(), payload.len());
     [head.as_bytes(), payload].concat()

@@ -1,5 +1,5 @@
-//! Signatures of files, such as packages, and of statements about them: bundles as `cosign sign-blob` and `cosign attest-blob` of
-//! cosign 3 write them with a key and without a log. `cosign verify-blob` and `cosign verify-blob-attestation` check them.
+//! Signs files, such as packages, and statements about them. The bundles match those of cosign 3's `sign-blob` and
+//! `attest-blob` with a key and no transparency log. `cosign verify-blob` and `verify-blob-attestation` verify them.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -49,7 +49,7 @@ struct Hint {
     hint: String,
 }
 
-/// Signs a file; the bundle belongs beside it.
+/// Signs a file, and returns the bundle to publish next to it.
 ///
 /// # Errors
 /// [`SignError`] when the key cannot sign.
@@ -63,7 +63,7 @@ pub fn sign_file(key: &SigningKey, content: &[u8]) -> Result<Vec<u8>, SignError>
     bundle(key, digest, content)
 }
 
-/// Signs an in-toto statement, which is in the bundle then.
+/// Signs an in-toto statement, and returns a bundle that contains it.
 ///
 /// # Errors
 /// [`SignError`] when the key cannot sign.

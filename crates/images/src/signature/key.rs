@@ -1,4 +1,4 @@
-//! Keys: those that may have signed an image, and the one that signs.
+//! Public keys for verifying signatures, and private keys for signing.
 
 use std::path::{Path, PathBuf};
 
@@ -21,22 +21,22 @@ use zeroize::Zeroizing;
 use crate::json;
 use vaultyard_registry::digest::Digest;
 
-/// What cosign signs with: ECDSA of the curve P-256 unless somebody brings another key. With a key of the kind Ed25519 it signs
-/// a digest (Ed25519ph), which the library cannot check, and cosign 3.0 itself cannot in bundles; the plain kind works in both.
+/// The supported algorithms. cosign uses ECDSA P-256 unless given another key. With Ed25519 it signs a digest
+/// (Ed25519ph), which neither aws-lc-rs nor, in bundles, cosign 3.0 can verify. Plain Ed25519 works in both.
 const ALGORITHMS: [&dyn VerificationAlgorithm; 3] =
     [&ECDSA_P256_SHA256_ASN1, &RSA_PKCS1_2048_8192_SHA256, &ED25519];
 
-/// A file with a key is far smaller.
+/// The size limit for a key file.
 const LARGEST: usize = 64 << 10;
 
-/// A key that may sign images.
+/// The public key of a trusted signer.
 pub struct PublicKey {
-    /// The file that it was read from, by which it is known.
+    /// The file that it was read from, which identifies it.
     pub path: PathBuf,
     key: ParsedPublicKey,
 }
 
-/// A key that signs.
+/// A private signing key.
 pub struct SigningKey(Pair);
 
 enum Pair {
@@ -45,37 +45,37 @@ enum Pair {
     Ed25519(Ed25519KeyPair),
 }
 
-/// A key that cannot be used.
+/// An error reading a key.
 #[derive(Debug, thiserror::Error)]
 pub enum KeyError {
-    /// It is no public key.
+    /// The file is not a supported public key.
     #[error(
-        "{path} holds no public key that is known here: a PEM file with PUBLIC KEY is expected, as `cosign generate-key-pair` \
-         writes it, for ECDSA of the curve P-256, RSA from 2048 bits, or Ed25519"
+        "{path} does not contain a supported public key: expected a PEM PUBLIC KEY, as written by \
+ `cosign generate-key-pair`, for ECDSA P-256, RSA with at least 2048 bits, or Ed25519"
     )]
     Public {
         /// The file.
         path: PathBuf,
     },
-    /// It is no private key.
+    /// The input is not a supported private key.
     #[error(
-        "this is no private key that is known here: a PEM file with ENCRYPTED SIGSTORE PRIVATE KEY or PRIVATE KEY (PKCS #8) is \
-         expected, for ECDSA of the curve P-256, RSA from 2048 bits, or Ed25519"
+        "not a supported private key: expected a PEM ENCRYPTED SIGSTORE PRIVATE KEY or PRIVATE KEY (PKCS #8), \
+ for ECDSA P-256, RSA with at least 2048 bits, or Ed25519"
     )]
     Private,
-    /// It is encrypted, in a way that is not known.
-    #[error("the private key is encrypted in another way than cosign does it")]
+    /// The key's encryption is not supported.
+    #[error("cannot decrypt the private key: only cosign's encryption is supported")]
     Encryption,
-    /// It is encrypted with another password.
-    #[error("the password does not open the private key")]
+    /// The password is wrong.
+    #[error("cannot decrypt the private key: wrong password")]
     Password,
 }
 
 impl PublicKey {
-    /// Reads the content of such a file.
+    /// Parses the content of a public key file.
     ///
     /// # Errors
-    /// [`KeyError::Public`] when it holds something else.
+    /// Returns [`KeyError::Public`] if it is not a supported public key.
     pub fn read(path: &Path, pem: &[u8]) -> Result<Self, KeyError> {
         let wrong = || KeyError::Public { path: path.to_owned() };
         let pem = Some(pem).filter(|it| it.len() <= LARGEST).ok_or_else(wrong)?;
@@ -85,12 +85,12 @@ impl PublicKey {
         Ok(Self { path: path.to_owned(), key: keys.next().ok_or_else(wrong)? })
     }
 
-    /// Whether it has signed these bytes.
+    /// Verifies a signature of these bytes.
     pub(super) fn has_signed(&self, message: &[u8], signature: &[u8]) -> bool {
         self.key.verify_sig(message, signature).is_ok()
     }
 
-    /// Whether it has signed the bytes with this digest. Ed25519 cannot say so.
+    /// Verifies a signature given only the message's digest. This always fails for Ed25519.
     pub(super) fn has_signed_digest(&self, digest: Digest, signature: &[u8]) -> bool {
         let sum = Sum::import_less_safe(digest.as_bytes(), &SHA256);
         sum.is_ok_and(|sum| self.key.verify_digest_sig(&sum, signature).is_ok())
@@ -127,10 +127,10 @@ struct Cipher {
 }
 
 impl SigningKey {
-    /// Reads the content of a file with a private key: as cosign writes it, which needs the password, or PKCS #8, which does not.
+    /// Parses a private key file: cosign's format, which needs the password, or PKCS #8, which does not.
     ///
     /// # Errors
-    /// [`KeyError`] when it holds something else, or the password is another one.
+    /// Returns [`KeyError`] if the key is not supported or the password is wrong.
     pub fn read(pem: &Secret, password: &Secret) -> Result<Self, KeyError> {
         let pem = Some(pem.expose()).filter(|it| it.len() <= LARGEST).ok_or(KeyError::Private)?;
         let pem = pem::parse(pem).map_err(|_| KeyError::Private)?;
@@ -150,7 +150,7 @@ impl SigningKey {
         pair.or_else(|| ed25519().map(Pair::Ed25519)).map(Self).ok_or(KeyError::Private)
     }
 
-    /// The name by which bundles point to the key: the digest of its public part, as cosign makes it.
+    /// Returns the key hint for bundles: the digest of the public key, as in cosign.
     pub(super) fn hint(&self) -> Option<String> {
         let public = match &self.0 {
             Pair::Ecdsa(pair) => AsDer::<PublicKeyX509Der<'_>>::as_der(pair.public_key()),
@@ -160,7 +160,7 @@ impl SigningKey {
         Some(STANDARD.encode(Digest::of(public.ok()?.as_ref()).as_bytes()))
     }
 
-    /// Its signature of these bytes; `None` where the library cannot sign.
+    /// Signs these bytes. Returns `None` if signing fails.
     pub(super) fn sign(&self, message: &[u8]) -> Option<Vec<u8>> {
         let random = SystemRandom::new();
         match &self.0 {
@@ -178,7 +178,7 @@ impl SigningKey {
 fn decrypt(content: &[u8], password: &Secret) -> Result<Zeroizing<Vec<u8>>, KeyError> {
     let Encrypted { kdf, cipher, ciphertext } =
         json::read(content, LARGEST).map_err(|_| KeyError::Encryption)?;
-    // Only the costs that cosign has ever used: others could take any time and memory.
+    // Accept only the costs that cosign has used. Others could need unbounded time and memory.
     let cost = match (kdf.params.n, kdf.params.r, kdf.params.p) {
         (32_768, 8, 1) => 15,
         (65_536, 8, 1) => 16,

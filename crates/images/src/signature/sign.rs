@@ -1,8 +1,8 @@
-//! A signature as cosign 3 makes it with a key and without a log. `cosign verify --key KEY --insecure-ignore-tlog` checks it without
-//! any network.
+//! Signs an image like cosign 3 with a key and no transparency log. `cosign verify --key KEY --insecure-ignore-tlog`
+//! verifies the signature offline.
 //!
-//! The older form would be checked as well, but all signatures of an image share one manifest there: whoever adds one must not
-//! lose those of others. This one is a manifest of its own.
+//! The older format would also verify, but it stores all of an image's signatures in one manifest, so adding one risks
+//! losing others. This format has one manifest for each signature.
 
 use std::collections::BTreeMap;
 
@@ -15,17 +15,17 @@ use vaultyard_registry::copy::Artefact;
 use vaultyard_registry::digest::Digest;
 use vaultyard_registry::manifest::{Descriptor, Manifest, OCI_MANIFEST};
 
-/// The configuration of what is no image (OCI image specification, "Guidance for an Empty Descriptor").
+/// The empty config of an artifact (OCI image specification, "Guidance for an Empty Descriptor").
 const EMPTY: (&str, &[u8]) = ("application/vnd.oci.empty.v1+json", b"{}");
 
-/// An image that could not be signed.
+/// An error creating a signature.
 #[derive(Debug, thiserror::Error)]
 pub enum SignError {
-    /// The cryptographic library refused.
-    #[error("the key cannot sign {0}")]
+    /// The cryptographic library failed.
+    #[error("cannot sign {0} with this key")]
     Key(Digest),
-    /// Does not happen with these types.
-    #[error("the signature could not be written")]
+    /// Serialization failed, which cannot happen with these types.
+    #[error("cannot serialize the signature")]
     Json(#[from] serde_json::Error),
 }
 

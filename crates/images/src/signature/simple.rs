@@ -1,4 +1,4 @@
-//! The form of cosign 1 and 2: a small text that names the image, and beside it in the manifest the signature of that text
+//! Verifies the cosign 1 and 2 format: a payload that names the image, with its signature in a manifest annotation
 //! (cosign, specs/SIGNATURE_SPEC.md).
 
 use base64::Engine;
@@ -10,9 +10,9 @@ use crate::json;
 use vaultyard_registry::digest::Digest;
 use vaultyard_registry::manifest::Descriptor;
 
-/// Where the signature stands.
+/// The annotation that holds the signature.
 const ANNOTATION: &str = "dev.cosignproject.cosign/signature";
-/// What the text says that it is.
+/// The payload's type.
 const KIND: &str = "cosign container image signature";
 
 #[derive(Deserialize)]
@@ -33,7 +33,7 @@ struct Image {
     digest: Digest,
 }
 
-/// The key that has signed the image with this layer.
+/// Returns the key that signed the image in this layer.
 pub(super) fn check<'a>(
     image: Digest,
     keys: &'a [PublicKey],
@@ -42,7 +42,7 @@ pub(super) fn check<'a>(
 ) -> Result<&'a PublicKey, Invalid> {
     let signature = layer.annotations.get(ANNOTATION).ok_or(Invalid::NotOne(0))?;
     let signature = STANDARD.decode(signature).map_err(|_| Invalid::Base64("signature"))?;
-    // What nobody has signed is not read.
+    // Verify the signature before parsing the payload.
     let key = keys.iter().find(|it| it.has_signed(text, &signature)).ok_or(Invalid::Key)?;
     let Payload { critical } = json::read(text, LARGEST)?;
     if critical.kind != KIND {

@@ -15,7 +15,7 @@ use super::*;
 use crate::gate::sample::whole;
 use vaultyard_registry::manifest::OCI_MANIFEST;
 
-/// What cosign 3.0.4 has put beside an image in a registry, signing it with three keys in both forms.
+/// The registry content after cosign 3.0.4 signed an image with three keys in both formats.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct Cosign {
@@ -68,12 +68,12 @@ fn another_key_another_image_and_another_statement_count_for_nothing() {
         assert_eq!(checked.signed_by, Vec::<PathBuf>::new());
         checked.ignored.into_iter().map(|it| it.1.to_string()).collect::<Vec<_>>()
     };
-    let none = "none of the given keys has made it".to_owned();
+    let none = "it does not match any of the given keys".to_owned();
     assert_eq!(reasons(cosign.image, &[ecdsa().1]), vec![none.clone(); 7]);
     assert_eq!(reasons(cosign.image, &[]), vec![none; 7]);
     let other = reasons(Digest::of(b"another"), &[cosign.key("ecdsa"), cosign.key("rsa")]);
     assert_eq!(other.iter().filter(|it| *it == "it is for another image").count(), 4);
-    // The same key has signed a scan of the image: that is no word for it.
+    // The same key signed a scan of the image, which does not approve it.
     let scan = "it is a statement of the type \"https://example.com/scan\", not a signature";
     assert_eq!(other.iter().filter(|it| *it == scan).count(), 1);
 }
@@ -83,7 +83,7 @@ fn a_changed_text_counts_for_nothing() {
     let cosign = cosign();
     let keys = [cosign.key("ecdsa"), cosign.key("rsa")];
     for (at, (mut manifest, mut blobs)) in cosign.attached().into_iter().enumerate() {
-        // Whoever can write to the registry can name any digest in the manifest.
+        // An attacker with write access to the registry can put any digest in the manifest.
         for (layer, blob) in manifest.layers.iter_mut().zip(&mut blobs) {
             let text = String::from_utf8(blob.clone()).unwrap();
             *blob = text.replace("081e", "181e").replace("eyJf", "eyJg").into_bytes();
@@ -91,14 +91,14 @@ fn a_changed_text_counts_for_nothing() {
         }
         let checked = check(cosign.image, &keys, &[(manifest, blobs.clone())]);
         assert_eq!(checked.signed_by, Vec::<PathBuf>::new(), "{at}");
-        // A text that is not the one that the manifest names is not looked at.
+        // Content that does not match the manifest's digest is ignored.
         let (manifest, _) = cosign.attached().swap_remove(at);
         let checked = check(cosign.image, &keys, &[(manifest, blobs)]);
         assert!(checked.ignored.iter().all(|it| matches!(it.1, Invalid::Missing)), "{at}");
     }
 }
 
-/// Checks one text as if it lay beside the image.
+/// Verifies a bundle as if it were attached to the image.
 fn check_bundle(image: Digest, key: PublicKey, text: &str) -> Result<PathBuf, String> {
     let layer = sign::descriptor(BUNDLE, text.as_bytes());
     let manifest = Manifest {
@@ -136,15 +136,15 @@ fn bundles_that_are_none_are_refused_with_the_reason() {
     );
     let sig = &good[good.find("{\"sig\"").unwrap()..good.find("]}}").unwrap()];
     let twice = good.replace(sig, &format!("{sig}, {sig}"));
-    assert_eq!(why(&twice), "it has 2 signatures where there must be one");
-    assert_eq!(why(&good.replace(sig, "")), "it has 0 signatures where there must be one");
-    assert_eq!(why("{}"), "it has 0 signatures where there must be one");
+    assert_eq!(why(&twice), "it has 2 signatures, expected exactly one");
+    assert_eq!(why(&good.replace(sig, "")), "it has 0 signatures, expected exactly one");
+    assert_eq!(why("{}"), "it has 0 signatures, expected exactly one");
     let deep = format!("{{\"a\": {}{}}}", "[".repeat(10_000), "]".repeat(10_000));
     assert!(why(&deep).contains("nested more than 64 levels"));
     assert!(why(&good[..good.len() - 1]).contains("expected form"));
 }
 
-/// A new key as other programs write it, and its public part.
+/// Reads a key pair from the PEM format that other tools write.
 fn read_pair(private: &[u8], public: &[u8]) -> (SigningKey, PublicKey) {
     let pem = |tag, content: &[u8]| pem::encode(&pem::Pem::new(tag, content));
     let private = Secret::from(pem("PRIVATE KEY", private));
@@ -193,7 +193,7 @@ fn what_is_signed_here_is_valid() {
     }
 }
 
-/// A file is signed as the manifest of an image can be.
+/// A file is signed in the same way as an image's manifest.
 #[test]
 fn a_signed_file_is_known_by_its_digest() {
     for (private, public) in [ecdsa(), rsa()] {
@@ -211,26 +211,26 @@ fn keys_are_refused_with_what_is_wrong() {
         key.err().map(|it| it.to_string())
     };
     let why = read(&cosign.private_key, "open").unwrap();
-    assert_eq!(why, "the password does not open the private key");
-    assert!(read(&cosign.keys["ecdsa"], "").unwrap().contains("no private key"));
-    assert!(read("", "").unwrap().contains("no private key"));
-    // A cost that would take all memory.
+    assert_eq!(why, "cannot decrypt the private key: wrong password");
+    assert!(read(&cosign.keys["ecdsa"], "").unwrap().contains("not a supported private key"));
+    assert!(read("", "").unwrap().contains("not a supported private key"));
+    // A cost that would exhaust memory.
     let pem = pem::parse(&cosign.private_key).unwrap();
     let costly = String::from_utf8(pem.contents().to_vec()).unwrap().replace("65536", "1073741824");
     let costly = pem::encode(&pem::Pem::new(pem.tag(), costly));
-    assert!(read(&costly, &cosign.password).unwrap().contains("another way"));
+    assert!(read(&costly, &cosign.password).unwrap().contains("only cosign's encryption"));
     for wrong in
         ["", "-----BEGIN PUBLIC KEY-----\nAAAA\n-----END PUBLIC KEY-----\n", &cosign.private_key]
     {
         let why = PublicKey::read(Path::new("a.pub"), wrong.as_bytes()).err().unwrap().to_string();
-        assert!(why.starts_with("a.pub holds no public key"), "{why}");
+        assert!(why.starts_with("a.pub does not contain a supported public key"), "{why}");
     }
 }
 
 proptest! {
     #![proptest_config(ProptestConfig { cases: 300, ..ProptestConfig::default() })]
 
-    /// Whoever can write to the registry can change a bundle in any way.
+    /// An attacker with write access to the registry can modify a bundle arbitrarily.
     #[test]
     fn no_change_of_a_bundle_makes_it_valid_for_another_image(place in 0_usize..700, byte in any::<u8>(), end in 0_usize..1400) {
         let cosign = cosign();

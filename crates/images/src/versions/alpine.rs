@@ -1,16 +1,16 @@
-//! Versions of apk packages: `NUMBER{.NUMBER}[LETTER]{_SUFFIX[NUMBER]}[~COMMIT][-rNUMBER]` (apk-package(5), and what apk-tools 3
-//! does where that is silent).
+//! Compares apk versions, `NUMBER{.NUMBER}[LETTER]{_SUFFIX[NUMBER]}[~COMMIT][-rNUMBER]`, following apk-package(5), or
+//! apk-tools 3 where that leaves the behavior open.
 
 use std::cmp::Ordering;
 
 use super::digits;
 
-/// What comes before a release, the earliest first.
+/// The pre-release suffixes, earliest first.
 const BEFORE: [&str; 4] = ["alpha", "beta", "pre", "rc"];
-/// What comes after one.
+/// The post-release suffixes.
 const AFTER: [&str; 6] = ["", "cvs", "svn", "git", "hg", "p"];
 
-/// A piece of a version. Where two versions differ in the kind of a piece, the kind that stands later here is the newer one.
+/// A version token. If two versions have different kinds of token, the later variant is newer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Piece<'a> {
     Before(usize),
@@ -24,7 +24,7 @@ enum Piece<'a> {
     First(Number<'a>),
 }
 
-/// A number after a point: with a leading zero it is compared as a decimal fraction.
+/// A number after a dot. With a leading zero, it is compared as a decimal fraction.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Further<'a> {
     Fraction(&'a str),
@@ -54,7 +54,7 @@ impl Ord for Number<'_> {
     }
 }
 
-/// What is left to read, and what may come.
+/// The tokenizer's state: the remaining input and the previous token.
 struct Pieces<'a> {
     rest: &'a str,
     last: Option<Piece<'a>>,
@@ -71,7 +71,7 @@ impl<'a> Pieces<'a> {
         (!number.is_empty()).then_some(number)
     }
 
-    /// `None`: it is no version from here on.
+    /// Returns the next token, or `None` if the rest is invalid.
     fn piece(&mut self) -> Option<Piece<'a>> {
         use Piece::{
             After, Before, Commit, End, First, Further as Next, Letter, Revision, SuffixNumber,
@@ -122,7 +122,7 @@ impl<'a> Pieces<'a> {
 }
 
 impl<'a> Iterator for Pieces<'a> {
-    /// `None`: it is no version from here on. The last one is the end.
+    /// A token, or `None` if the rest is invalid. The last token is `End`.
     type Item = Option<Piece<'a>>;
 
     fn next(&mut self) -> Option<Self::Item> {
@@ -130,7 +130,7 @@ impl<'a> Iterator for Pieces<'a> {
             return None;
         }
         let piece = self.piece();
-        // After what cannot be read comes nothing.
+        // Stop after an invalid token.
         self.last = piece.or(Some(Piece::End));
         Some(piece)
     }

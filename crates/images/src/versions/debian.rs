@@ -25,7 +25,7 @@ pub(super) fn order(left: &str, right: &str) -> Ordering {
         .then_with(|| order_part(left.2, right.2))
 }
 
-/// What is no digit, then a number, then again what is no digit.
+/// Compares alternating runs of non-digits and digits.
 fn order_part(mut left: &str, mut right: &str) -> Ordering {
     while !left.is_empty() || !right.is_empty() {
         let (words, numbers);
@@ -49,7 +49,7 @@ fn word(text: &str) -> (&str, &str) {
     text.split_at_checked(end).unwrap_or((text, ""))
 }
 
-/// A tilde is before everything, even the end; letters are before all else.
+/// Compares runs of non-digits. A tilde sorts first, even before the end, and letters sort before other characters.
 fn order_words(left: &str, right: &str) -> Ordering {
     let weight = |byte: u8| match byte {
         b'~' => (0, 0),

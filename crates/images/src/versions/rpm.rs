@@ -32,7 +32,7 @@ pub(super) fn order(left: &str, right: &str) -> Ordering {
     })
 }
 
-/// A piece of a version. They are in the order of their weight: `1.0~rc1`, `1.0`, `1.0^git1`, `1.0a`, `1.0.1`.
+/// A version token. The variants are in ascending order: `1.0~rc1`, `1.0`, `1.0^git1`, `1.0a`, `1.0.1`.
 #[derive(PartialEq, Eq)]
 enum Piece<'a> {
     Tilde,

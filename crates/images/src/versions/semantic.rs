@@ -1,6 +1,6 @@
-//! Semantic versions (<https://semver.org/spec/v2.0.0.html>, section 11), which Go modules and crates have. Go's pseudo-versions
-//! (<https://go.dev/ref/mod#pseudo-versions>) are such too: pre-releases that begin with a date. A `v` before them, and parts that
-//! are left out, are taken as Go takes them (golang.org/x/mod/semver).
+//! Compares the semantic versions (<https://semver.org/spec/v2.0.0.html>, section 11) of Go modules and crates. Go's
+//! pseudo-versions (<https://go.dev/ref/mod#pseudo-versions>) are pre-releases that start with a date. A leading `v`
+//! and omitted components are handled as in Go (golang.org/x/mod/semver).
 
 use std::borrow::Cow;
 use std::cmp::Ordering;
@@ -41,7 +41,7 @@ pub(super) fn is_version(version: &str) -> bool {
     parts(version).is_some()
 }
 
-/// What is no version is older than all that are.
+/// Compares two versions. An invalid version sorts before all valid ones.
 pub(super) fn order(left: &str, right: &str) -> Ordering {
     let (left, right) = match (parts(left), parts(right)) {
         (Some(left), Some(right)) => (left, right),
@@ -75,8 +75,8 @@ fn order_before(left: &str, right: &str) -> Ordering {
     }
 }
 
-/// What advisories call the version of Go that a program names: `go1.27rc1` is `1.27.0-rc.1`, and `go1.26.4 X:boringcrypto` is
-/// `1.26.4`. A word that a distributor has added (`go1.26.4-acme`) makes no pre-release of it. Empty where no release is named.
+/// Converts a Go version to the form in advisories: `go1.27rc1` is `1.27.0-rc.1`, and `go1.26.4 X:boringcrypto`
+/// is `1.26.4`. A vendor suffix (`go1.26.4-acme`) is not a pre-release. Returns an empty string if there is no release.
 pub fn go_release(named: &str) -> Cow<'_, str> {
     let word = named.split_whitespace().next().unwrap_or_default();
     let word = word.strip_prefix("go").or(word.strip_prefix('v')).unwrap_or(word);

@@ -1,4 +1,4 @@
-//! The rules against published pairs, and against themselves.
+//! Tests of version ordering against published pairs, and for consistency.
 
 use std::cmp::Ordering;
 
@@ -6,7 +6,7 @@ use proptest::prelude::*;
 
 use super::*;
 
-/// How many pairs hold, and how many are of texts that are no versions.
+/// Checks the pairs, and returns how many passed and how many were skipped as invalid.
 fn pairs(ecosystem: Ecosystem, text: &str) -> (usize, usize) {
     let (mut held, mut skipped) = (0, 0);
     for line in text.lines().map(str::trim).filter(|it| !it.is_empty() && !it.starts_with('#')) {
@@ -36,7 +36,7 @@ fn published_pairs_are_in_their_order() {
         pairs(Ecosystem::Rpm, include_str!("tests/data/redhat-versions.txt")),
         pairs(Ecosystem::Go, include_str!("tests/data/semver-versions.txt")),
     ];
-    // The others are texts such as `1-r` and `a:1`, on which even versions of the same tool differ.
+    // The skipped ones include `1-r` and `a:1`, on which even versions of the same tool disagree.
     assert_eq!(found, [(741, 37), (30, 0), (123, 42), (85, 3)]);
 }
 

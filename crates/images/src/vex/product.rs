@@ -1,4 +1,4 @@
-//! Of which software a statement speaks.
+//! Matches a statement's products against an image's packages.
 
 use std::collections::BTreeMap;
 use std::str::FromStr;
@@ -10,7 +10,7 @@ use crate::finding::Finding;
 use crate::inventory::{Ecosystem, Inventory, Package};
 use vaultyard_registry::digest::Digest;
 
-/// A product as it is written: it has one or several identifiers of different kinds.
+/// A product in the document, with one or more identifiers of different kinds.
 #[derive(Deserialize)]
 pub(super) struct Written {
     #[serde(rename = "@id")]
@@ -23,11 +23,11 @@ pub(super) struct Written {
     subcomponents: Vec<Written>,
 }
 
-/// A piece of software, and which parts of it are meant.
+/// A product and the subcomponents that a statement covers.
 #[derive(Debug, Clone, PartialEq)]
 pub(super) struct Product {
     itself: Vec<Software>,
-    /// `None`: all of it. An empty list is one in which nothing was understood, and means no part.
+    /// `None` covers the whole product. An empty list means that no subcomponent was recognized, and covers nothing.
     parts: Option<Vec<Software>>,
 }
 
@@ -48,12 +48,12 @@ impl From<Written> for Product {
 }
 
 impl Written {
-    /// Identifiers of other kinds (CPE) name no exact software, and match nothing here.
+    /// Returns the supported identifiers. Other kinds (CPE) are inexact and match nothing.
     fn software(&self) -> Vec<Software> {
         let names = self.id.iter().chain(self.identifiers.get("purl"));
         let named = names.filter_map(|it| PackageUrl::from_str(it).ok()).filter_map(|it| {
             match it.ty() {
-                // An image without a digest may be any that ever had the name.
+                // Require a digest, because a name alone could be any image.
                 "oci" => it.version()?.parse().ok().map(Software::Image),
                 _ => Some(Software::Package(it)),
             }
@@ -64,7 +64,7 @@ impl Written {
 }
 
 impl Product {
-    /// Whether the statement speaks of the package with this finding.
+    /// Returns whether the product covers this finding's package.
     pub(super) fn covers(&self, inventory: &Inventory, finding: &Finding) -> bool {
         let package = &finding.package;
         let is_package =
@@ -83,14 +83,14 @@ impl Product {
     }
 }
 
-/// Whether the package is linked into the same program as the one with this name. Packages of distributions hold no others.
+/// Returns whether the package is linked into the same binary as `url`. Distribution packages contain no others.
 fn holds(url: &PackageUrl<'_>, inventory: &Inventory, package: &Package) -> bool {
     matches!(package.ecosystem, Ecosystem::Go | Ecosystem::Rust)
         && inventory.packages.iter().any(|it| it.path == package.path && is(url, inventory, it))
 }
 
-/// Whether a package URL names this package. What it leaves out, such as the version, may be anything. The architecture is not
-/// looked at: distributions build the same source for all of them.
+/// Returns whether a package URL matches this package. Omitted parts, such as the version, match anything. The
+/// architecture is ignored, because distributions build the same source for all of them.
 fn is(url: &PackageUrl<'_>, inventory: &Inventory, package: &Package) -> bool {
     let qualifier = |key: &str| url.qualifiers().get(key).map(AsRef::<str>::as_ref);
     let (name, version) = match &package.source {
@@ -115,7 +115,7 @@ fn is(url: &PackageUrl<'_>, inventory: &Inventory, package: &Package) -> bool {
                 None => url.name().to_owned(),
                 Some(namespace) => format!("{namespace}/{}", url.name()),
             };
-            // Modules of Go are written in small letters in package URLs.
+            // Package URLs have Go module paths in lower case.
             whole.eq_ignore_ascii_case(name)
         }
     };

@@ -6,7 +6,7 @@ use crate::gate::sample::{at, finding, golden, image, now, package, whole};
 use crate::inventory::{Ecosystem, Package};
 use vaultyard_registry::digest::Digest;
 
-/// A document with these statements, each with its products, its status, and what else it has.
+/// Builds a document from statements, each given as products, status and extra fields.
 fn document(statements: &[(&str, &str, &str)]) -> String {
     let statements: Vec<_> = statements
         .iter()
@@ -25,7 +25,7 @@ fn document(statements: &[(&str, &str, &str)]) -> String {
 
 const JUSTIFIED: &str = r#", "justification": "vulnerable_code_not_in_execute_path""#;
 
-/// A program with two modules on Debian, where OpenSSL was built into two packages.
+/// Returns a Debian inventory with an OpenSSL package and a binary with two modules.
 fn inventory() -> Inventory {
     let source = Some(("openssl".to_owned(), "3.0.17-1~deb12u2".to_owned()));
     let library = package(Ecosystem::Debian, "libssl3", "3.0.17-1~deb12u2");
@@ -41,7 +41,7 @@ fn inventory() -> Inventory {
     }
 }
 
-/// What a document says of the vulnerability in this package.
+/// Returns the status that a document declares for the vulnerability in this package.
 fn said(document: &str, package: usize) -> Option<Status> {
     let inventory = inventory();
     let package = inventory.packages[package].clone();
@@ -71,7 +71,7 @@ fn a_statement_speaks_of_the_software_that_it_names() {
         (r#"[{"@id": "pkg:deb/debian/openssl@3.0.17-1~deb12u2"}]"#, false, false),
         (r#"[{"@id": "pkg:deb/debian/libssl3?distro=debian-11"}]"#, false, false),
         (r#"[{"@id": "pkg:deb/ubuntu/libssl3"}]"#, false, false),
-        // The maker of a program speaks of what is linked into it.
+        // A vendor's statement about a module that is linked into its binary.
         (
             r#"[{"@id": "pkg:golang/github.com/openbao/openbao@v2.7.2", "subcomponents": [{"@id": "pkg:golang/golang.org/x/crypto"}]}]"#,
             false,
@@ -85,7 +85,7 @@ fn a_statement_speaks_of_the_software_that_it_names() {
         (&in_image, false, true),
         (&whole_image, true, true),
         (&hash, true, true),
-        // Some part is meant, and not known which.
+        // The subcomponent is not recognized.
         (&odd, false, false),
         (r#"[{"@id": "pkg:oci/openbao"}]"#, false, false),
         (r#"[{"@id": "https://example.com/product"}]"#, false, false),
@@ -107,7 +107,7 @@ fn a_later_statement_wins() {
         (crypto, "under_investigation", &early),
     ]);
     assert_eq!(said(&now_affected, 2), Some(Status::Affected));
-    // Of the same time: the one that was added later.
+    // On a tie, the later statement in the list wins.
     let now_fixed = document(&[(crypto, "under_investigation", ""), (crypto, "fixed", "")]);
     assert_eq!(said(&now_fixed, 2), Some(Status::Fixed));
 }
@@ -128,7 +128,7 @@ fn documents_that_say_too_little_are_refused() {
     let mut parts = r#"{"subcomponents": ["#.repeat(10_000);
     parts += &"]}".repeat(10_000);
     assert!(why(&document(&[(&parts, "fixed", "")])).contains("nested more than 64 levels"));
-    assert!(why(&" ".repeat(LARGEST + 1)).contains("at most 33554432 are read"));
+    assert!(why(&" ".repeat(LARGEST + 1)).contains("the limit is 33554432"));
 }
 
 #[test]
@@ -160,7 +160,7 @@ fn functions_that_are_not_in_the_program_are_written_down_for_other_scanners() {
 proptest! {
     #![proptest_config(ProptestConfig { cases: 300, ..ProptestConfig::default() })]
 
-    /// A document is a stranger's: whatever it holds, reading ends with an answer.
+    /// Documents are untrusted, so parsing must never panic or hang.
     #[test]
     fn any_change_of_a_document_is_read_or_refused(place in 0_usize..400, byte in any::<u8>(), end in 0_usize..600) {
         let mut document = document(&[(r#"[{"@id": "pkg:golang/golang.org/x/crypto?a=b#c"}]"#, "fixed", "")]).into_bytes();

@@ -1,4 +1,4 @@
-//! Statements for other scanners: these vulnerabilities do not concern the image, because its programs do not hold the functions.
+//! Writes statements for other scanners about vulnerabilities whose functions are not in the image's binaries.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use crate::finding::Finding;
 use crate::inventory::Ecosystem;
 use vaultyard_registry::digest::Digest;
 
-/// Who says it, of which image, and when.
+/// The author, image and time of a document.
 #[derive(Debug, Clone, Copy)]
 pub struct Origin<'a> {
     /// A person or organisation, with an address.
@@ -20,7 +20,7 @@ pub struct Origin<'a> {
     pub name: &'a str,
     /// The digest of its manifest.
     pub image: Digest,
-    /// When the image was looked at.
+    /// The time of the scan.
     pub at: Timestamp,
 }
 
@@ -65,10 +65,10 @@ struct Part {
     id: String,
 }
 
-/// A document with a statement for each vulnerability of which no program in the image holds the function; `None` where there is
-/// nothing to say. The same findings give the same bytes.
+/// Returns a document with a statement for each vulnerability whose function is in none of the image's binaries, or
+/// `None` if there are none. The output is deterministic.
 pub fn write(origin: &Origin<'_>, findings: &[Finding]) -> Option<Vec<u8>> {
-    // Other scanners do not tell two programs of an image apart: a package counts only when no copy of it has the function.
+    // Other scanners do not distinguish binaries, so a package qualifies only if no copy of it has the function.
     let mut parts: BTreeMap<(&str, &str), Vec<&Finding>> = BTreeMap::new();
     for finding in findings {
         parts.entry((&finding.id, &finding.package.name)).or_default().push(finding);
@@ -96,7 +96,7 @@ pub fn write(origin: &Origin<'_>, findings: &[Finding]) -> Option<Vec<u8>> {
     if statements.is_empty() {
         return None;
     }
-    // Its name is that of what it says, as go-vex makes it: a document that says something else has another one.
+    // Derive the id from the content, as go-vex does.
     let said = serde_json::to_vec(&(origin.author, origin.at, &statements)).ok()?;
     let id = format!("https://openvex.dev/docs/public/vex-{}", Digest::of(&said).hex());
     serde_json::to_vec_pretty(&Document {
@@ -121,7 +121,7 @@ fn url(finding: &Finding) -> Option<String> {
     if let Some(namespace) = namespace {
         url.with_namespace(namespace).ok()?;
     }
-    // Each scanner writes the version of Go's own library in another way; a statement without one speaks of all.
+    // Scanners format the standard library's version differently. A statement without one covers all versions.
     if !(package.ecosystem == Ecosystem::Go && package.name == "stdlib") {
         url.with_version(package.version.as_str()).ok()?;
     }

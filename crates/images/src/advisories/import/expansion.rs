@@ -1,19 +1,19 @@
-//! Archives that are small and would fill any disk.
+//! Guards against decompression bombs.
 
 use std::io::{self, Read};
 
-/// How many times its own size an archive may have when it is unpacked. JSON with long lists of versions has up to 50.
+/// The maximum compression ratio. JSON with long version lists reaches 50.
 const TIMES: u64 = 200;
-/// What a small one may have nevertheless.
+/// An additional allowance, for small archives.
 const ALWAYS: u64 = 64 << 20;
 
-/// Reads until an archive has grown too much, and then gives an error of the kind [`io::ErrorKind::FileTooLarge`].
+/// A reader that fails with [`io::ErrorKind::FileTooLarge`] once it exceeds its limit.
 pub(super) struct Expansion<R> {
     inner: R,
     left: u64,
 }
 
-/// How many bytes may come of an archive of this size.
+/// Returns the uncompressed size limit for an archive of this size.
 pub(super) fn most(size: u64) -> u64 {
     size.saturating_mul(TIMES).saturating_add(ALWAYS)
 }

@@ -1,4 +1,4 @@
-//! What a file is, by its first bytes, and what it holds.
+//! Detects a file's format from its first bytes, and reads it.
 
 use std::fs::{self, File};
 use std::io::{self, BufRead, BufReader, Read};
@@ -14,20 +14,20 @@ use crate::advisories::exploits;
 use crate::advisories::source::Source;
 use crate::advisories::table::Contents;
 
-/// The largest single file that is read, in bytes: CISA's catalogue has 1.5 MB, the largest advisory 10.
+/// The size limit for one file, in bytes. CISA's catalogue has 1.5 MB, and the largest advisory 10 MB.
 const LARGEST: u64 = 64 << 20;
-/// How deep folders are entered.
+/// The maximum directory depth.
 const DEEPEST: usize = 8;
-/// Where a tar archive says that it is one.
+/// The position of the magic bytes in a tar archive.
 const TAR: std::ops::Range<usize> = 257..262;
 
-/// What was found.
+/// The content of the input.
 pub(super) enum Found {
-    /// It went into the [`Build`].
+    /// Advisories, which were added to the [`Build`].
     Advisories,
-    /// Another table.
+    /// KEV or EPSS data.
     Exploits(Contents),
-    /// Whole files, which lie in the folder of advisories under other names.
+    /// Exported database files, extracted into the database directory under temporary names.
     Exported(Vec<(Source, PathBuf)>),
 }
 
@@ -37,7 +37,7 @@ struct Reading<'a> {
     build: &'a mut Build,
 }
 
-/// Reads it, whatever it is.
+/// Reads a file or directory in any supported format.
 pub(super) fn read(
     file: &Path,
     folder: &Path,
@@ -53,7 +53,7 @@ pub(super) fn read(
         let path = file.to_owned();
         match error.kind() {
             io::ErrorKind::FileTooLarge => ImportError::TooLarge { path },
-            // These two come of what is in the file; a disk gives others.
+            // These kinds come from invalid content; disk errors have others.
             io::ErrorKind::InvalidData
             | io::ErrorKind::InvalidInput
             | io::ErrorKind::UnexpectedEof
@@ -106,7 +106,7 @@ impl Reading<'_> {
         Ok(Found::Advisories)
     }
 
-    /// What is not packed, or was.
+    /// Reads uncompressed or decompressed input.
     fn plain(&mut self, path: &Path, file: impl BufRead) -> io::Result<Found> {
         let mut head = Vec::new();
         let mut file = file;
@@ -149,7 +149,7 @@ impl Reading<'_> {
         Ok(if exported.is_empty() { Found::Advisories } else { Found::Exported(exported) })
     }
 
-    /// How many bytes it had.
+    /// Adds one advisory, and returns its size in bytes.
     fn advisory(&mut self, name: &str, file: impl Read) -> io::Result<u64> {
         let json = bounded(file)?;
         self.build.add(name, &json)?;

@@ -1,4 +1,4 @@
-//! Files that are damaged, odd, or made to do harm.
+//! Tests with damaged, unusual and malicious input.
 
 use std::io::Write;
 
@@ -37,7 +37,7 @@ fn a_damaged_file_is_refused_with_what_to_do() {
     let mut changed = whole.clone();
     changed[name] ^= 1;
     refused(&changed);
-    // Another one takes its place.
+    // An intact file replaces it.
     fs::write(&path, &whole).unwrap();
     assert_eq!(found(&database, &crypto()).len(), 1);
 }

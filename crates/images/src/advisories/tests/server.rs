@@ -1,4 +1,4 @@
-//! Updates over HTTP, of a server on this machine.
+//! Tests of updates from a local HTTP server.
 
 use std::io::{BufRead, BufReader, Write};
 use std::net::TcpListener;
@@ -8,7 +8,7 @@ use jiff::SignedDuration;
 
 use super::*;
 
-/// Gives these answers, one to each connection, and what it was asked.
+/// Serves these responses, one for each connection, and returns the requests.
 fn server(answers: Vec<Vec<u8>>) -> (String, JoinHandle<Vec<String>>) {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = format!("http://{}", listener.local_addr().unwrap());
@@ -60,7 +60,7 @@ async fn an_update_fetches_what_has_changed_and_a_cut_one_changes_nothing() {
     let image = image("", [package(Ecosystem::Go, "a/b", "v1.0.0")]);
     let database = Database::at(folder.path());
     assert_eq!(found(&database, &image).len(), 1);
-    // They are as good as of the day on which the server last said that there are no others.
+    // The advisories count as current on the day of the last 304 response.
     let day = now() + SignedDuration::from_hours(24);
     assert_eq!(database.updated(&image).unwrap().values().collect::<Vec<_>>(), [&day]);
     let mut left: Vec<_> =
