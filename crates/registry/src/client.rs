@@ -1,4 +1,4 @@
-//! Registries, spoken to by the API of the OCI distribution specification
+//! A client for registries that implement the OCI distribution specification
 //! (<https://github.com/opencontainers/distribution-spec/blob/main/spec.md>).
 
 mod ask;
@@ -27,21 +27,20 @@ pub(crate) use referrers::{Belonging, fallback_tag};
 
 use crate::logins::Logins;
 
-/// For connecting, TLS included.
+/// The connect timeout, including the TLS handshake.
 const CONNECTING: Duration = Duration::from_secs(10);
 
-/// How registries are spoken to.
+/// The registry client's settings.
 #[derive(Debug, Clone)]
 pub struct Settings {
-    /// Hosts, with their port if it is not the usual one, that are spoken to without TLS. Those of this machine are tried
-    /// without it too.
+    /// Hosts to access over plain HTTP, with their port if it is not the default. Loopback hosts fall back to plain
+    /// HTTP automatically.
     pub plain_http: Vec<String>,
-    /// Certificates, PEM, that are trusted beside those of the platform.
+    /// CA certificates (PEM) to trust in addition to the platform's.
     pub authorities: Vec<u8>,
-    /// A folder that remembers uploads that are not complete, so that a later process goes on with them; `None`: nothing is
-    /// remembered.
+    /// The directory that records incomplete uploads, so that a later process can resume them. `None` disables this.
     pub uploads: Option<PathBuf>,
-    /// For how long something is tried again without any progress. `Retry-After` beyond it is not waited for.
+    /// How long to retry without progress. A longer `Retry-After` fails the request instead.
     pub patience: Duration,
 }
 
@@ -52,18 +51,18 @@ impl Default for Settings {
     }
 }
 
-/// No HTTP client can be made.
+/// An error creating the HTTP client.
 #[derive(Debug, thiserror::Error)]
 pub enum NoRegistries {
-    /// The certificates are no PEM.
-    #[error("the certificates of the registries' authorities cannot be read: {0}")]
+    /// The CA certificates are not valid PEM.
+    #[error("cannot read the registry CA certificates: {0}")]
     Authorities(String),
-    /// The platform has no authorities to trust.
-    #[error("no HTTPS client: {0}")]
+    /// The platform has no trusted CAs.
+    #[error("cannot create the HTTPS client: {0}")]
     Client(String),
 }
 
-/// All registries: one HTTP client, and what was learnt of each of them.
+/// A client for all registries: one HTTP client, and cached state for each host.
 #[derive(Clone)]
 pub struct Registries(Arc<Shared>);
 
@@ -83,16 +82,16 @@ pub struct Repository {
 }
 
 impl Registries {
-    /// Nothing is asked yet.
+    /// Creates a client without sending any request.
     ///
     /// # Errors
     /// [`NoRegistries`]
     pub fn new(settings: Settings, logins: Arc<dyn Logins>) -> Result<Self, NoRegistries> {
         let mut builder = reqwest::Client::builder()
             .user_agent(concat!("vaultyard/", env!("CARGO_PKG_VERSION")))
-            // Credentials go to the registry alone, so we follow by ourselves.
+            // Redirects are followed manually, so that credentials go only to the registry.
             .redirect(reqwest::redirect::Policy::none())
-            // One connection for each blob: a registry that shares one for all would make them wait for each other.
+            // Use one connection for each blob. Multiplexed transfers would block each other.
             .http1_only()
             .connect_timeout(CONNECTING);
         if !settings.authorities.is_empty() {
@@ -100,7 +99,7 @@ impl Registries {
             let found = reqwest::Certificate::from_pem_bundle(&settings.authorities);
             let found = found.map_err(wrong)?;
             if found.is_empty() {
-                return Err(NoRegistries::Authorities("there is none".to_owned()));
+                return Err(NoRegistries::Authorities("no certificate found".to_owned()));
             }
             builder = builder.tls_certs_merge(found);
         }
@@ -109,7 +108,7 @@ impl Registries {
         Ok(Self(Arc::new(Shared { settings, http, logins, hosts })))
     }
 
-    /// A repository, such as `library/vault` of `docker.io`.
+    /// Returns a repository, such as `library/vault` on `docker.io`.
     pub fn repository(&self, host: &str, name: &str) -> Repository {
         let Shared { settings, http, logins, hosts } = &*self.0;
         let mut hosts = hosts.lock().unwrap_or_else(PoisonError::into_inner);
@@ -120,12 +119,12 @@ impl Registries {
 }
 
 impl Repository {
-    /// Its name with that of the registry.
+    /// Returns the repository's name, including the registry.
     pub fn place(&self) -> String {
         format!("{}/{}", self.host.name, self.name)
     }
 
-    /// Its name within the registry, if that is the same one.
+    /// Returns the name of `other`, if it is a different repository in the same registry.
     pub(crate) fn sibling<'a>(&self, other: &'a Self) -> Option<&'a str> {
         let is_other = self.name != other.name;
         (self.host.name == other.host.name && is_other).then_some(&*other.name)

@@ -1,5 +1,4 @@
-//! Images copied from one place to another, byte for byte: their digests stay what they are. What belongs to an image goes with
-//! it: signatures, attestations, SBOMs.
+//! Copies images byte for byte, preserving their digests, along with their signatures, attestations and SBOMs.
 
 mod attach;
 mod blobs;
@@ -24,22 +23,22 @@ use crate::manifest::Platform;
 use crate::name::Version;
 use crate::store::{Image, StoreError};
 
-/// What is copied, and who is told.
+/// The options for a copy.
 #[derive(Clone)]
 pub struct Options {
-    /// Only these of an index; empty: all. One alone becomes the image itself. Of several, and of one with attestations beside
-    /// it, an index is made that lists no others: its digest is a new one, those of the images stay.
+    /// The platforms to copy from an index, or all if empty. A single match is copied as a plain image. Several, or one
+    /// with attestations, get a filtered index with a new digest; the images keep theirs.
     pub platforms: Vec<Platform>,
-    /// Whether signatures, attestations and SBOMs go with it.
+    /// Whether to copy signatures, attestations and SBOMs.
     pub companions: bool,
-    /// How many blobs are on their way at once.
+    /// The number of concurrent blob transfers.
     pub parallel: usize,
-    /// Who reads layers while they pass.
+    /// A listener that reads layers as they are copied.
     pub listener: Option<Arc<dyn Listener>>,
-    /// Who is told how far it is.
+    /// The receiver of progress updates.
     pub progress: Option<Arc<dyn Progress>>,
-    /// When it becomes `true`, the copy ends with [`StoreError::Stopped`], in good order: a later one sends nothing again where
-    /// [`Settings::uploads`](crate::client::Settings::uploads) is a folder.
+    /// When this becomes `true`, the copy stops cleanly with [`StoreError::Stopped`]. A later copy resends nothing if
+    /// [`Settings::uploads`](crate::client::Settings::uploads) is set.
     pub stop: Option<watch::Receiver<bool>>,
 }
 
@@ -50,53 +49,53 @@ impl Default for Options {
     }
 }
 
-/// An image is not copied. What has arrived stays, and is not sent again.
+/// An error copying an image. Content that was already transferred is not sent again.
 #[derive(Debug, thiserror::Error)]
 pub enum CopyError {
     /// It cannot be read or written.
     #[error(transparent)]
     Store(#[from] StoreError),
-    /// It is none that is known here.
+    /// The media type is not supported.
     #[error(
-        "{digest} in {place} has the media type {media_type:?}, which is no image: name another tag"
+        "{digest} in {place} is not an image (media type {media_type:?}); specify another tag"
     )]
     Unknown {
-        /// Where it lies.
+        /// The repository or layout.
         place: String,
         /// Its digest.
         digest: Digest,
-        /// What it says that it is.
+        /// Its media type.
         media_type: String,
     },
     /// It has no image for that platform.
     #[error("{place} has no image for {wanted}; it has {there}")]
     NoPlatform {
-        /// Where it lies.
+        /// The repository or layout.
         place: String,
-        /// What was asked for.
+        /// The requested platform.
         wanted: String,
-        /// All that it has.
+        /// The available platforms.
         there: String,
     },
-    /// The name of the target has a digest, and this is not it.
-    #[error("the image is {found}, and is to become {wanted}: name the target by a tag")]
+    /// The target's name has a digest that differs from the source's.
+    #[error("the image's digest is {found}, but the target specifies {wanted}; use a tag for the target")]
     OtherDigest {
-        /// That of the source.
+        /// The source's digest.
         found: Digest,
-        /// That of the target's name.
+        /// The digest in the target's name.
         wanted: Digest,
     },
-    /// Indexes lie in indexes, more often than any image needs.
-    #[error("{digest} lies in more than {depth} indexes")]
+    /// Indexes are nested too deeply.
+    #[error("{digest} is nested in more than {depth} indexes")]
     Deep {
-        /// The innermost.
+        /// The innermost manifest.
         digest: Digest,
-        /// How many are followed.
+        /// The depth limit.
         depth: usize,
     },
 }
 
-/// Copies an image, or all images of an index. What the target has is not sent, and its tag moves when all the rest is there.
+/// Copies an image, or all images of an index. Skips content that the target has, and updates the tag last.
 ///
 /// # Errors
 /// [`CopyError`]

@@ -1,4 +1,4 @@
-//! What a text or file is known by, wherever it lies.
+//! Content digests of blobs and manifests.
 
 use std::fmt::{self, Write};
 use std::str::FromStr;
@@ -13,25 +13,25 @@ const SHA256_PREFIX: &str = "sha256:";
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Digest([u8; 32]);
 
-/// A text that is no digest.
+/// An error parsing a digest.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{0:?} is no digest: it is sha256: and 64 hexadecimal digits")]
+#[error("{0:?} is not a valid digest: expected sha256: followed by 64 hexadecimal digits")]
 pub struct NoDigest(String);
 
 impl Digest {
-    /// That of these bytes.
+    /// Computes the digest of these bytes.
     pub fn of(bytes: &[u8]) -> Self {
         let mut found = [0; 32];
         found.copy_from_slice(digest(&SHA256, bytes).as_ref());
         Self(found)
     }
 
-    /// Its 32 bytes.
+    /// Returns the 32 raw bytes.
     pub fn as_bytes(&self) -> &[u8] {
         &self.0
     }
 
-    /// Its digits alone, as in the names of files.
+    /// Returns the hexadecimal digits without the prefix, as used in file names.
     pub fn hex(&self) -> String {
         self.0.iter().fold(String::with_capacity(64), |mut text, byte| {
             // Writing to a string cannot fail.
@@ -64,7 +64,7 @@ impl FromStr for Digest {
         }
         let mut found = [0; 32];
         for (byte, pair) in found.iter_mut().zip(digits.chunks_exact(2)) {
-            // Registries write small letters, and take no others.
+            // Registries accept only lower case.
             let digit = |digit: &u8| match digit {
                 b'0'..=b'9' => Some(digit - b'0'),
                 b'a'..=b'f' => Some(digit - b'a' + 10),
@@ -92,7 +92,7 @@ impl<'de> Deserialize<'de> for Digest {
     }
 }
 
-/// The digest of bytes that come one after the other.
+/// An incremental digest computation.
 pub struct Digesting(Context);
 
 impl Default for Digesting {
@@ -102,12 +102,12 @@ impl Default for Digesting {
 }
 
 impl Digesting {
-    /// More of them.
+    /// Adds bytes.
     pub fn update(&mut self, bytes: &[u8]) {
         self.0.update(bytes);
     }
 
-    /// That of all.
+    /// Returns the digest.
     pub fn finish(self) -> Digest {
         let mut found = [0; 32];
         found.copy_from_slice(self.0.finish().as_ref());

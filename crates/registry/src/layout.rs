@@ -1,4 +1,4 @@
-//! Images in a folder, or in a tar archive of one, with the layout of the OCI image specification
+//! Stores images in an OCI image layout, which is a directory or a tar archive of one
 //! (<https://github.com/opencontainers/image-spec/blob/main/image-layout.md>). Archives are only read.
 
 mod archive;
@@ -18,10 +18,10 @@ use crate::digest::Digest;
 use crate::manifest::{Descriptor, Index};
 use crate::store::{Feed, StoreError, checked_manifest};
 
-/// What a tag stands under (`annotations.md` there).
+/// The annotation that holds a tag (`annotations.md` in the specification).
 const TAG: &str = "org.opencontainers.image.ref.name";
 
-/// A folder with images.
+/// An OCI image layout.
 #[derive(Clone)]
 pub struct Layout(Arc<Shared>);
 
@@ -33,7 +33,7 @@ struct Shared {
 }
 
 impl Layout {
-    /// A folder that may not exist yet, or an archive that does.
+    /// Opens an archive, or a directory that need not exist yet.
     ///
     /// # Errors
     /// [`StoreError::File`] when the archive cannot be read.
@@ -47,7 +47,7 @@ impl Layout {
         format!("oci:{}", self.0.path.display())
     }
 
-    /// The image with this tag, or the only one.
+    /// Returns the image with this tag or, without a tag, the only image.
     pub(crate) async fn tagged(
         &self,
         tag: Option<&str>,
@@ -57,7 +57,7 @@ impl Layout {
         let found = match tag {
             Some(tag) => index.manifests.iter().find(|it| of(it).as_deref() == Some(tag)),
             None => {
-                // What belongs to an image has no tag, or one that was made of its digest.
+                // Companions have no tag, or one derived from their image's digest.
                 let is_image = |it: &&Descriptor| {
                     it.artifact_type.is_none()
                         && !of(it).is_some_and(|tag| tag.starts_with("sha256-"))
@@ -65,8 +65,8 @@ impl Layout {
                 let mut images = index.manifests.iter().filter(is_image);
                 let first = images.next();
                 if images.any(|other| Some(other.digest) != first.map(|first| first.digest)) {
-                    let why = "it has several; write oci:PATH:TAG".to_owned();
-                    return Err(self.odd("say which image is meant", why));
+                    let why = "it contains several; use oci:PATH:TAG".to_owned();
+                    return Err(self.odd("select an image", why));
                 }
                 first
             }
@@ -85,7 +85,7 @@ impl Layout {
         let bytes = bytes.ok_or_else(|| self.missing(&digest.to_string()))?;
         let found = checked_manifest(&self.place(), &bytes, Some(digest), None);
         let found = match found {
-            // Manifests need not say what they are; then the list does.
+            // The media type is optional in a manifest. Fall back to the index entry.
             Err(StoreError::Odd { .. }) => {
                 let listed = self.index().await?.manifests;
                 let listed = listed.into_iter().find(|it| it.digest == *digest);
@@ -98,7 +98,7 @@ impl Layout {
         Ok((found, bytes))
     }
 
-    /// Only what is listed counts: something of the others may be missing.
+    /// Returns whether the index lists the manifest. An unlisted one may be incomplete.
     pub(crate) async fn has_manifest(&self, digest: &Digest) -> Result<bool, StoreError> {
         Ok(self.index().await?.manifests.iter().any(|listed| listed.digest == *digest))
     }
@@ -122,7 +122,7 @@ impl Layout {
         entry.annotations.extend(tag.map(|tag| (TAG.to_owned(), tag.to_owned())));
         let _changing = self.0.index.lock().await;
         let mut index = self.index().await?;
-        // A tag moves; an entry without one is needed only as long as there is no other.
+        // Move the tag. An untagged entry is needed only while the manifest has no other entry.
         let is_same = |it: &Descriptor| it.digest == entry.digest;
         let tag_of = |it: &Descriptor| it.annotations.get(TAG).cloned();
         if tag.is_none() && index.manifests.iter().any(is_same) {
@@ -136,14 +136,14 @@ impl Layout {
         self.write_index(&index).await
     }
 
-    /// Archives and folders are small enough to look into each manifest.
+    /// Finds referrers by reading every manifest, which is feasible because layouts are small.
     pub(crate) async fn referrers(&self, subject: &Digest) -> Result<Vec<Descriptor>, StoreError> {
         let mut found: Vec<Descriptor> = Vec::new();
         let tag = fallback_tag(subject);
         for listed in self.index().await?.manifests {
             let (_, bytes) = self.manifest(&listed.digest).await?;
             if listed.annotations.get(TAG) == Some(&tag) {
-                // Other clients keep the list of a registry as it is.
+                // Other clients copy a registry's fallback referrers index unchanged.
                 let index = serde_json::from_slice::<Index>(&bytes);
                 found.extend(index.map(|index| index.manifests).unwrap_or_default());
             } else if let Ok(belonging) = serde_json::from_slice::<Belonging>(&bytes)
@@ -158,8 +158,8 @@ impl Layout {
     }
 
     fn must_be_folder(&self) -> Result<(), StoreError> {
-        let why = "it is an archive; write the path of a folder".to_owned();
-        if self.0.archive.is_none() { Ok(()) } else { Err(self.odd("take images", why)) }
+        let why = "archives are read-only; specify a directory".to_owned();
+        if self.0.archive.is_none() { Ok(()) } else { Err(self.odd("write images", why)) }
     }
 
     fn missing(&self, what: &str) -> StoreError {
@@ -171,7 +171,7 @@ impl Layout {
     }
 }
 
-/// Where a blob lies in it.
+/// Returns a blob's path in the layout.
 fn name(digest: &Digest) -> String {
     format!("blobs/sha256/{}", digest.hex())
 }

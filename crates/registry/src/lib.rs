@@ -1,4 +1,4 @@
-//! Images and where they lie: names, digests, registries and folders; and copying them byte for byte.
+//! Container image storage: names, digests, registries and OCI layouts, and byte-for-byte copying between them.
 
 pub mod client;
 pub mod copy;

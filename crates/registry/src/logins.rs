@@ -1,5 +1,5 @@
-//! Who one is at a registry: logins as docker and podman keep them
-//! (<https://github.com/containers/image/blob/main/docs/containers-auth.json.5.md>), or from somewhere else.
+//! Registry credentials, from the files that Docker and Podman use
+//! (<https://github.com/containers/image/blob/main/docs/containers-auth.json.5.md>) or from other sources.
 
 mod file;
 mod helper;
@@ -16,53 +16,53 @@ use file::{Answer, Keeper};
 /// The largest file that is read, in bytes.
 const LARGEST: u64 = 4 << 20;
 
-/// What a registry wants to see.
+/// Credentials for a registry.
 pub enum Login {
-    /// A user name and a password, or a token that stands for one.
+    /// A user name with a password, or with a token used as one.
     Password {
-        /// Who.
+        /// The user name.
         user: String,
         /// The password.
         password: Secret,
     },
-    /// What docker has from a registry with a login of its own; other tokens are given for it.
+    /// A refresh token stored by Docker, which is exchanged for access tokens.
     IdentityToken(Secret),
 }
 
-/// A login cannot be had.
+/// An error getting registry credentials.
 #[derive(Debug, thiserror::Error)]
 pub enum LoginError {
-    /// The file with the logins cannot be used.
+    /// The credentials file cannot be used.
     #[error(
-        "the logins in {path} cannot be read: {why}; log in anew with `docker login` or `podman login`"
+        "cannot read the registry credentials in {path}: {why}; run `docker login` or `podman login` again"
     )]
     File {
-        /// Which one.
+        /// The file.
         path: String,
         /// What is wrong.
         why: String,
     },
-    /// The program that keeps them does not give it.
-    #[error("{program} gives no login: {why}; run it by hand: echo HOST | {program} get")]
+    /// The credential helper failed.
+    #[error("cannot get credentials from {program}: {why}; to debug, run: echo HOST | {program} get")]
     Helper {
         /// Its name.
         program: String,
-        /// What it said.
+        /// Its error message.
         why: String,
     },
-    /// Somebody else who gives logins.
+    /// Another credential source failed.
     #[error("{0}")]
     Other(String),
 }
 
-/// Somebody who knows logins: files, or an identity in a cloud.
+/// A source of registry credentials, such as files or a cloud identity.
 #[async_trait]
 pub trait Logins: Send + Sync {
-    /// That for a repository; `None`: none is known, so one goes there without.
+    /// Returns the credentials for a repository, or `None` to access it anonymously.
     async fn login(&self, host: &str, repository: &str) -> Result<Option<Login>, LoginError>;
 }
 
-/// Several of them; the first that knows one is right.
+/// Uses the first source that has credentials.
 #[async_trait]
 impl Logins for Vec<Arc<dyn Logins>> {
     async fn login(&self, host: &str, repository: &str) -> Result<Option<Login>, LoginError> {
@@ -75,22 +75,22 @@ impl Logins for Vec<Arc<dyn Logins>> {
     }
 }
 
-/// The files in which docker and podman keep logins. They are read each time: passwords there may be short-lived.
+/// The credentials files of Docker and Podman. They are read on each use, because passwords may be short-lived.
 #[derive(Debug, Clone, Default)]
 pub struct LoginFiles {
-    /// The first that has a login for a repository is right.
+    /// The files, in order of precedence.
     files: Vec<PathBuf>,
-    /// Where programs are that keep logins; `None`: where those of this process are.
+    /// The search path for credential helpers, or `None` for this process's `PATH`.
     path: Option<OsString>,
 }
 
 impl LoginFiles {
-    /// Just these.
+    /// Uses only these files.
     pub fn named(files: Vec<PathBuf>) -> Self {
         Self { files, path: None }
     }
 
-    /// The usual files, by the variables of the environment that name them.
+    /// Uses the standard files, located through environment variables.
     pub fn new(variable: impl Fn(&str) -> Option<OsString>, home: Option<&Path>) -> Self {
         let folder = |name| variable(name).filter(|it| !it.is_empty()).map(PathBuf::from);
         let first = folder("REGISTRY_AUTH_FILE")
@@ -117,7 +117,7 @@ impl Logins for LoginFiles {
                 Err(why) => return Err(wrong(why.to_string())),
             };
             if size > LARGEST {
-                return Err(wrong(format!("it has more than {LARGEST} bytes")));
+                return Err(wrong(format!("the file exceeds {LARGEST} bytes")));
             }
             let text = tokio::fs::read(path).await.map_err(|why| wrong(why.to_string()))?;
             let text = zeroize::Zeroizing::new(text);

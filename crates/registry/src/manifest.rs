@@ -1,5 +1,5 @@
-//! Manifests and indexes, as the OCI image specification and Docker's older format (schema 2) have them. Only what is used is
-//! read: what is copied is copied as it is.
+//! Manifests and indexes of the OCI image specification and Docker's schema 2. Only the fields in use are parsed;
+//! copies use the original bytes.
 
 use std::collections::BTreeMap;
 
@@ -7,39 +7,39 @@ use serde::{Deserialize, Serialize};
 
 use crate::digest::Digest;
 
-/// A manifest of one image.
+/// The media type of an OCI image manifest.
 pub const OCI_MANIFEST: &str = "application/vnd.oci.image.manifest.v1+json";
-/// The manifests of several platforms.
+/// The media type of an OCI index, which lists manifests for several platforms.
 pub const OCI_INDEX: &str = "application/vnd.oci.image.index.v1+json";
-/// The same two as docker has them.
+/// The media type of a Docker image manifest.
 pub const DOCKER_MANIFEST: &str = "application/vnd.docker.distribution.manifest.v2+json";
-/// See above.
+/// The media type of a Docker manifest list.
 pub const DOCKER_LIST: &str = "application/vnd.docker.distribution.manifest.list.v2+json";
-/// The largest manifest that is taken; registries take no larger ones either.
+/// The manifest size limit, which registries also enforce.
 pub const LARGEST_MANIFEST: usize = 4 << 20;
 
-/// What points to a blob or another manifest.
+/// A reference to a blob or another manifest.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Descriptor {
-    /// What it is.
+    /// The content's media type.
     pub media_type: String,
-    /// What it is known by.
+    /// The content's digest.
     pub digest: Digest,
-    /// How many bytes it has.
+    /// The size in bytes.
     pub size: u64,
-    /// On which machines it runs.
+    /// The platform that the image runs on.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub platform: Option<Platform>,
-    /// What it is for, where it is no image itself.
+    /// The artifact type, if it is not an image.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub artifact_type: Option<String>,
-    /// What its makers say of it.
+    /// Arbitrary metadata.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub annotations: BTreeMap<String, String>,
 }
 
-/// A kind of machine.
+/// An operating system and CPU architecture.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Platform {
     /// `linux`.
@@ -51,37 +51,37 @@ pub struct Platform {
     pub variant: Option<String>,
 }
 
-/// One image, or something that belongs to one.
+/// The manifest of an image or artifact.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Manifest {
     /// Always 2.
     pub schema_version: u32,
-    /// What it is itself.
+    /// The manifest's own media type.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub media_type: Option<String>,
-    /// What it is for, where it is no image.
+    /// The artifact type, if it is not an image.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub artifact_type: Option<String>,
-    /// How the image is started.
+    /// The image config.
     pub config: Descriptor,
-    /// Its files, the lowest first.
+    /// The layers, base layer first.
     pub layers: Vec<Descriptor>,
-    /// To what it belongs, such as an SBOM to its image.
+    /// The manifest that this one refers to, such as the image that an SBOM describes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub subject: Option<Descriptor>,
-    /// What its makers say of it.
+    /// Arbitrary metadata.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub annotations: BTreeMap<String, String>,
 }
 
-/// Several of them.
+/// A list of manifests.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Index {
     /// Always 2.
     pub schema_version: u32,
-    /// What it is itself.
+    /// The index's own media type.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub media_type: Option<String>,
     /// One for each platform.

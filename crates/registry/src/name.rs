@@ -1,4 +1,4 @@
-//! How people name an image.
+//! Parses image references.
 
 use std::fmt;
 use std::net::IpAddr;
@@ -7,22 +7,22 @@ use std::str::FromStr;
 
 use crate::digest::Digest;
 
-/// The registry of names without a host, as docker has it, and where it answers.
+/// The default registry for names without a host, as in Docker.
 const DOCKER: &str = "docker.io";
 const LATEST: &str = "latest";
-/// What a name of a folder begins with.
+/// The prefix of an OCI layout's name.
 const LAYOUT: &str = "oci:";
 
-/// An image: in a registry, or in a folder with the layout of the OCI image specification.
+/// A reference to an image in a registry or an OCI layout.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ImageName {
     /// `HOST/REPOSITORY[:TAG|@DIGEST]`.
     Registry(Remote),
     /// `oci:PATH[:TAG]`.
     Layout {
-        /// The folder, or an archive of it.
+        /// The directory or archive.
         path: PathBuf,
-        /// Which image in it; `None` where there is one.
+        /// The image's tag, or `None` if the layout has only one image.
         tag: Option<String>,
     },
 }
@@ -30,33 +30,33 @@ pub enum ImageName {
 /// An image in a registry.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Remote {
-    /// The registry, with its port if that is not the usual one.
+    /// The registry, with its port if it is not the default.
     pub host: String,
-    /// The name within it.
+    /// The repository name.
     pub repository: String,
-    /// Which of them.
+    /// The tag or digest.
     pub version: Version,
 }
 
-/// Which image of a repository.
+/// The tag or digest that selects an image in a repository.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Version {
-    /// Whatever has this tag now. A digest beside it says what that must be.
+    /// A tag, optionally pinned to a digest.
     Tag(String, Option<Digest>),
-    /// Always the same.
+    /// An immutable digest.
     Digest(Digest),
 }
 
-/// A text that names no image.
+/// An error parsing an image reference.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{text:?} is no image: {why}")]
+#[error("{text:?} is not a valid image reference: {why}")]
 pub struct NoImage {
     text: String,
     why: &'static str,
 }
 
 impl Version {
-    /// As it stands in paths of a registry: the digest where there is one.
+    /// Returns the reference for API paths, preferring the digest.
     pub fn reference(&self) -> String {
         match self {
             Self::Tag(tag, None) => tag.clone(),
@@ -71,13 +71,13 @@ impl FromStr for ImageName {
     fn from_str(text: &str) -> Result<Self, NoImage> {
         let wrong = |why| NoImage { text: text.chars().take(200).collect(), why };
         if let Some(rest) = text.strip_prefix(LAYOUT) {
-            // A tag has no slash; a path with a colon is written with a tag behind it.
+            // A tag has no slash. A path that contains a colon must be followed by a tag.
             let (path, tag) = match rest.rsplit_once(':') {
                 Some((path, tag)) if is_tag(tag) => (path, Some(tag.to_owned())),
                 _ => (rest, None),
             };
             if path.is_empty() {
-                return Err(wrong("write oci:PATH, or oci:PATH:TAG"));
+                return Err(wrong("expected oci:PATH or oci:PATH:TAG"));
             }
             return Ok(Self::Layout { path: path.into(), tag });
         }
@@ -85,7 +85,7 @@ impl FromStr for ImageName {
             None => (text, None),
             Some((rest, digest)) => {
                 let digest =
-                    digest.parse().map_err(|_| wrong("after @ comes sha256: and 64 digits"))?;
+                    digest.parse().map_err(|_| wrong("expected sha256: and 64 hexadecimal digits after @"))?;
                 (rest, Some(digest))
             }
         };
@@ -94,18 +94,18 @@ impl FromStr for ImageName {
             _ => (rest, None),
         };
         if tag.is_some_and(|tag| !is_tag(tag)) {
-            return Err(wrong("a tag has up to 128 letters, digits, and . _ -"));
+            return Err(wrong("a tag must be 1 to 128 letters, digits or . _ - and not start with . or -"));
         }
         let (host, repository) = match rest.split_once('/') {
             Some((host, path)) if is_host(host) => (host.to_owned(), path.to_owned()),
             Some(_) => (DOCKER.to_owned(), rest.to_owned()),
             None if rest == "localhost" || rest.parse::<IpAddr>().is_ok() => {
-                return Err(wrong("it names a registry and nothing in it: write HOST/REPOSITORY"));
+                return Err(wrong("the repository is missing; expected HOST/REPOSITORY"));
             }
             None => (DOCKER.to_owned(), format!("library/{rest}")),
         };
         if repository.len() > 255 || !repository.split('/').all(is_part) {
-            return Err(wrong("write HOST/REPOSITORY, in small letters, with :TAG or @DIGEST"));
+            return Err(wrong("expected HOST/REPOSITORY in lower case, with :TAG or @DIGEST"));
         }
         let version = match (tag, digest) {
             (None, Some(digest)) => Version::Digest(digest),
@@ -115,7 +115,7 @@ impl FromStr for ImageName {
     }
 }
 
-/// As docker and podman decide it: everything else is a part of the repository's name.
+/// Applies Docker's and Podman's rule for a host. Anything else is part of the repository name.
 fn is_host(text: &str) -> bool {
     (text.contains(['.', ':']) || text == "localhost")
         && text.bytes().all(|it| it.is_ascii_alphanumeric() || b".-:[]".contains(&it))

@@ -1,5 +1,4 @@
-//! Where images lie: in a registry, or in a folder with the layout of the OCI image specification. Both know the same acts, so
-//! what copies and what reads need not know which one it has.
+//! A common interface to registries and OCI layouts, so that code that copies or reads images works with either.
 
 mod feed;
 mod reader;
@@ -15,49 +14,49 @@ use crate::layout::Layout;
 use crate::manifest::{Descriptor, LARGEST_MANIFEST};
 use crate::name::{ImageName, Version};
 
-/// Why something cannot be read or written there.
+/// An error reading from or writing to a store.
 #[derive(Debug, thiserror::Error)]
 pub enum StoreError {
-    /// It is not there.
-    #[error("{place} has no {what}")]
+    /// The content does not exist.
+    #[error("{what} not found in {place}")]
     Missing {
-        /// Where it was looked for.
+        /// The repository or layout.
         place: String,
-        /// What: a tag, a digest.
+        /// The tag or digest.
         what: String,
     },
-    /// The registry does not allow it.
-    #[error("{place} does not allow to {act}: {why}")]
+    /// The registry denied access.
+    #[error("cannot {act} at {place}: access denied: {why}")]
     Denied {
         /// The repository.
         place: String,
-        /// What was tried.
+        /// The operation.
         act: String,
-        /// What it said, or why nobody could log in.
+        /// The registry's message, or the reason why authentication failed.
         why: String,
     },
-    /// It did not work, although it was tried for as long as is allowed.
-    #[error("{place} cannot {act} now: {why}")]
+    /// The operation kept failing until the retry timeout.
+    #[error("cannot {act} at {place}: registry unavailable: {why}")]
     Unavailable {
         /// The repository.
         place: String,
-        /// What was tried.
+        /// The operation.
         act: String,
-        /// The last reason.
+        /// The last error.
         why: String,
     },
-    /// An answer that no such registry or folder gives.
-    #[error("{place} cannot {act}: {why}")]
+    /// The registry or layout returned something unexpected.
+    #[error("cannot {act} at {place}: {why}")]
     Odd {
-        /// The repository or folder.
+        /// The repository or layout.
         place: String,
-        /// What was tried.
+        /// The operation.
         act: String,
         /// What is wrong.
         why: String,
     },
-    /// Other bytes than the digest or the length says. They were not used.
-    #[error("{what} from {place} is damaged: {why}; copy it anew into {place}")]
+    /// The content does not match its digest or size, and was not used.
+    #[error("{what} from {place} is damaged: {why}; copy it to {place} again")]
     Damaged {
         /// Where it came from.
         place: String,
@@ -66,50 +65,50 @@ pub enum StoreError {
         /// What differs.
         why: String,
     },
-    /// Whoever began it wants it to end.
-    #[error("the copy was stopped; the next one goes on from there")]
+    /// The caller stopped the copy.
+    #[error("the copy was stopped; run it again to resume")]
     Stopped,
     /// A file cannot be read or written.
     #[error("cannot {act} {path}: {why}")]
     File {
-        /// What was tried.
+        /// The operation.
         act: &'static str,
         /// The file.
         path: String,
-        /// What the system says.
+        /// The OS error.
         why: std::io::Error,
     },
 }
 
-/// Where images of one name lie.
+/// A repository or layout that holds images.
 #[derive(Clone)]
 pub enum Store {
     /// A repository of a registry.
     Registry(Repository),
-    /// A folder, or an archive of one.
+    /// An OCI layout directory or archive.
     Layout(Layout),
 }
 
-/// How a blob came to be where it was to go.
+/// The way a blob reached the target.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Arrival {
-    /// It was there already, or the registry took it from another repository.
+    /// It already existed, or was mounted from another repository.
     Present,
-    /// So many bytes were sent; after an interruption these are fewer, or some more, than it has.
+    /// This many bytes were sent. After an interruption, this may be less or slightly more than its size.
     Sent(u64),
 }
 
-/// An image by its name: where it lies, and which one it is.
+/// An image in a store.
 #[derive(Clone)]
 pub struct Image {
-    /// Where.
+    /// The store.
     pub store: Store,
-    /// Which; `None`: the only one that is there.
+    /// The tag or digest, or `None` for the only image.
     pub version: Option<Version>,
 }
 
 impl Image {
-    /// Finds out where a name leads. Nothing is asked yet.
+    /// Opens the store for a name, without sending any request.
     ///
     /// # Errors
     /// [`StoreError::File`] when an archive cannot be read.
@@ -126,7 +125,7 @@ impl Image {
         })
     }
 
-    /// Its manifest now.
+    /// Fetches the image's current manifest.
     ///
     /// # Errors
     /// [`StoreError`]
@@ -136,7 +135,7 @@ impl Image {
 }
 
 impl Store {
-    /// Its name, for messages.
+    /// Returns the store's name, for messages.
     pub fn place(&self) -> String {
         match self {
             Self::Registry(repository) => repository.place(),
@@ -144,7 +143,7 @@ impl Store {
         }
     }
 
-    /// The manifest that has this tag or digest now; `None`: the only one.
+    /// Fetches the manifest for a tag or digest or, with `None`, the only one.
     ///
     /// # Errors
     /// [`StoreError`]
@@ -166,7 +165,7 @@ impl Store {
         }
     }
 
-    /// The manifest that has this tag now.
+    /// Fetches the manifest for a tag.
     pub(crate) async fn tagged(&self, tag: &str) -> Result<(Descriptor, Bytes), StoreError> {
         match self {
             Self::Registry(repository) => repository.manifest(tag, None).await,
@@ -174,7 +173,7 @@ impl Store {
         }
     }
 
-    /// The manifest with this digest.
+    /// Fetches the manifest with this digest.
     ///
     /// # Errors
     /// [`StoreError`]
@@ -187,7 +186,7 @@ impl Store {
         }
     }
 
-    /// Whether the manifest with this digest is there; then all that belongs to it is.
+    /// Returns whether the manifest exists, which implies that its content does too.
     ///
     /// # Errors
     /// [`StoreError`]
@@ -198,7 +197,7 @@ impl Store {
         }
     }
 
-    /// The bytes of a blob from `offset` on, as they come: nobody has checked them yet. [`Feed`] does.
+    /// Reads a blob from `offset` without verifying it. Use [`Feed`] for verified reads.
     ///
     /// # Errors
     /// [`StoreError`]
@@ -209,14 +208,14 @@ impl Store {
         }
     }
 
-    /// A small blob as a whole, checked.
+    /// Reads and verifies a whole small blob.
     ///
     /// # Errors
-    /// [`StoreError`], also when it is larger than `largest`.
+    /// Returns [`StoreError`], including when the blob exceeds `largest` bytes.
     pub async fn small_blob(&self, blob: &Descriptor, largest: u64) -> Result<Bytes, StoreError> {
         if blob.size > largest {
-            let why = format!("it has {} bytes; up to {largest} are read here", blob.size);
-            let act = format!("give {}", blob.digest);
+            let why = format!("it has {} bytes, and the limit is {largest}", blob.size);
+            let act = format!("fetch {}", blob.digest);
             return Err(StoreError::Odd { place: self.place(), act, why });
         }
         let mut feed = Feed::new(self, blob, Vec::new());
@@ -227,7 +226,7 @@ impl Store {
         Ok(whole.into())
     }
 
-    /// Whether a blob is there.
+    /// Returns whether a blob exists.
     ///
     /// # Errors
     /// [`StoreError`]
@@ -238,7 +237,7 @@ impl Store {
         }
     }
 
-    /// Stores the blob that `feed` gives. What an earlier try has sent is not sent again where that is possible.
+    /// Stores the blob from `feed`, resuming an earlier attempt if possible.
     ///
     /// # Errors
     /// [`StoreError`]
@@ -249,8 +248,8 @@ impl Store {
         }
     }
 
-    /// Stores a manifest under its digest and, if there is one, a tag. What belongs to it must be there. One with a subject is
-    /// then found by [`referrers`](Self::referrers).
+    /// Stores a manifest under its digest and an optional tag. Its content must already exist. If it has a subject,
+    /// [`referrers`](Self::referrers) then lists it.
     ///
     /// # Errors
     /// [`StoreError`]
@@ -266,7 +265,7 @@ impl Store {
         }
     }
 
-    /// The manifests that say that they belong to this one.
+    /// Returns the manifests that have this subject.
     ///
     /// # Errors
     /// [`StoreError`]
@@ -278,7 +277,7 @@ impl Store {
     }
 }
 
-/// Checks a manifest, and says what it is.
+/// Verifies a manifest and returns its descriptor.
 pub(crate) fn checked_manifest(
     place: &str,
     bytes: &[u8],
@@ -289,19 +288,19 @@ pub(crate) fn checked_manifest(
     if let Some(digest) = digest
         && found != *digest
     {
-        let why = format!("it is {found}");
+        let why = format!("its digest is {found}");
         return Err(StoreError::Damaged { place: place.to_owned(), what: digest.to_string(), why });
     }
-    // The digest covers what it says of itself, but not what the answer says.
+    // Prefer the manifest's own media type, which the digest covers, over the response header.
     let own = serde_json::from_slice::<Kind>(bytes).ok();
     let odd = |why: &str| StoreError::Odd {
         place: place.to_owned(),
-        act: format!("give the manifest {found}"),
+        act: format!("read the manifest {found}"),
         why: why.to_owned(),
     };
-    let own = own.ok_or_else(|| odd("it is no JSON object"))?;
+    let own = own.ok_or_else(|| odd("it is not a JSON object"))?;
     let media_type = own.media_type.as_deref().or(said);
-    let media_type = media_type.ok_or_else(|| odd("nobody says its media type"))?.to_owned();
+    let media_type = media_type.ok_or_else(|| odd("it has no media type"))?.to_owned();
     Ok(Descriptor {
         media_type,
         digest: found,
@@ -312,10 +311,10 @@ pub(crate) fn checked_manifest(
     })
 }
 
-/// The refusal of a manifest that is too large.
+/// Returns the error for an oversized manifest.
 pub(crate) fn too_large(place: &str, what: &str) -> StoreError {
-    let why = format!("it is larger than {LARGEST_MANIFEST} bytes, which no registry takes");
-    StoreError::Odd { place: place.to_owned(), act: format!("give the manifest {what}"), why }
+    let why = format!("it is larger than {LARGEST_MANIFEST} bytes, the limit for registries");
+    StoreError::Odd { place: place.to_owned(), act: format!("read the manifest {what}"), why }
 }
 
 #[derive(serde::Deserialize)]

@@ -1,4 +1,4 @@
-//! Images between real registries, with skopeo as the yardstick. Run by name: it needs docker-registry and skopeo.
+//! Tests against real registries, with skopeo as the reference. Run by name: they need docker-registry and skopeo.
 
 #![allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
 

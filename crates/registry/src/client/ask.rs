@@ -1,4 +1,4 @@
-//! One question to a registry: logged in where it wants that, redirected, and asked again where that may help.
+//! Sends a request to a registry, handling authentication, redirects and retries.
 
 use std::time::Duration;
 
@@ -13,15 +13,15 @@ use super::Repository;
 use super::patience::{Patience, is_passing, retry_after};
 use crate::store::StoreError;
 
-/// Until an answer begins.
+/// The timeout for the response headers.
 const ANSWERING: Duration = Duration::from_secs(120);
 const MOST_REDIRECTS: usize = 5;
-/// What is read of a refusal, in bytes.
+/// How much of an error response is read, in bytes.
 const REFUSAL: usize = 16 * 1024;
 
-/// What is asked.
+/// A request to a registry.
 pub(super) struct Question<'a> {
-    /// What for, for messages: `give sha256:…`.
+    /// The operation, for error messages, such as `fetch sha256:…`.
     pub(super) act: &'a str,
     pub(super) method: Method,
     /// Joined to the registry's address.
@@ -31,9 +31,9 @@ pub(super) struct Question<'a> {
     pub(super) scope: &'a str,
 }
 
-/// Why one try gave no answer.
+/// The failure of one attempt.
 pub(super) enum Failed {
-    /// Another one may.
+    /// A transient failure, which may be retried.
     Passing(String, Option<Duration>),
     Final(StoreError),
 }
@@ -52,22 +52,22 @@ struct Reason {
 }
 
 impl Repository {
-    /// To read.
+    /// Returns the token scope for reading.
     pub(super) fn pull(&self) -> String {
         format!("repository:{}:pull", self.name)
     }
 
-    /// To write.
+    /// Returns the token scope for writing.
     pub(super) fn push(&self) -> String {
         format!("repository:{}:pull,push", self.name)
     }
 
-    /// The path of something in this repository.
+    /// Returns an API path in this repository.
     pub(super) fn path(&self, rest: &str) -> String {
         format!("/v2/{}/{rest}", self.name)
     }
 
-    /// Asks until there is an answer that will not change by itself.
+    /// Sends a request, retrying transient failures.
     pub(super) async fn ask(&self, question: &Question<'_>) -> Result<Response, StoreError> {
         let mut patience = Patience::new(self.host.patience());
         loop {
@@ -75,7 +75,7 @@ impl Repository {
                 Ok(answer) => return Ok(answer),
                 Err(Failed::Final(error)) => return Err(error),
                 Err(Failed::Passing(why, pause)) => {
-                    // It may have answered now for the first time.
+                    // The timeout is longer once the registry has responded.
                     patience.whole = self.host.patience();
                     if !patience.wait(pause).await {
                         return Err(self.unavailable(question.act, why));
@@ -85,7 +85,7 @@ impl Repository {
         }
     }
 
-    /// Asks once, or twice when it must log in first.
+    /// Makes one attempt, logging in and resending if necessary.
     pub(super) async fn ask_once(&self, question: &Question<'_>) -> Result<Response, Failed> {
         let mut url = self.url(question.path).await?;
         let (mut redirects, mut is_fresh) = (0, false);
@@ -113,7 +113,7 @@ impl Repository {
                     redirects += 1;
                     url = self.redirected(question.act, &url, &answer)?;
                     if redirects > MOST_REDIRECTS {
-                        let why = format!("it redirects more than {MOST_REDIRECTS} times");
+                        let why = format!("more than {MOST_REDIRECTS} redirects");
                         return Err(Failed::Final(self.odd(question.act, why)));
                     }
                 }
@@ -122,20 +122,20 @@ impl Repository {
         }
     }
 
-    /// A server without TLS answers in plain text, which will not change by itself.
+    /// Makes the failure permanent if the server responded to TLS in plain text.
     fn or_no_tls(&self, act: &str, failed: Failed) -> Failed {
         match failed {
             Failed::Passing(why, _) if why.contains("InvalidContentType") => {
                 let name = &self.host.name;
                 let why =
-                    format!("it has no TLS; if that is meant to be so, add --plain-http {name}");
+                    format!("the registry does not use TLS; if that is intended, add --plain-http {name}");
                 Failed::Final(self.odd(act, why))
             }
             other => other,
         }
     }
 
-    /// An answer that may be another one later is none.
+    /// Converts transient error statuses, 401 and 403 into failures.
     pub(super) async fn judged(&self, act: &str, answer: Response) -> Result<Response, Failed> {
         let status = answer.status();
         if is_passing(status) {
@@ -149,14 +149,14 @@ impl Repository {
         Ok(answer)
     }
 
-    /// A path, or a whole URL, at this registry.
+    /// Resolves a path or URL against the registry's base URL.
     pub(super) async fn url(&self, path: &str) -> Result<Url, Failed> {
         let base = self.host.base().await.map_err(|why| Failed::Passing(why, None))?;
-        let wrong = |error| self.odd("lead on", format!("{path:?} is no address: {error}"));
+        let wrong = |error| self.odd("send a request", format!("{path:?} is not a valid URL: {error}"));
         base.join(path).map_err(|error| Failed::Final(wrong(error)))
     }
 
-    /// Whether credentials for this registry may go there.
+    /// Returns whether this registry's credentials may be sent to `url`.
     pub(super) async fn is_own(&self, url: &Url) -> Result<bool, Failed> {
         let base = self.host.base().await.map_err(|why| Failed::Passing(why, None))?;
         Ok(url.origin() == base.origin())
@@ -165,15 +165,15 @@ impl Repository {
     fn redirected(&self, act: &str, from: &Url, answer: &Response) -> Result<Url, Failed> {
         let to = answer.headers().get(header::LOCATION).and_then(|it| it.to_str().ok());
         let to = to.and_then(|to| from.join(to).ok());
-        // What is read is checked, but nobody shall see it on its way where the registry itself hides it.
+        // Content is verified by digest, but a redirect must not expose it over plain HTTP.
         let is_right = |to: &Url| to.scheme() == "https" || self.host.is_private(to);
         to.filter(is_right).ok_or_else(|| {
-            let why = "it redirects to an address without HTTPS, or to none";
+            let why = "the redirect target is invalid or does not use HTTPS";
             Failed::Final(self.odd(act, why.to_owned()))
         })
     }
 
-    /// Reads a whole answer, or nothing if it is larger than `largest`.
+    /// Reads a whole response body. Fails if it exceeds `largest` bytes.
     pub(super) async fn whole(
         &self,
         act: &str,
@@ -183,7 +183,7 @@ impl Repository {
         let mut whole = BytesMut::new();
         while let Some(bytes) = more(&mut answer).await.map_err(|why| Failed::Passing(why, None))? {
             if whole.len() + bytes.len() > largest {
-                let why = format!("the answer has more than {largest} bytes");
+                let why = format!("the response exceeds {largest} bytes");
                 return Err(Failed::Final(self.odd(act, why)));
             }
             whole.extend_from_slice(&bytes);
@@ -203,32 +203,32 @@ impl Repository {
         StoreError::Denied { place: self.place(), act: act.to_owned(), why }
     }
 
-    /// An answer with a status that does not belong there.
+    /// Returns the error for an unexpected status.
     pub(super) async fn refused(&self, act: &str, answer: Response) -> StoreError {
         let why = said(answer).await;
         self.odd(act, why)
     }
 }
 
-/// Sends, and waits until an answer begins.
+/// Sends a request and waits for the response headers.
 pub(super) async fn answer_of(request: reqwest::RequestBuilder) -> Result<Response, Failed> {
     match tokio::time::timeout(ANSWERING, request.send()).await {
         Ok(Ok(answer)) => Ok(answer),
         Ok(Err(error)) => Err(Failed::Passing(chain(&error.without_url()), None)),
-        Err(_) => Err(Failed::Passing(format!("no answer in {ANSWERING:?}"), None)),
+        Err(_) => Err(Failed::Passing(format!("no response within {ANSWERING:?}"), None)),
     }
 }
 
-/// The next bytes of an answer.
+/// Reads the next chunk of a response body.
 pub(super) async fn more(answer: &mut Response) -> Result<Option<Bytes>, String> {
     const SILENCE: Duration = Duration::from_secs(60);
     match tokio::time::timeout(SILENCE, answer.chunk()).await {
         Ok(bytes) => bytes.map_err(|error| chain(&error.without_url())),
-        Err(_) => Err(format!("no byte came in {SILENCE:?}")),
+        Err(_) => Err(format!("no data received for {SILENCE:?}")),
     }
 }
 
-/// The status, and the reason that stands in the answer (distribution specification, "Error Codes").
+/// Formats a response's status and first error (distribution specification, "Error Codes").
 pub(super) async fn said(mut answer: Response) -> String {
     let status = answer.status();
     let mut body = Vec::new();

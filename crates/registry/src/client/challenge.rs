@@ -1,20 +1,20 @@
-//! What a registry wants to see before it answers: the header `WWW-Authenticate` (RFC 9110, 11.6.1).
+//! Parses a registry's `WWW-Authenticate` header (RFC 9110, 11.6.1).
 
 use std::collections::BTreeMap;
 
 use http::{HeaderMap, header};
 
-/// How one logs in.
+/// An authentication challenge.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Challenge {
-    /// With the password in each request.
+    /// The password is sent with each request.
     Basic,
-    /// With a token from somewhere else
+    /// A token is obtained from a token service
     /// (<https://distribution.github.io/distribution/spec/auth/token/>).
     Bearer { realm: String, service: Option<String>, scope: Option<String> },
 }
 
-/// The strongest of them that is known here.
+/// Returns the strongest supported challenge.
 pub(super) fn challenge(headers: &HeaderMap) -> Option<Challenge> {
     let texts = headers.get_all(header::WWW_AUTHENTICATE).iter().filter_map(|it| it.to_str().ok());
     let mut found = None;
@@ -31,7 +31,7 @@ pub(super) fn challenge(headers: &HeaderMap) -> Option<Challenge> {
     found
 }
 
-/// `Bearer a="b",c=d, Basic realm="e"`: a word without `=` begins the next scheme.
+/// Splits a header such as `Bearer a="b",c=d, Basic realm="e"`. A word without `=` starts the next scheme.
 fn schemes(text: &str) -> Vec<(String, BTreeMap<String, String>)> {
     let mut found: Vec<(String, BTreeMap<String, String>)> = Vec::new();
     let mut rest = text.trim_start_matches([' ', ',']);
@@ -56,7 +56,7 @@ fn schemes(text: &str) -> Vec<(String, BTreeMap<String, String>)> {
     found
 }
 
-/// A value, quoted or not, and what follows it.
+/// Parses a quoted or unquoted value, and returns it with the remaining text.
 fn value(text: &str) -> (String, &str) {
     let Some(quoted) = text.strip_prefix('"') else {
         let end = text.find([',', ' ']).unwrap_or(text.len());

@@ -1,4 +1,4 @@
-//! A blob read from a registry. Where the connection ends too early, the next one goes on at the same byte.
+//! Downloads a blob from a registry, resuming at the same byte if the connection drops.
 
 use bytes::Bytes;
 use http::{Method, StatusCode, header};
@@ -11,16 +11,16 @@ use super::patience::Patience;
 use crate::manifest::Descriptor;
 use crate::store::StoreError;
 
-/// A blob on its way to us.
+/// A blob download in progress.
 pub(crate) struct Download {
     repository: Repository,
     act: String,
     path: String,
     digest: String,
     size: u64,
-    /// Where the next byte stands.
+    /// The offset of the next byte.
     at: u64,
-    /// So many bytes come once more, from a server that sends only whole blobs.
+    /// The number of bytes to discard, if the server ignored the range request.
     skip: u64,
     answer: Option<Response>,
     patience: Patience,
@@ -30,7 +30,7 @@ impl Download {
     pub(crate) fn new(repository: Repository, blob: &Descriptor, at: u64) -> Self {
         let digest = blob.digest.to_string();
         Self {
-            act: format!("give {digest}"),
+            act: format!("fetch {digest}"),
             path: repository.path(&format!("blobs/{digest}")),
             digest,
             size: blob.size,
@@ -61,7 +61,7 @@ impl Download {
                         self.patience.renew();
                         return Ok(Some(bytes));
                     }
-                    Ok(None) => format!("it ended after {} of {} bytes", self.at, self.size),
+                    Ok(None) => format!("the download stopped after {} of {} bytes", self.at, self.size),
                     Err(why) => why,
                 },
             };
@@ -91,12 +91,12 @@ impl Download {
             }
             StatusCode::NOT_FOUND => return Err(self.repository.missing(&self.digest)),
             StatusCode::RANGE_NOT_SATISFIABLE => {
-                return Err(self.damaged(format!("it has no byte after the first {}", self.at)));
+                return Err(self.damaged(format!("it is truncated to at most {} bytes", self.at)));
             }
             _ => return Err(self.repository.refused(&self.act, answer).await),
         };
         if let Some(length) = length.filter(|length| *length != self.size) {
-            return Err(self.damaged(format!("it has {length} bytes and not {}", self.size)));
+            return Err(self.damaged(format!("it has {length} bytes, expected {}", self.size)));
         }
         self.skip = self.at - begins;
         Ok(answer)

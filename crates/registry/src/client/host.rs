@@ -1,4 +1,4 @@
-//! One registry: where it answers, and what was learnt of it.
+//! The base URL and cached state of one registry.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -14,26 +14,26 @@ use vaultyard_model::chain;
 use super::Settings;
 use crate::logins::Logins;
 
-/// Where the images of `docker.io` are.
+/// The name `docker.io` and its API host.
 const DOCKER: (&str, &str) = ("docker.io", "registry-1.docker.io");
-/// For the first question, whether there is TLS.
+/// The timeout for the initial TLS probe.
 const DEADLINE: Duration = Duration::from_secs(10);
-/// For so long a registry is tried that has never answered.
+/// How long to retry a registry that has never responded.
 const FIRST_ANSWER: Duration = Duration::from_secs(15);
 
 pub(super) struct Host {
-    /// As people write it.
+    /// The name as users write it.
     pub(super) name: String,
     pub(super) http: reqwest::Client,
     pub(super) logins: Arc<dyn Logins>,
     patience: Duration,
-    /// Some answer came: then it exists, and may come back.
+    /// Whether the registry has ever responded. If so, it exists and may recover.
     has_answered: AtomicBool,
     plain_http: Vec<String>,
     base: OnceCell<Url>,
     /// The value of `Authorization` for each scope.
     tokens: Mutex<BTreeMap<String, HeaderValue>>,
-    /// It takes a blob only in one request.
+    /// Whether the registry lacks support for chunked uploads.
     takes_only_whole_blobs: AtomicBool,
 }
 
@@ -57,7 +57,7 @@ impl Host {
         }
     }
 
-    /// The URL that all paths are joined to.
+    /// Returns the base URL for all paths.
     pub(super) async fn base(&self) -> Result<&Url, String> {
         self.base.get_or_try_init(|| self.find_base()).await
     }
@@ -74,17 +74,17 @@ impl Host {
         if !is_this_machine(&secure) {
             return Ok(secure);
         }
-        // As docker does it: registries of this machine have a certificate or not.
+        // Like Docker, allow loopback registries with or without TLS.
         let ask = |url: &Url| self.http.get(format!("{url}v2/")).timeout(DEADLINE).send();
         let Err(lacks_tls) = ask(&secure).await else { return Ok(secure) };
         match ask(&plain).await {
-            // A server with TLS answers 400 to those who come without it.
+            // A TLS server responds to plain HTTP with 400.
             Ok(answer) if answer.status() != StatusCode::BAD_REQUEST => Ok(plain),
             _ => Err(chain(&lacks_tls.without_url())),
         }
     }
 
-    /// For how long something is tried again. A name with a mistake in it is told of soon.
+    /// Returns how long to retry. It is short until the first response, so that a mistyped name fails quickly.
     pub(super) fn patience(&self) -> Duration {
         match self.has_answered.load(Ordering::Relaxed) {
             true => self.patience,
@@ -96,7 +96,7 @@ impl Host {
         self.has_answered.store(true, Ordering::Relaxed);
     }
 
-    /// Whether credentials may go there.
+    /// Returns whether credentials may be sent to `url`.
     pub(super) fn is_private(&self, url: &Url) -> bool {
         is_private(url, &self.plain_http)
     }
@@ -114,14 +114,14 @@ impl Host {
         self.takes_only_whole_blobs.load(Ordering::Relaxed)
     }
 
-    /// It has refused a blob in pieces.
+    /// Switches to monolithic uploads, after the registry rejected a chunked one.
     pub(super) fn send_only_whole_blobs(&self) {
         self.takes_only_whole_blobs.store(true, Ordering::Relaxed);
     }
 }
 
-/// Google's documentation says so of Artifact Registry ("does not support Docker chunked uploads"); of GitHub's registry other
-/// clients have found it (kitops-ml/kitops#780).
+/// Returns whether a registry is known to need monolithic uploads: Artifact Registry ("does not support Docker chunked
+/// uploads", according to Google's documentation) and GitHub's registry (kitops-ml/kitops#780).
 fn is_known_for_whole_blobs(host: &str) -> bool {
     host == "gcr.io"
         || host == "ghcr.io"
@@ -133,7 +133,7 @@ fn is_this_machine(url: &Url) -> bool {
     host == "localhost" || host.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback())
 }
 
-/// With TLS, on this machine, or where somebody has allowed it.
+/// Returns whether the URL uses TLS, is on loopback, or is explicitly allowed to use plain HTTP.
 fn is_private(url: &Url, plain_http: &[String]) -> bool {
     let host = url.host_str().unwrap_or_default();
     let whole = url.port().map_or_else(|| host.to_owned(), |port| format!("{host}:{port}"));

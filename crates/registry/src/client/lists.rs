@@ -1,4 +1,4 @@
-//! Lists that a registry gives page by page (distribution specification, "Content Discovery").
+//! Reads paginated lists from a registry (distribution specification, "Content Discovery").
 
 use http::{Method, StatusCode, header};
 use serde::Deserialize;
@@ -8,7 +8,7 @@ use super::ask::{Failed, Question};
 use crate::manifest::LARGEST_MANIFEST;
 use crate::store::StoreError;
 
-/// More pages than these are not read.
+/// The maximum number of pages to read.
 const MOST_PAGES: usize = 20;
 
 #[derive(Deserialize)]
@@ -17,17 +17,17 @@ struct Tags {
 }
 
 impl Repository {
-    /// All its tags; none where the registry does not tell them.
+    /// Returns all tags, or none if the registry does not list them.
     ///
     /// # Errors
     /// [`StoreError`]
     pub async fn tags(&self) -> Result<Vec<String>, StoreError> {
         let read = |body: &[u8]| Some(serde_json::from_slice::<Tags>(body).ok()?.tags);
-        let listed = self.list("list its tags", "tags/list?n=1000", "application/json", read);
+        let listed = self.list("list tags", "tags/list?n=1000", "application/json", read);
         Ok(listed.await?.unwrap_or_default())
     }
 
-    /// What is on all pages. `None`: the registry has no such list.
+    /// Returns the items of all pages, or `None` if the registry has no such list.
     pub(super) async fn list<T>(
         &self,
         act: &str,
@@ -50,7 +50,7 @@ impl Repository {
             let answer = self.ask(&question).await?;
             match answer.status() {
                 StatusCode::OK => {}
-                // Registries without it know no such path, in different words.
+                // Registries report an unsupported endpoint with different statuses.
                 StatusCode::NOT_FOUND
                 | StatusCode::BAD_REQUEST
                 | StatusCode::METHOD_NOT_ALLOWED => {
@@ -67,7 +67,7 @@ impl Repository {
                 Failed::Final(error) => error,
                 Failed::Passing(why, _) => self.unavailable(act, why),
             })?;
-            // Some answer any path with a page for people.
+            // Some registries return an HTML page for unknown paths.
             let Some(page) = read(&body) else { return Ok(None) };
             found.extend(page);
             match next {

@@ -1,4 +1,4 @@
-//! Manifests of a repository, and whether something is there.
+//! Reads and writes manifests, and checks whether manifests and blobs exist.
 
 use bytes::Bytes;
 use http::{HeaderName, HeaderValue, Method, StatusCode, header};
@@ -12,17 +12,17 @@ use crate::manifest::{
 };
 use crate::store::{StoreError, checked_manifest, too_large};
 
-/// Says whether the registry keeps the list of referrers itself.
+/// The header that shows that the registry maintains the referrers list.
 const SUBJECT: &str = "oci-subject";
 
 impl Repository {
-    /// The manifest of a tag or digest.
+    /// Fetches the manifest for a tag or digest.
     pub(crate) async fn manifest(
         &self,
         reference: &str,
         digest: Option<&Digest>,
     ) -> Result<(Descriptor, Bytes), StoreError> {
-        let act = format!("give the manifest {reference}");
+        let act = format!("fetch the manifest {reference}");
         let accept = [OCI_INDEX, OCI_MANIFEST, DOCKER_LIST, DOCKER_MANIFEST].join(", ");
         let headers = [(header::ACCEPT, value(&accept))];
         let path = self.path(&format!("manifests/{reference}"));
@@ -78,7 +78,7 @@ impl Repository {
         headers: &[(HeaderName, HeaderValue)],
         digest: &Digest,
     ) -> Result<bool, StoreError> {
-        let act = format!("say whether it has {digest}");
+        let act = format!("check for {digest}");
         let (method, scope) = (Method::HEAD, self.pull());
         let question = Question { act: &act, method, path, headers, body: None, scope: &scope };
         let answer = self.ask(&question).await?;
@@ -96,7 +96,7 @@ impl Repository {
         tag: Option<&str>,
     ) -> Result<(), StoreError> {
         let reference = tag.map_or_else(|| manifest.digest.to_string(), str::to_owned);
-        let act = format!("take the manifest {reference}");
+        let act = format!("upload the manifest {reference}");
         let headers = [(header::CONTENT_TYPE, value(&manifest.media_type))];
         let path = self.path(&format!("manifests/{reference}"));
         let question = Question {
@@ -120,7 +120,7 @@ impl Repository {
     }
 }
 
-/// A text of a manifest or of ours as a header; what is none is sent as nothing.
+/// Converts text to a header value, which is empty if the text is invalid.
 pub(super) fn value(text: &str) -> HeaderValue {
     HeaderValue::from_str(text).unwrap_or_else(|_| HeaderValue::from_static(""))
 }

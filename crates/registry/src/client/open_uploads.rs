@@ -1,25 +1,24 @@
-//! Uploads that are not complete, one small file for each, so that a later process finds them.
+//! Records each incomplete upload in a small file, so that a later process can resume it.
 
 use std::path::PathBuf;
 
 use crate::digest::Digest;
 
-/// A file that is larger is none of ours.
+/// Larger files are ignored.
 const LARGEST: usize = 16 * 1024;
 
-/// The folder of these files, if there shall be some. One that cannot be written costs nothing but the bytes that are then
-/// sent again.
+/// The directory of upload records, if any. Write errors are ignored, because they only cause data to be resent.
 #[derive(Clone)]
 pub(super) struct OpenUploads(pub(super) Option<PathBuf>);
 
 impl OpenUploads {
-    /// Each place and blob has a file of its own.
+    /// Returns the file for this repository and blob.
     fn file(&self, place: &str, blob: &Digest) -> Option<PathBuf> {
         let name = Digest::of(format!("{place}@{blob}").as_bytes()).hex();
         Some(self.0.as_ref()?.join(format!("{name}.upload")))
     }
 
-    /// Where the registry takes the rest of this blob.
+    /// Returns the URL at which to resume uploading this blob.
     pub(super) async fn find(&self, place: &str, blob: &Digest) -> Option<String> {
         let text = tokio::fs::read_to_string(self.file(place, blob)?).await.ok()?;
         (text.len() <= LARGEST && !text.is_empty()).then_some(text)
@@ -28,7 +27,7 @@ impl OpenUploads {
     pub(super) async fn keep(&self, place: &str, blob: &Digest, location: &str) {
         let (Some(file), Some(folder)) = (self.file(place, blob), &self.0) else { return };
         let new = file.with_extension("new");
-        // Nobody waits for these: without the file the upload begins anew.
+        // Ignore errors. Without the file, the upload restarts.
         drop(tokio::fs::create_dir_all(folder).await);
         if tokio::fs::write(&new, location).await.is_ok() {
             drop(tokio::fs::rename(new, file).await);

@@ -1,4 +1,4 @@
-//! When something is tried again.
+//! The retry policy: exponential backoff within a timeout.
 
 use std::time::Duration;
 
@@ -10,9 +10,9 @@ use tokio::time::Instant;
 const FIRST: Duration = Duration::from_millis(200);
 const LONGEST: Duration = Duration::from_secs(10);
 
-/// What is left of it.
+/// The retry state of one operation.
 pub(super) struct Patience {
-    /// From the last progress on.
+    /// The timeout, counted from the last progress.
     pub(super) whole: Duration,
     since: Instant,
     next: Duration,
@@ -23,12 +23,12 @@ impl Patience {
         Self { whole, since: Instant::now(), next: FIRST }
     }
 
-    /// There was progress: it begins anew.
+    /// Resets the timeout and the backoff after progress.
     pub(super) fn renew(&mut self) {
         *self = Self::new(self.whole);
     }
 
-    /// Waits before the next try; `false`: there shall be none. `asked` is what the registry wants.
+    /// Waits before the next attempt, or returns `false` to give up. `asked` is the registry's `Retry-After`.
     pub(super) async fn wait(&mut self, asked: Option<Duration>) -> bool {
         let pause = asked.unwrap_or(self.next).max(self.next);
         self.next = (self.next * 2).min(LONGEST);
@@ -40,12 +40,12 @@ impl Patience {
     }
 }
 
-/// Whether the same request may work later.
+/// Returns whether a status is transient.
 pub(super) fn is_passing(status: StatusCode) -> bool {
     matches!(status.as_u16(), 408 | 425 | 429 | 500..=599) && status.as_u16() != 501
 }
 
-/// `Retry-After`, in seconds or as a date (RFC 9110, 10.2.3).
+/// Parses `Retry-After`: seconds or a date (RFC 9110, 10.2.3).
 pub(super) fn retry_after(headers: &HeaderMap, now: Timestamp) -> Option<Duration> {
     let text = headers.get(header::RETRY_AFTER)?.to_str().ok()?.trim();
     if let Ok(seconds) = text.parse() {

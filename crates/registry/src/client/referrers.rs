@@ -1,4 +1,4 @@
-//! What belongs to an image: the list that the registry keeps, or the tag that clients keep where it does not
+//! Lists an image's referrers, through the referrers API or the fallback tag that clients maintain
 //! (distribution specification, "Listing Referrers" and "Referrers Tag Schema").
 
 use bytes::Bytes;
@@ -9,7 +9,7 @@ use crate::digest::Digest;
 use crate::manifest::{Descriptor, Index, OCI_INDEX};
 use crate::store::StoreError;
 
-/// What a manifest says of its place among others.
+/// The manifest fields that describe a referrer.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Belonging {
@@ -27,7 +27,7 @@ struct Kind {
 }
 
 impl Belonging {
-    /// As it stands in a list of referrers: the type of an artefact is that of its configuration where it has none itself.
+    /// Returns the entry for a referrers list. The artifact type defaults to the config's media type.
     pub(crate) fn listed(self, manifest: &Descriptor) -> Descriptor {
         let kind = self.artifact_type.or(self.config.map(|config| config.media_type));
         Descriptor { artifact_type: kind, annotations: self.annotations, ..manifest.clone() }
@@ -36,19 +36,19 @@ impl Belonging {
 
 impl Repository {
     pub(crate) async fn referrers(&self, subject: &Digest) -> Result<Vec<Descriptor>, StoreError> {
-        // Registries that have no such lists answer as those do that do not know the repository yet, so each is asked each time.
+        // An unknown repository looks the same as a missing referrers API, so the result is not cached.
         match self.listed_referrers(subject).await? {
             Some(found) => Ok(found),
             None => self.tagged_referrers(subject).await,
         }
     }
 
-    /// `None`: the registry has no such lists.
+    /// Queries the referrers API. Returns `None` if the registry does not support it.
     async fn listed_referrers(
         &self,
         subject: &Digest,
     ) -> Result<Option<Vec<Descriptor>>, StoreError> {
-        let act = format!("list what belongs to {subject}");
+        let act = format!("list the referrers of {subject}");
         let read = |body: &[u8]| Some(serde_json::from_slice::<Index>(body).ok()?.manifests);
         self.list(&act, &format!("referrers/{subject}"), OCI_INDEX, read).await
     }
@@ -58,7 +58,7 @@ impl Repository {
         match self.manifest(&tag, None).await {
             Ok((_, bytes)) => {
                 let wrong =
-                    |error| self.odd("list referrers", format!("{tag} is no index: {error}"));
+                    |error| self.odd("list referrers", format!("{tag} is not a valid index: {error}"));
                 Ok(serde_json::from_slice::<Index>(&bytes).map_err(wrong)?.manifests)
             }
             Err(StoreError::Missing { .. }) => Ok(Vec::new()),
@@ -66,8 +66,8 @@ impl Repository {
         }
     }
 
-    /// Adds a manifest to the list of its subject, if it has one. Two clients that do so at once can lose an entry: the
-    /// specification says so too, and has no remedy.
+    /// Adds a manifest to its subject's fallback tag, if it has a subject. Concurrent clients can lose an entry; the
+    /// specification acknowledges this and has no remedy.
     pub(super) async fn list_referrer(
         &self,
         manifest: &Descriptor,
@@ -87,7 +87,7 @@ impl Repository {
         let bytes = serde_json::to_vec(&index).map_err(|error| self.odd(act, error.to_string()))?;
         let list = crate::store::checked_manifest(&self.place(), &bytes, None, None)?;
         let tag = fallback_tag(&subject);
-        // An index has no subject, so this ends here.
+        // An index has no subject, so the recursion stops here.
         Box::pin(self.put_manifest(&list, &Bytes::from(bytes), Some(&tag))).await
     }
 }

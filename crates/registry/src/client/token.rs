@@ -1,4 +1,4 @@
-//! Logging in: by password, or by a token that the registry's own service gives for it
+//! Authenticates to a registry, with a password or a token from its token service
 //! (<https://distribution.github.io/distribution/spec/auth/token/> and, for identity tokens, `spec/auth/oauth/`).
 
 use base64::Engine;
@@ -17,7 +17,7 @@ use crate::logins::Login;
 
 const LOG_IN: &str = "log in";
 const LARGEST_ANSWER: usize = 256 * 1024;
-/// What we are called where a name is asked for.
+/// The OAuth client id.
 const CLIENT: &str = "vaultyard";
 
 #[derive(Deserialize)]
@@ -27,36 +27,36 @@ struct Token {
 }
 
 impl Repository {
-    /// Does what an answer with status 401 asks for. The next question with this scope is then asked with what came out.
+    /// Handles the challenge in a 401 response, and caches the credentials for later requests with this scope.
     pub(super) async fn log_in(&self, answer: &Response, scope: &str) -> Result<(), Failed> {
         let denied = |why: &str| Failed::Final(self.denied(LOG_IN, why.to_owned()));
         let challenge = challenge(answer.headers());
-        let challenge = challenge.ok_or_else(|| denied("it does not say how one logs in"))?;
+        let challenge = challenge.ok_or_else(|| denied("no supported authentication scheme"))?;
         let login = self.host.logins.login(&self.host.name, &self.name).await;
         let login = login.map_err(|error| denied(&error.to_string()))?;
         let token = match challenge {
             Challenge::Basic => match &login {
                 Some(Login::Password { user, password }) => {
                     if !self.host.is_private(answer.url()) {
-                        return Err(denied("it wants a password without TLS"));
+                        return Err(denied("refusing to send a password without TLS"));
                     }
                     basic(user, password)
                 }
                 _ => {
                     return Err(denied(
-                        "there is no password for it: use `docker login` or `podman login`",
+                        "no password is configured; run `docker login` or `podman login`",
                     ));
                 }
             },
             Challenge::Bearer { realm, service, scope: asked } => {
-                // Mounting needs a second scope, which only we know of.
+                // Prefer our own scope, because mounting needs a second one that the challenge omits.
                 let scopes =
                     if scope.is_empty() { asked.as_deref().unwrap_or(scope) } else { scope };
-                let realm = answer.url().join(&realm).map_err(|_| denied("its realm is no URL"))?;
+                let realm = answer.url().join(&realm).map_err(|_| denied("the realm is not a valid URL"))?;
                 self.token_from(realm, service.as_deref(), scopes, login.as_ref()).await?
             }
         };
-        let value = HeaderValue::from_str(&token).map_err(|_| denied("the token is no text"))?;
+        let value = HeaderValue::from_str(&token).map_err(|_| denied("the token has invalid characters"))?;
         self.host.keep_token(scope, sensitive(value));
         Ok(())
     }
@@ -70,7 +70,7 @@ impl Repository {
     ) -> Result<Zeroizing<String>, Failed> {
         let denied = |why: String| Failed::Final(self.denied(LOG_IN, why));
         if login.is_some() && !self.host.is_private(&realm) {
-            return Err(denied(format!("{} wants the login without TLS", realm.authority())));
+            return Err(denied(format!("refusing to send credentials to {} without TLS", realm.authority())));
         }
         let service = service.map(|service| ("service", service));
         let request = match login {
@@ -93,7 +93,7 @@ impl Repository {
                 match other {
                     Some(Login::Password { user, password }) => {
                         let value = HeaderValue::from_str(&basic(user, password));
-                        let value = value.map_err(|_| denied("the password is odd".to_owned()))?;
+                        let value = value.map_err(|_| denied("cannot encode the password".to_owned()))?;
                         request.header(header::AUTHORIZATION, sensitive(value))
                     }
                     _ => request,
@@ -106,9 +106,9 @@ impl Repository {
         }
         let body = self.whole(LOG_IN, answer, LARGEST_ANSWER).await?;
         let token: Token = serde_json::from_slice(&body)
-            .map_err(|_| denied("the answer holds no token".to_owned()))?;
+            .map_err(|_| denied("the response contains no token".to_owned()))?;
         let token = token.token.or(token.access_token).map(Zeroizing::new);
-        let token = token.ok_or_else(|| denied("the answer holds no token".to_owned()))?;
+        let token = token.ok_or_else(|| denied("the response contains no token".to_owned()))?;
         Ok(Zeroizing::new(format!("Bearer {}", *token)))
     }
 }
@@ -119,7 +119,7 @@ fn basic(user: &str, password: &Secret) -> Zeroizing<String> {
     Zeroizing::new(format!("Basic {}", *Zeroizing::new(STANDARD.encode(&*both))))
 }
 
-/// It is not printed, also not by the HTTP client.
+/// Marks a header as sensitive, so that the HTTP client never prints it.
 fn sensitive(mut value: HeaderValue) -> HeaderValue {
     value.set_sensitive(true);
     value

@@ -1,8 +1,8 @@
-//! A blob written into a registry, in pieces. After an interruption the registry is asked how much it has.
+//! Uploads a blob in chunks. After an interruption, queries the registry for the offset at which to resume.
 //!
-//! It depends on the registry how much that is. docker-registry (2.8 and 3.0, `registry/handlers/blobupload.go`) gives up an
-//! upload whose piece was broken off in the middle: it goes on only after a whole piece. So a piece has no length that was
-//! promised, as with docker's own client, and ends in good order when the source is lost or the copy is stopped.
+//! That offset depends on the registry. docker-registry (2.8 and 3.0, `registry/handlers/blobupload.go`) abandons an
+//! upload if a chunk is cut off, and resumes only after a complete one. So, as in Docker's client, a chunk has no
+//! `Content-Length`, and is terminated cleanly when the source fails or the copy is stopped.
 
 mod body;
 
@@ -20,39 +20,39 @@ use super::patience::{Patience, is_passing, retry_after};
 use crate::manifest::Descriptor;
 use crate::store::{Arrival, Feed, StoreError};
 
-/// How much is sent in one request, in bytes: so much may have to be sent again.
+/// The chunk size in bytes, which is the most that may have to be resent.
 const PIECE: u64 = 8 << 20;
-/// When the registry takes no byte for so long, the connection is given up.
+/// The connection is dropped if the registry accepts no data for this long.
 const SILENCE: Duration = Duration::from_secs(60);
-/// Until the answer to a piece: some registries read a large blob once more before they take it.
+/// The timeout for the response to a chunk. Some registries reread a large blob before accepting it.
 const CHECKING: Duration = Duration::from_secs(600);
 
-/// An upload that the registry has begun.
+/// An upload session.
 struct Session {
-    /// Where it takes the next piece.
+    /// The URL for the next chunk.
     location: String,
-    /// How much it has, in bytes.
+    /// The number of bytes that the registry has.
     offset: u64,
-    /// The smallest piece that it takes.
+    /// The registry's minimum chunk size.
     least: u64,
 }
 
-/// What became of a piece.
+/// The result of sending a chunk.
 enum Outcome {
-    /// The registry wants the next one.
+    /// The registry accepted it and expects the next one.
     Taken(Session),
     /// The blob is complete.
     Complete,
-    /// Nobody knows how much arrived.
+    /// It is unknown how much arrived.
     Lost(String, Option<Duration>),
-    /// The registry does not want it.
+    /// The registry rejected it.
     Refused(StatusCode, String),
 }
 
 impl Repository {
     pub(crate) async fn put_blob(&self, feed: &mut Feed<'_>) -> Result<Arrival, StoreError> {
         let blob = feed.blob();
-        let act = format!("take {}", blob.digest);
+        let act = format!("upload {}", blob.digest);
         let place = self.place();
         let mut patience = Patience::new(self.host.patience());
         let (mut sent, mut furthest, mut is_anew) = (0, 0, false);
@@ -85,7 +85,7 @@ impl Repository {
                     session = Some(next);
                     continue;
                 }
-                Outcome::Taken(_) => ("it kept nothing of a piece".to_owned(), None),
+                Outcome::Taken(_) => ("the registry discarded a chunk".to_owned(), None),
                 Outcome::Lost(why, pause) => (why, pause),
                 Outcome::Refused(
                     StatusCode::RANGE_NOT_SATISFIABLE | StatusCode::NOT_FOUND,
@@ -93,8 +93,8 @@ impl Repository {
                 ) => (why, None),
                 Outcome::Refused(..) if now.offset > 0 && !is_anew => {
                     is_anew = true;
-                    // Some registries take no second piece, whatever the specification says. At the end it is the whole that
-                    // was wrong, of which an earlier process may have sent a part.
+                    // Some registries reject a second chunk, despite the specification. A rejection at the end means
+                    // that the whole blob was wrong, and an earlier process may have sent part of it.
                     if now.offset < blob.size {
                         self.host.send_only_whole_blobs();
                     }
@@ -106,7 +106,7 @@ impl Repository {
             if !patience.wait(pause).await {
                 return Err(self.unavailable(&act, why));
             }
-            // The answer to the last piece may have been lost.
+            // The response to the last chunk may have been lost.
             if self.has_blob(blob).await? {
                 self.uploads.forget(&place, &blob.digest).await;
                 return Ok(Arrival::Sent(sent));
@@ -117,7 +117,7 @@ impl Repository {
         }
     }
 
-    /// Begins an upload; `None`: the registry had the blob in the other repository, and took it from there.
+    /// Starts an upload. Returns `None` if the registry mounted the blob from `sibling` instead.
     async fn begin(
         &self,
         act: &str,
@@ -133,7 +133,7 @@ impl Repository {
                 Ok(answer) if answer.status() == StatusCode::ACCEPTED => {
                     return self.session(act, &answer, 0).map(Some);
                 }
-                // Who may not read there, or cannot mount, sends the bytes.
+                // If the mount is denied or unsupported, upload the blob.
                 Ok(_) | Err(StoreError::Denied { .. }) => {}
                 Err(error) => return Err(error),
             }
@@ -145,7 +145,7 @@ impl Repository {
         }
     }
 
-    /// How much the registry has; `None`: it knows nothing of this upload any more.
+    /// Queries an upload's progress. Returns `None` if the registry does not know the upload.
     async fn status(&self, act: &str, location: &str) -> Result<Option<Session>, StoreError> {
         let scope = self.push();
         let question = Question { method: Method::GET, ..post(act, location, &scope) };
@@ -167,13 +167,13 @@ impl Repository {
         }
     }
 
-    /// What an answer says of an upload; `expected`: how much it has if the answer does not say it.
+    /// Parses the upload state in a response. `expected` is the offset to assume if the response has none.
     fn session(&self, act: &str, answer: &Response, expected: u64) -> Result<Session, StoreError> {
         let text = |name: &str| answer.headers().get(name).and_then(|it| it.to_str().ok());
         let location = text("location").and_then(|location| answer.url().join(location).ok());
         let location = location.map(|it| as_secure_as(it, answer.url()));
         let location = location.filter(|it| self.host.is_private(it)).ok_or_else(|| {
-            let why = "it names no address for the upload, or one without HTTPS";
+            let why = "the upload URL is missing or does not use HTTPS";
             self.odd(act, why.to_owned())
         })?;
         let least = text("oci-chunk-min-length").and_then(|it| it.parse().ok()).unwrap_or_default();
@@ -181,7 +181,7 @@ impl Repository {
         Ok(Session { location: location.into(), offset, least })
     }
 
-    /// Sends the next piece. A small blob is one request; of a larger one, the last request is empty and completes it.
+    /// Sends the next chunk. A small blob needs one request. A larger one is completed by a final empty request.
     async fn send(
         &self,
         act: &str,
@@ -212,7 +212,7 @@ impl Repository {
         if completes {
             request = request.header(header::CONTENT_LENGTH, length);
         } else if session.offset > 0 {
-            // docker sends one piece alone, so some registries want to know where another one belongs.
+            // Docker sends only one chunk, so some registries need the range of any further one.
             let range = format!("{}-{}", session.offset, session.offset + length - 1);
             request = request.header(header::CONTENT_RANGE, range);
         }
@@ -229,13 +229,13 @@ impl Repository {
             Err(why) => Ok(Outcome::Lost(why, None)),
         };
         if let (Err(_), Ok(Outcome::Taken(next))) = (&pumped, &outcome) {
-            // The source is lost, or the copy shall end: the next one goes on here.
+            // The source failed or the copy was stopped. The next copy resumes here.
             self.uploads.keep(&self.place(), &blob.digest, &next.location).await;
         }
         pumped.and(outcome)
     }
 
-    /// `scope`: of the login, if that was shown.
+    /// Interprets the response to a chunk. `scope` is set if credentials were sent.
     async fn outcome(
         &self,
         act: &str,
@@ -250,7 +250,7 @@ impl Repository {
                 self.session(act, &answer, expected).map(Outcome::Taken)
             }
             (StatusCode::UNAUTHORIZED, Some(scope)) => match self.log_in(&answer, scope).await {
-                Ok(()) => Ok(Outcome::Lost("the login has expired".to_owned(), None)),
+                Ok(()) => Ok(Outcome::Lost("the token expired".to_owned(), None)),
                 Err(Failed::Passing(why, pause)) => Ok(Outcome::Lost(why, pause)),
                 Err(Failed::Final(error)) => Err(error),
             },
@@ -264,8 +264,8 @@ impl Repository {
     }
 }
 
-/// Sends a request with up to `length` bytes of the blob, all of them if that `is_promised`. Says whether they could be read,
-/// and what was answered.
+/// Sends a request with up to `length` bytes of the blob, or exactly that many if `is_promised`. Returns the result of
+/// reading the blob, and the response.
 async fn exchange(
     request: reqwest::RequestBuilder,
     feed: &mut Feed<'_>,
@@ -292,7 +292,7 @@ async fn exchange(
                     Ok(Ok(())) => *sent += count,
                     _ => break Ok(()),
                 },
-                // A refusal can come before the end, and then nobody wants the rest.
+                // The registry may reject the chunk early, which makes the rest useless.
                 () = answered.notified() => break Ok(()),
             }
         };
@@ -308,7 +308,7 @@ async fn exchange(
     let silence = async {
         pumped.notified().await;
         tokio::time::sleep(CHECKING).await;
-        Err(format!("no answer in {CHECKING:?}"))
+        Err(format!("no response within {CHECKING:?}"))
     };
     let answer = async {
         tokio::select! { answer = answer => answer, silence = silence => silence }
@@ -316,11 +316,11 @@ async fn exchange(
     tokio::join!(pump, answer)
 }
 
-/// A registry behind something that has its TLS may not know of it, and names itself without.
+/// Upgrades a same-host location to HTTPS. A registry behind a TLS-terminating proxy may return `http` URLs.
 fn as_secure_as(mut location: Url, asked: &Url) -> Url {
     let is_same = location.host() == asked.host() && location.port() == asked.port();
     if is_same && asked.scheme() == "https" {
-        // These two schemes can always be exchanged.
+        // Switching between `http` and `https` cannot fail.
         let _ = location.set_scheme("https");
     }
     location
@@ -330,7 +330,7 @@ fn post<'a>(act: &'a str, path: &'a str, scope: &'a str) -> Question<'a> {
     Question { act, method: Method::POST, path, headers: &[], body: None, scope }
 }
 
-/// `Range: 0-99` says that 100 bytes are there, and `0-0` that there is none.
+/// Parses the upload offset. `Range: 0-99` means 100 bytes, and `0-0` means none.
 fn offset(answer: &Response) -> Option<u64> {
     let text = answer.headers().get(header::RANGE)?.to_str().ok()?;
     let end: u64 = text.trim_start_matches("bytes=").split_once('-')?.1.trim().parse().ok()?;

@@ -1,4 +1,4 @@
-//! Small documents that belong to an image, such as an SBOM or the result of a scan, beside it in its registry.
+//! Attaches small documents, such as SBOMs and scan results, to an image as referrers, and reads them back.
 
 use std::collections::BTreeMap;
 
@@ -9,24 +9,24 @@ use crate::digest::Digest;
 use crate::manifest::{Descriptor, Manifest, OCI_MANIFEST};
 use crate::store::{Feed, Store, StoreError, checked_manifest};
 
-/// The configuration of what has none (image specification, "Guidance for an Empty Descriptor").
+/// The empty config (image specification, "Guidance for an Empty Descriptor").
 const EMPTY: (&str, &[u8]) = ("application/vnd.oci.empty.v1+json", b"{}");
 /// The largest document that is read, in bytes.
 const LARGEST: u64 = 64 << 20;
 
-/// Something that belongs to an image, ready to be uploaded: the blobs, and then the manifest by its digest.
+/// An artifact that refers to an image. Upload the blobs first, then the manifest by digest.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Artefact {
     /// The bytes of its manifest.
     pub manifest: Vec<u8>,
-    /// What the manifest names.
+    /// The blobs that the manifest references.
     pub blobs: Vec<Vec<u8>>,
-    /// The entry for the list of what belongs to the image, which registries without the referrers API do not keep themselves
+    /// The entry for the image's referrers list, which clients maintain on registries without the referrers API
     /// (OCI distribution specification, "Referrers Tag Schema").
     pub descriptor: Descriptor,
 }
 
-/// Stores a document that belongs to `subject`, and says under which manifest. The same document twice is there once.
+/// Attaches a document to `subject`, and returns its manifest's descriptor. Idempotent.
 ///
 /// # Errors
 /// [`StoreError`]
@@ -52,7 +52,7 @@ pub async fn attach(
     };
     let odd = |error: serde_json::Error| StoreError::Odd {
         place: target.place(),
-        act: "take a document".to_owned(),
+        act: "attach a document".to_owned(),
         why: error.to_string(),
     };
     let bytes = Bytes::from(serde_json::to_vec(&manifest).map_err(odd)?);
@@ -61,19 +61,19 @@ pub async fn attach(
     Ok(Descriptor { artifact_type: Some(artifact_type.to_owned()), ..found })
 }
 
-/// Stores a signature beside the image that it is of.
+/// Uploads a prepared artifact, such as a signature.
 ///
 /// # Errors
 /// [`StoreError`]
 pub async fn attach_made(target: &Store, made: Artefact) -> Result<(), StoreError> {
     for blob in made.blobs {
-        // The manifest names its blobs by digest alone; of what type they are matters to nobody on the way.
+        // Blobs are uploaded by digest, so the media type is irrelevant here.
         let _ = put(target, "application/octet-stream", blob.into()).await?;
     }
     target.put_manifest(&made.descriptor, &made.manifest.into(), None).await
 }
 
-/// All documents of this type that belong to `subject`, each with its manifest.
+/// Returns all documents of this type that are attached to `subject`, each with its manifest's descriptor.
 ///
 /// # Errors
 /// [`CopyError`]
@@ -84,7 +84,7 @@ pub async fn attached(
 ) -> Result<Vec<(Descriptor, Bytes)>, CopyError> {
     let mut found = Vec::new();
     for listed in source.referrers(subject).await? {
-        // Some registries list the type of the empty configuration, or none: then the manifest says it.
+        // Some registries list the empty config's type, or none. The manifest then has the real type.
         let said = listed.artifact_type.as_deref().unwrap_or(EMPTY.0);
         if said != artifact_type && said != EMPTY.0 {
             continue;

@@ -1,4 +1,4 @@
-//! One blob of an image.
+//! Copies one blob of an image.
 
 use super::LayerWriter;
 use super::tree::Copying;
@@ -6,7 +6,8 @@ use crate::manifest::Descriptor;
 use crate::store::{Arrival, Feed, Store, StoreError};
 
 impl Copying<'_> {
-    /// Copies a blob that is not there; `is_there`: its image is, so it is too. Whoever listens hears it in any case.
+    /// Copies a blob if it is missing. `is_there` means that the target has its image, and thus the blob. `writer`
+    /// receives the content either way.
     pub(super) async fn blob(
         &self,
         blob: &Descriptor,
@@ -18,7 +19,7 @@ impl Copying<'_> {
         if *is_done && writer.is_none() {
             return Ok(());
         }
-        // Nobody closes them.
+        // The semaphore is never closed.
         let _permit = self.permits.acquire().await;
         self.must_go_on()?;
         let mut feed = Feed::new(self.source, blob, writer.into_iter().collect());
@@ -45,7 +46,7 @@ impl Copying<'_> {
         Ok(())
     }
 
-    /// Some layers may not be passed on: their makers have them, and registries need not (image specification, "layer.md").
+    /// Returns whether this is a non-distributable layer that the source lacks (image specification, "layer.md").
     async fn lies_elsewhere(&self, blob: &Descriptor) -> Result<bool, StoreError> {
         let may = ["nondistributable", "foreign"].iter().any(|word| blob.media_type.contains(word));
         Ok(may && !self.source.has_blob(blob).await?)

@@ -1,11 +1,11 @@
-//! What belongs to an image: manifests that name it as their subject, and those that cosign keeps under tags made of its digest.
+//! Copies an image's companions: its referrers, and the manifests that cosign stores under digest-based tags.
 
 use super::CopyError;
 use super::tree::{Copying, Role};
 use crate::manifest::Descriptor;
 use crate::store::StoreError;
 
-/// Signatures, attestations and SBOMs of cosign before version 3.
+/// The tag suffixes for signatures, attestations and SBOMs in cosign before version 3.
 const ENDS: [&str; 3] = ["sig", "att", "sbom"];
 
 impl Copying<'_> {
@@ -17,7 +17,7 @@ impl Copying<'_> {
         for found in self.source.referrers(&image.digest).await? {
             match self.tree(&found, None, Role::Companion, depth + 1).await {
                 Ok(()) => self.note_companion(found),
-                // Lists of referrers outlive what they list, and the image is right without it.
+                // A referrers list can have stale entries, and the image is valid without them.
                 Err(CopyError::Unknown { .. } | CopyError::Store(StoreError::Missing { .. })) => {
                     self.note(|receipt| receipt.left.push(found));
                 }

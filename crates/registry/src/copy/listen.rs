@@ -1,4 +1,4 @@
-//! Layers read while they pass, by code that reads files.
+//! Lets blocking code read layers while they are being copied.
 
 use std::io::{self, Read};
 
@@ -7,22 +7,22 @@ use tokio::sync::mpsc;
 
 use crate::manifest::Descriptor;
 
-/// How many pieces wait for a reader; a slow one slows the copy.
+/// The number of chunks buffered for a reader. A slow reader slows the copy.
 const WAITING: usize = 4;
 
-/// Somebody who wants to read layers while they are copied.
+/// A consumer of layers while they are being copied.
 pub trait Listener: Send + Sync {
-    /// Asked once for each layer of each image; `at` is its place in the manifest, from 0. Who wants it gives one end of a
-    /// [`layer_channel`] and reads the other on a thread of its own. Layers come several at once and in any order, so no reader
-    /// may wait for another one.
+    /// Called once for each layer of each image; `at` is its zero-based index in the manifest. To read the layer,
+    /// return the writer of a [`layer_channel`] and read the other end on a separate thread. Layers arrive concurrently
+    /// and in any order, so readers must not wait for each other.
     fn layer(&self, image: &Descriptor, at: usize, layer: &Descriptor) -> Option<LayerWriter>;
 }
 
-/// Where the bytes of a layer go in.
+/// The sending end of a layer channel.
 pub struct LayerWriter(mpsc::Sender<Piece>);
 
-/// Where they come out: all of them, once, in order. Its end comes only when the digest was right; a copy that fails is an error
-/// here. It waits, so it is read on a thread for blocking work, never in a task.
+/// The receiving end of a layer channel. Yields every byte once, in order. Reports EOF only after the digest is
+/// verified, and an error if the copy fails. It blocks, so never read it in an async task.
 pub struct LayerReader {
     pieces: mpsc::Receiver<Piece>,
     now: Bytes,
@@ -34,19 +34,19 @@ enum Piece {
     End,
 }
 
-/// Both ends for one layer.
+/// Creates a channel for one layer.
 pub fn layer_channel() -> (LayerWriter, LayerReader) {
     let (sender, pieces) = mpsc::channel(WAITING);
     (LayerWriter(sender), LayerReader { pieces, now: Bytes::new(), has_ended: false })
 }
 
 impl LayerWriter {
-    /// Nobody may listen any more: the copy goes on.
+    /// Sends a chunk. The copy continues even if the reader was dropped.
     pub(crate) async fn write(&mut self, bytes: Bytes) {
         drop(self.0.send(Piece::Bytes(bytes)).await);
     }
 
-    /// All was right.
+    /// Signals that the layer is complete and verified.
     pub(crate) async fn end(self) {
         drop(self.0.send(Piece::End).await);
     }
@@ -58,7 +58,7 @@ impl Read for LayerReader {
             match self.pieces.blocking_recv() {
                 Some(Piece::Bytes(bytes)) => self.now = bytes,
                 Some(Piece::End) => self.has_ended = true,
-                None => return Err(io::Error::other("the layer was not copied to its end")),
+                None => return Err(io::Error::other("the layer was not copied completely")),
             }
         }
         let count = into.len().min(self.now.len());

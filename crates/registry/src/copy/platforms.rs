@@ -1,4 +1,4 @@
-//! Which images of an index are meant.
+//! Selects the images of an index by platform.
 
 use std::fmt;
 use std::str::FromStr;
@@ -9,14 +9,14 @@ use super::CopyError;
 use crate::manifest::{Descriptor, Index, Manifest, OCI_INDEX, Platform};
 use crate::store::{Store, StoreError, checked_manifest};
 
-/// The largest configuration of an image that is read, in bytes.
+/// The size limit for an image config, in bytes.
 const LARGEST_CONFIGURATION: u64 = 4 << 20;
-/// docker's builder lists attestations as images for no machine, with the digest of the image that they speak of.
+/// The annotation that links an attestation to its image. Docker's builder lists them as images without a platform.
 const SPEAKS_OF: &str = "vnd.docker.reference.digest";
 
-/// A text that names no platform.
+/// An error parsing a platform.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{0:?} is no platform: write it as linux/amd64 or linux/arm/v7")]
+#[error("{0:?} is not a valid platform; use the form linux/amd64 or linux/arm/v7")]
 pub struct NoPlatform(String);
 
 impl FromStr for Platform {
@@ -45,14 +45,14 @@ impl fmt::Display for Platform {
     }
 }
 
-/// Who names no variant takes each.
+/// Returns whether a platform matches. An omitted variant matches any.
 fn is_meant(wanted: &Platform, there: &Platform) -> bool {
     wanted.os == there.os
         && wanted.architecture == there.architecture
         && (wanted.variant.is_none() || wanted.variant == there.variant)
 }
 
-/// What of an image or index is copied for these platforms.
+/// Returns the manifest or index to copy for these platforms.
 pub(super) async fn choose(
     source: &Store,
     found: Descriptor,
@@ -78,19 +78,19 @@ pub(super) async fn choose(
         let (found, bytes) = source.manifest(&only.digest).await?;
         return Ok((Descriptor { platform: only.platform, ..found }, bytes));
     }
-    // Registries refuse an index that lists what they do not have.
+    // Registries reject an index that references missing manifests.
     let kind = index.media_type.unwrap_or_else(|| OCI_INDEX.to_owned());
     let index = Index { schema_version: 2, media_type: Some(kind), manifests: chosen };
     let odd = |error: serde_json::Error| StoreError::Odd {
         place: source.place(),
-        act: "list the chosen platforms".to_owned(),
+        act: "create an index of the selected platforms".to_owned(),
         why: error.to_string(),
     };
     let bytes = Bytes::from(serde_json::to_vec(&index).map_err(odd)?);
     Ok((checked_manifest(&source.place(), &bytes, None, None)?, bytes))
 }
 
-/// The image for this platform alone.
+/// Returns the image for one platform.
 ///
 /// # Errors
 /// [`CopyError::NoPlatform`], among others.
@@ -111,7 +111,7 @@ pub async fn one_image(
     }
 }
 
-/// The images for these platforms, and what speaks of them.
+/// Returns the images for these platforms, and their attestations.
 fn chosen(manifests: &[Descriptor], wanted: &[Platform]) -> Vec<Descriptor> {
     let is_chosen = |it: &Descriptor| {
         let platform = it.platform.as_ref();
@@ -125,16 +125,16 @@ fn chosen(manifests: &[Descriptor], wanted: &[Platform]) -> Vec<Descriptor> {
     manifests.iter().filter(speaks).cloned().collect()
 }
 
-/// Each of them must be there.
+/// Fails unless every requested platform is available.
 fn require(source: &Store, wanted: &[Platform], there: &[&Platform]) -> Result<(), CopyError> {
     let lacks = |wanted: &&Platform| !there.iter().any(|there| is_meant(wanted, there));
     let Some(missing) = wanted.iter().find(lacks) else { return Ok(()) };
     let listed: Vec<String> = there.iter().map(ToString::to_string).collect();
-    let there = if listed.is_empty() { "none that it names".to_owned() } else { listed.join(", ") };
+    let there = if listed.is_empty() { "no platform information".to_owned() } else { listed.join(", ") };
     Err(CopyError::NoPlatform { place: source.place(), wanted: missing.to_string(), there })
 }
 
-/// What the configuration of an image says; artefacts say nothing.
+/// Reads the platform from an image's config. Artifacts have none.
 async fn of_image(source: &Store, bytes: &[u8]) -> Result<Option<Platform>, CopyError> {
     let Ok(manifest) = serde_json::from_slice::<Manifest>(bytes) else { return Ok(None) };
     if manifest.config.size > LARGEST_CONFIGURATION {

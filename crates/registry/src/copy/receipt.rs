@@ -1,36 +1,36 @@
-//! What a copy has done.
+//! The progress and result of a copy.
 
 use crate::digest::Digest;
 use crate::manifest::{Descriptor, Platform};
 use crate::store::Arrival;
 
-/// What a copy has done.
+/// A summary of a completed copy.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Receipt {
-    /// The image, or the index, as it is at both places.
+    /// The digest of the copied image or index.
     pub digest: Digest,
     /// How many blobs were sent.
     pub sent_blobs: u64,
-    /// How many bytes of blobs were sent, with those that had to be sent again.
+    /// The number of blob bytes sent, including retransmissions.
     pub sent_bytes: u64,
-    /// How many blobs were there already, or came from another repository of the same registry.
+    /// The number of blobs that already existed or were mounted from another repository.
     pub present_blobs: u64,
-    /// How many bytes these have.
+    /// Their total size in bytes.
     pub present_bytes: u64,
-    /// For which machines there are images now.
+    /// The platforms of the copied images.
     pub platforms: Vec<Platform>,
-    /// Signatures, attestations and SBOMs that went with it, sorted by digest.
+    /// The copied signatures, attestations and SBOMs, sorted by digest.
     pub companions: Vec<Descriptor>,
-    /// Those that did not: the registry lists them and has them no more, or they are of a kind that is not known here.
+    /// The skipped ones, which are listed but missing from the registry, or have an unsupported type.
     pub left: Vec<Descriptor>,
 }
 
-/// Somebody who is told how far it is.
+/// A receiver of progress updates.
 pub trait Progress: Send + Sync {
-    /// The copy of a blob has come to this byte. After an interruption it may go back.
+    /// Reports the current offset in a blob. It may decrease after an interruption.
     fn at(&self, blob: &Descriptor, byte: u64);
 
-    /// A blob is there.
+    /// Reports that the target has a blob.
     fn done(&self, blob: &Descriptor, arrival: Arrival);
 }
 

@@ -1,4 +1,4 @@
-//! An image with all that it leads to: the manifests of an index, and their blobs.
+//! Copies an image recursively: an index, its manifests, and their blobs.
 
 use std::collections::BTreeMap;
 use std::future::Future;
@@ -14,30 +14,30 @@ use crate::digest::Digest;
 use crate::manifest::{Descriptor, Index, Manifest};
 use crate::store::{Store, StoreError};
 
-/// In how many indexes an image may lie, and how far a companion may be from it.
+/// The maximum depth of nested indexes and companions.
 const DEPTH: usize = 4;
-/// How many images of an index are copied at once. Their manifests are held meanwhile.
+/// The number of images of an index that are copied concurrently. Their manifests stay in memory meanwhile.
 const IMAGES: usize = 3;
 
-/// What a manifest is to the copy.
+/// The role of a manifest in the copy.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Role {
-    /// It is asked for, by itself or in an index.
+    /// It was requested, directly or through an index.
     Image,
-    /// It belongs to one.
+    /// It is attached to an image.
     Companion,
 }
 
-/// A copy that runs.
+/// A copy in progress.
 pub(super) struct Copying<'a> {
     pub(super) source: &'a Store,
     pub(super) target: &'a Store,
     pub(super) options: &'a Options,
-    /// One for each blob on its way.
+    /// One permit for each concurrent blob transfer.
     pub(super) permits: Semaphore,
-    /// `true`: all shall end, because it is asked for or something has failed.
+    /// Set to `true` to stop all transfers, on request or after a failure.
     pub(super) halt: watch::Sender<bool>,
-    /// Held while a blob or manifest is copied; `true` when it is there.
+    /// A lock for each blob or manifest, held while it is copied. The value is `true` once it is done.
     done: Mutex<BTreeMap<Digest, Arc<tokio::sync::Mutex<bool>>>>,
     pub(super) receipt: Mutex<Receipt>,
 }
@@ -73,7 +73,7 @@ impl<'a> Copying<'a> {
         change(&mut self.receipt.lock().unwrap_or_else(PoisonError::into_inner));
     }
 
-    /// Copies a manifest with all below it, then what belongs to it. `bytes`: the manifest, if it is at hand.
+    /// Copies a manifest and its content, then its companions. `bytes` is the manifest, if already fetched.
     pub(super) fn tree<'b>(
         &'b self,
         found: &'b Descriptor,
@@ -129,7 +129,7 @@ impl<'a> Copying<'a> {
         Ok(())
     }
 
-    /// The blobs of an image, several at once.
+    /// Copies the blobs of an image concurrently.
     async fn blobs(
         &self,
         image: &Descriptor,
@@ -148,7 +148,7 @@ impl<'a> Copying<'a> {
         self.together(all.collect(), self.options.parallel.max(1), role).await
     }
 
-    /// Does all of it, `most` at once. When one fails, the others end in good order: what they have sent is not lost.
+    /// Runs the futures, `most` at a time. If one fails, the others stop cleanly, so that their progress is kept.
     async fn together(
         &self,
         all: Vec<Boxed<'_>>,
@@ -158,7 +158,7 @@ impl<'a> Copying<'a> {
         let mut running = stream::iter(all).buffer_unordered(most);
         let mut result = Ok(());
         while let Some(done) = running.next().await {
-            // An image can do without a companion.
+            // A failed companion does not stop the image's transfers.
             if done.is_err() && role == Role::Image {
                 self.halt.send_replace(true);
             }

@@ -1,5 +1,5 @@
-//! A tar archive of a folder with images, as `skopeo copy … oci-archive:` writes it. Nothing is unpacked: only where each file
-//! lies in it is remembered.
+//! Reads a tar archive of an OCI layout, as from `skopeo copy … oci-archive:`. It indexes file offsets instead of
+//! extracting.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -11,7 +11,7 @@ use crate::store::StoreError;
 /// Archives with more files are refused.
 const MOST_FILES: usize = 100_000;
 
-/// Name, first byte and length of each file.
+/// The offset and length of each file, by name.
 pub(super) struct Archive(BTreeMap<String, (u64, u64)>);
 
 impl Archive {
@@ -46,7 +46,7 @@ fn read(path: &Path) -> io::Result<BTreeMap<String, (u64, u64)>> {
         }
     }
     if !found.contains_key("index.json") {
-        return Err(io::Error::other("it holds no index.json: it is no image, or compressed"));
+        return Err(io::Error::other("index.json is missing; expected an uncompressed OCI archive"));
     }
     Ok(found)
 }

@@ -1,4 +1,4 @@
-//! The blobs of a folder. What is not complete lies apart, and the next try goes on with it.
+//! Reads and writes the blobs of a layout. An incomplete blob is stored in a separate file, and resumed later.
 
 use std::io::SeekFrom;
 use std::path::Path;
@@ -27,7 +27,7 @@ impl Layout {
         Ok(found.is_some_and(|(_, _, size)| size == blob.size))
     }
 
-    /// A file, where it stands at `offset`, and its whole length; `None`: there is none.
+    /// Opens a file at `offset`, and returns it with its path and total length, or `None` if it does not exist.
     pub(super) async fn file(
         &self,
         name: &str,
@@ -80,17 +80,17 @@ impl Layout {
         file.sync_all().await.map_err(failed)?;
         let found = digesting.finish();
         if found != blob.digest {
-            // The first part was damaged here; without it the next try begins anew.
+            // The partial file was corrupt. Delete it, so that the next attempt starts over.
             tokio::fs::remove_file(&new).await.map_err(failed)?;
             let (place, what) = (self.place(), blob.digest.to_string());
-            return Err(StoreError::Damaged { place, what, why: format!("its bytes are {found}") });
+            return Err(StoreError::Damaged { place, what, why: format!("its digest is {found}") });
         }
         tokio::fs::rename(&new, &path).await.map_err(failed)?;
         Ok(Arrival::Sent(written))
     }
 }
 
-/// What an earlier try has left, ready for more.
+/// Opens the partial file of an earlier attempt for appending.
 async fn resume(path: &Path, size: u64) -> std::io::Result<(File, Digesting, u64)> {
     let mut file =
         OpenOptions::new().read(true).write(true).create(true).truncate(false).open(path).await?;

@@ -1,4 +1,4 @@
-//! The list of what a folder holds: `index.json`.
+//! Reads and writes a layout's `index.json`.
 
 use bytes::Bytes;
 use tokio::io::AsyncReadExt;
@@ -8,21 +8,21 @@ use crate::manifest::{Index, LARGEST_MANIFEST, OCI_INDEX};
 use crate::store::{StoreError, too_large};
 
 const INDEX: &str = "index.json";
-/// What makes a folder such a layout.
+/// The name and content of the layout's marker file.
 const MARK: (&str, &str) = ("oci-layout", r#"{"imageLayoutVersion":"1.0.0"}"#);
 
 impl Layout {
-    /// Empty where there is no folder yet.
+    /// Reads the index, which is empty if the directory does not exist yet.
     pub(super) async fn index(&self) -> Result<Index, StoreError> {
         let empty =
             Index { schema_version: 2, media_type: Some(OCI_INDEX.to_owned()), manifests: vec![] };
         let Some(bytes) = self.small_file(INDEX).await? else { return Ok(empty) };
-        let wrong = |error| self.odd("list its images", format!("{INDEX} is no index: {error}"));
+        let wrong = |error| self.odd("list images", format!("{INDEX} is not a valid index: {error}"));
         serde_json::from_slice(&bytes).map_err(wrong)
     }
 
     pub(super) async fn write_index(&self, index: &Index) -> Result<(), StoreError> {
-        let act = "list its images";
+        let act = "write the index";
         let bytes = serde_json::to_vec(index).map_err(|error| self.odd(act, error.to_string()))?;
         let mark = self.0.path.join(MARK.0);
         if !tokio::fs::try_exists(&mark).await.unwrap_or_default() {
@@ -31,7 +31,7 @@ impl Layout {
         self.write(INDEX, &bytes).await
     }
 
-    /// A file takes its name when it is complete.
+    /// Writes a temporary file and renames it into place.
     async fn write(&self, name: &str, bytes: &[u8]) -> Result<(), StoreError> {
         let path = self.0.path.join(name);
         let new = self.0.path.join(format!(".{name}.new"));
@@ -40,7 +40,7 @@ impl Layout {
         tokio::fs::rename(&new, &path).await.map_err(failed)
     }
 
-    /// A file that is no larger than a manifest; `None`: there is none.
+    /// Reads a file within the manifest size limit. Returns `None` if it does not exist.
     pub(super) async fn small_file(&self, name: &str) -> Result<Option<Bytes>, StoreError> {
         let Some((file, path, size)) = self.file(name, 0).await? else { return Ok(None) };
         if size > LARGEST_MANIFEST as u64 {

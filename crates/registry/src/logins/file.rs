@@ -1,4 +1,4 @@
-//! What such a file says of a repository.
+//! Looks up a repository in a credentials file.
 
 use std::collections::BTreeMap;
 
@@ -10,22 +10,22 @@ use zeroize::Zeroizing;
 
 use super::Login;
 
-/// The name of Docker's registry in docker's own file.
+/// The key for Docker Hub in Docker's own file.
 const DOCKER: &str = "https://index.docker.io/v1/";
 
-/// What a file knows of a repository.
+/// The result of a lookup.
 pub(super) enum Answer {
     Nothing,
     Login(Login),
     Ask(Keeper),
 }
 
-/// A program that keeps logins.
+/// A credential helper invocation.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Keeper {
     /// `docker-credential-NAME`.
     pub(super) program: String,
-    /// What it is asked for.
+    /// The server to look up.
     pub(super) server: String,
 }
 
@@ -52,7 +52,7 @@ struct Entry {
     identitytoken: Hidden,
 }
 
-/// A text that is wiped when it is dropped.
+/// A string that is zeroized on drop.
 #[derive(Default)]
 struct Hidden(Zeroizing<String>);
 
@@ -69,16 +69,16 @@ impl Hidden {
     }
 }
 
-/// The most exact entry for a repository. An error never quotes the file.
+/// Finds the most specific entry for a repository. Errors never quote the file.
 pub(super) fn find(text: &[u8], host: &str, repository: &str) -> Result<Answer, String> {
     let file: File = serde_json::from_slice(text)
-        .map_err(|wrong| format!("line {} column {} is wrong", wrong.line(), wrong.column()))?;
+        .map_err(|wrong| format!("parse error at line {} column {}", wrong.line(), wrong.column()))?;
     let server = if host == "docker.io" { DOCKER } else { host };
     let ask = |name: &str| {
-        // The name becomes that of a program: it must not lead to another folder.
+        // The name becomes part of an executable's name, so it must not contain a path.
         let is_name = |it: char| it.is_ascii_alphanumeric() || "-_.".contains(it);
         if !name.chars().all(is_name) {
-            return Err("a helper has a name with other letters than A-Z a-z 0-9 . _ -".to_owned());
+            return Err("a credential helper's name may contain only A-Z a-z 0-9 . _ -".to_owned());
         }
         let program = format!("docker-credential-{name}");
         Ok(Answer::Ask(Keeper { program, server: server.to_owned() }))
@@ -101,7 +101,7 @@ pub(super) fn find(text: &[u8], host: &str, repository: &str) -> Result<Answer, 
     if file.creds_store.is_empty() { Ok(Answer::Nothing) } else { ask(&file.creds_store) }
 }
 
-/// docker writes some registries as URLs of an API that is gone.
+/// Normalizes a key. Docker writes some registries as URLs of a retired API.
 fn plain(key: &str) -> &str {
     let url = key.strip_prefix("https://").or_else(|| key.strip_prefix("http://"));
     let key = url.map_or(key, |url| url.split('/').next().unwrap_or(url)).trim_end_matches('/');
@@ -111,7 +111,7 @@ fn plain(key: &str) -> &str {
     }
 }
 
-/// `None`: the entry only says that somebody else keeps it.
+/// Returns an entry's credentials, or `None` if it is a placeholder for a credential helper.
 fn login(entry: &Entry) -> Result<Option<Login>, String> {
     if !entry.identitytoken.0.is_empty() {
         return Ok(Some(Login::IdentityToken(entry.identitytoken.secret())));
@@ -121,12 +121,12 @@ fn login(entry: &Entry) -> Result<Option<Login>, String> {
         let user = entry.username.clone();
         return Ok((!user.is_empty()).then_some(Login::Password { user, password }));
     }
-    let wrong = || "an entry `auth` is not Base64 of USER:PASSWORD".to_owned();
+    let wrong = || "an `auth` entry is not USER:PASSWORD in Base64".to_owned();
     let both = Zeroizing::new(STANDARD.decode(entry.auth.0.as_bytes()).map_err(|_| wrong())?);
     let colon = both.iter().position(|it| *it == b':').ok_or_else(wrong)?;
     let (user, password) = both.split_at(colon);
     let user = String::from_utf8(user.to_vec()).map_err(|_| wrong())?;
-    // Old files end with zeros.
+    // Old files have trailing NUL bytes.
     let password = password.get(1..).unwrap_or_default();
     let end = password.iter().rposition(|it| *it != 0).map_or(0, |last| last + 1);
     let password = Secret::new(password.get(..end).unwrap_or_default().to_vec());
@@ -175,13 +175,13 @@ mod tests {
         assert_eq!(said(file, "docker.io", "x"), format!("docker-credential-pass {DOCKER}"));
         assert_eq!(said(file, "g.example", "x"), "docker-credential-gcloud g.example");
         assert_eq!(said(file, "t.example", "x"), "t");
-        assert!(said(file, "e.example", "x").contains("other letters"));
+        assert!(said(file, "e.example", "x").contains("may contain only"));
     }
 
     #[test]
     fn a_wrong_file_is_told_of_without_its_text() {
         let wrong = said(r#"{"auths": {"a": {"auth": 17}}}"#, "a", "b");
-        assert!(wrong.starts_with("line 1 column"), "{wrong}");
+        assert!(wrong.starts_with("parse error at line 1 column"), "{wrong}");
         let wrong = said(r#"{"auths": {"a": {"auth": "c2VjcmV0"}}}"#, "a", "b");
         assert!(!wrong.contains("c2VjcmV0") && wrong.contains("Base64"), "{wrong}");
     }

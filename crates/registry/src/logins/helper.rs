@@ -1,4 +1,4 @@
-//! Programs that keep logins: the name of the server goes in, the login comes out
+//! Runs credential helpers, which read a server name and print its credentials
 //! (<https://github.com/docker/docker-credential-helpers>, "Usage").
 
 use std::ffi::OsStr;
@@ -13,13 +13,13 @@ use zeroize::Zeroizing;
 
 use super::{Login, LoginError};
 
-/// One that asks a person is not waited for.
+/// The timeout, so that a helper that prompts for input cannot block forever.
 const PATIENCE: Duration = Duration::from_secs(30);
-/// What is read of its answer, in bytes.
+/// The output size limit, in bytes.
 const LARGEST: u64 = 256 * 1024;
-/// The user of a login that is an identity token.
+/// The user name that marks an identity token.
 const TOKEN: &str = "<token>";
-/// What they say when they have none (`credentials/error.go` there).
+/// The output of a helper that has no credentials (`credentials/error.go` in that repository).
 const NONE: &str = "credentials not found in native keychain";
 
 #[derive(Deserialize)]
@@ -29,7 +29,7 @@ struct Found {
     secret: String,
 }
 
-/// `path`: the folders in which it is looked for.
+/// Gets a server's credentials from a helper. `path` is the search path for the executable.
 pub(super) async fn get(
     program: &str,
     server: &str,
@@ -37,7 +37,7 @@ pub(super) async fn get(
 ) -> Result<Option<Login>, LoginError> {
     let failed = |why: String| LoginError::Helper { program: program.to_owned(), why };
     let asked = tokio::time::timeout(PATIENCE, ask(program, server, path)).await;
-    let asked = asked.map_err(|_| failed(format!("no answer in {PATIENCE:?}")))?;
+    let asked = asked.map_err(|_| failed(format!("no response within {PATIENCE:?}")))?;
     let (succeeded, text) = asked.map_err(|why| failed(why.to_string()))?;
     if !succeeded {
         let said = String::from_utf8_lossy(&text);
@@ -45,7 +45,7 @@ pub(super) async fn get(
         return if said == NONE { Ok(None) } else { Err(failed(said)) };
     }
     let found: Found =
-        serde_json::from_slice(&text).map_err(|_| failed("its answer is no login".to_owned()))?;
+        serde_json::from_slice(&text).map_err(|_| failed("invalid output".to_owned()))?;
     let secret = Secret::from(found.secret);
     Ok(Some(match found.username.as_str() {
         TOKEN => Login::IdentityToken(secret),
@@ -67,7 +67,7 @@ async fn ask(
         .kill_on_drop(true)
         .spawn()?;
     if let Some(mut input) = child.stdin.take() {
-        // One that does not read it says by itself what it lacks.
+        // A helper that does not read its input reports its own error.
         drop(input.write_all(format!("{server}\n").as_bytes()).await);
     }
     let mut text = Zeroizing::new(Vec::with_capacity(16 * 1024));

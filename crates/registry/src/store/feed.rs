@@ -1,4 +1,4 @@
-//! The bytes of a blob on their way to somewhere: each is checked once and heard once, also when some must be sent again.
+//! Streams a blob to its destination. Each byte is hashed and passed to listeners once, even if it must be resent.
 
 use bytes::Bytes;
 use tokio::sync::watch;
@@ -8,25 +8,25 @@ use crate::copy::{LayerWriter, Progress};
 use crate::digest::Digesting;
 use crate::manifest::Descriptor;
 
-/// A blob of a store, from the first byte or a later one.
+/// A seekable, verifying reader for a blob.
 pub struct Feed<'a> {
     source: Source<'a>,
     blob: &'a Descriptor,
     reader: Option<BlobReader>,
-    /// Read and not yet given.
+    /// Bytes that were read but not yet returned.
     rest: Bytes,
-    /// Where the next byte that is given stands.
+    /// The offset of the next byte to return.
     at: u64,
-    /// So many bytes from the first on went through `digesting` and to the listeners.
+    /// The length of the prefix that was passed to `digesting` and the listeners.
     checked: u64,
-    /// `None` when it is done, or when another one checks: what begins in the middle.
+    /// `None` once verified, or when resuming midway, in which case the target verifies the blob.
     digesting: Option<Digesting>,
     listeners: Vec<LayerWriter>,
-    /// From which repository of the same registry the blob can be taken.
+    /// The repository in the same registry from which the blob can be mounted.
     pub(crate) sibling: Option<&'a str>,
-    /// Who is told how far it is.
+    /// The receiver of progress updates.
     pub(crate) progress: Option<&'a dyn Progress>,
-    /// `true`: there shall be no more.
+    /// Reading stops when this becomes `true`.
     pub(crate) stop: Option<watch::Receiver<bool>>,
 }
 
@@ -36,12 +36,12 @@ enum Source<'a> {
 }
 
 impl<'a> Feed<'a> {
-    /// A blob of a store; the listeners hear all of it.
+    /// Reads a blob from a store. The listeners receive all of it.
     pub fn new(store: &'a Store, blob: &'a Descriptor, listeners: Vec<LayerWriter>) -> Self {
         Self::with(Source::Store(store), blob, listeners)
     }
 
-    /// Bytes that are at hand.
+    /// Reads a blob from memory.
     pub fn of_bytes(bytes: Bytes, blob: &'a Descriptor) -> Self {
         Self::with(Source::Memory(bytes), blob, Vec::new())
     }
@@ -64,12 +64,12 @@ impl<'a> Feed<'a> {
         }
     }
 
-    /// What it is.
+    /// Returns the blob's descriptor.
     pub fn blob(&self) -> &'a Descriptor {
         self.blob
     }
 
-    /// Goes on at this byte. Those before it are read only if somebody listens.
+    /// Seeks to an offset. Skipped bytes are read only if there are listeners.
     ///
     /// # Errors
     /// [`StoreError`]
@@ -79,7 +79,7 @@ impl<'a> Feed<'a> {
         }
         if offset > self.checked && self.digesting.is_some() {
             if self.listeners.is_empty() {
-                // Whoever has the first part checks the whole.
+                // The target has the first part, so it verifies the whole blob.
                 self.digesting = None;
             } else {
                 self.go_to(self.checked);
@@ -102,13 +102,13 @@ impl<'a> Feed<'a> {
         }
     }
 
-    /// Up to `most` more bytes; `None` at the end. The last ones come only when the digest is right.
+    /// Returns up to `most` more bytes, or `None` at the end. The last bytes are returned only if the digest matches.
     ///
     /// # Errors
     /// [`StoreError`]
     pub async fn next(&mut self, most: usize) -> Result<Option<Bytes>, StoreError> {
         if self.at == self.blob.size {
-            // An empty blob has a digest too, and a longer one must end here.
+            // Verify here too, because an empty blob also has a digest.
             self.end().await?;
             return Ok(None);
         }
@@ -136,7 +136,7 @@ impl<'a> Feed<'a> {
             };
             self.rest = match next {
                 Some(bytes) => bytes,
-                None => return Err(self.damaged(format!("it ends after {} bytes", self.at))),
+                None => return Err(self.damaged(format!("it is truncated after {} bytes", self.at))),
             };
         }
         let left = self.blob.size - self.at;
@@ -152,7 +152,7 @@ impl<'a> Feed<'a> {
         Ok(Some(bytes))
     }
 
-    /// Reads what nobody needs but the listeners, and makes sure that the whole was right.
+    /// Reads the remaining bytes for the listeners, if any, and verifies the digest.
     ///
     /// # Errors
     /// [`StoreError`]
@@ -164,7 +164,7 @@ impl<'a> Feed<'a> {
         Ok(())
     }
 
-    /// Bytes that end at `self.at`. Only what is new counts.
+    /// Hashes and forwards the new part of `bytes`, which end at `self.at`.
     async fn check(&mut self, bytes: &Bytes) -> Result<(), StoreError> {
         let Some(digesting) = &mut self.digesting else { return Ok(()) };
         let new = usize::try_from(self.at.saturating_sub(self.checked)).unwrap_or(usize::MAX);
@@ -184,7 +184,7 @@ impl<'a> Feed<'a> {
         let Some(digesting) = self.digesting.take() else { return Ok(()) };
         let found = digesting.finish();
         if found != self.blob.digest {
-            return Err(self.damaged(format!("its bytes are {found}")));
+            return Err(self.damaged(format!("its digest is {found}")));
         }
         for listener in self.listeners.drain(..) {
             listener.end().await;
@@ -201,7 +201,7 @@ impl<'a> Feed<'a> {
     }
 }
 
-/// Never ends when nobody can say so any more.
+/// Waits until `stop` is true. Never completes if the sender is dropped first.
 async fn is_true(stop: &mut watch::Receiver<bool>) {
     if stop.wait_for(|stop| *stop).await.is_err() {
         std::future::pending().await

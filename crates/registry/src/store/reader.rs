@@ -1,4 +1,4 @@
-//! The bytes of a blob, one piece after the other.
+//! Reads a blob in chunks.
 
 use bytes::{Bytes, BytesMut};
 use tokio::fs::File;
@@ -11,7 +11,7 @@ use crate::manifest::Descriptor;
 /// How much of a file is read at once, in bytes.
 const PIECE: usize = 128 * 1024;
 
-/// Reads a blob. Interruptions of a connection are bridged.
+/// A blob reader that resumes after connection failures.
 pub struct BlobReader(Source);
 
 enum Source {
@@ -25,7 +25,7 @@ impl BlobReader {
         Self(Source::Remote(Box::new(Download::new(repository, blob, offset))))
     }
 
-    /// `file` stands where reading begins; `left` bytes belong to the blob.
+    /// Reads `left` bytes from the file's current position.
     pub(crate) fn file(file: File, path: String, left: u64) -> Self {
         Self(Source::File { file, path, left })
     }
@@ -34,7 +34,7 @@ impl BlobReader {
         Self(Source::Memory(Some(bytes)))
     }
 
-    /// More of it; `None` at its end.
+    /// Returns the next chunk, or `None` at the end.
     ///
     /// # Errors
     /// [`StoreError`]

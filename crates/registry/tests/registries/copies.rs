@@ -1,4 +1,4 @@
-//! What arrives.
+//! Tests of copying images.
 
 use std::collections::BTreeMap;
 use std::io::Read;
@@ -31,7 +31,7 @@ async fn an_index_arrives_whole_and_is_not_sent_twice() {
     assert_eq!((receipt.digest, receipt.sent_blobs), (index, 5), "{receipt:?}");
     assert_eq!(receipt.platforms.len(), 2);
     assert_eq!(digest_by_skopeo(&format!("{}/mirror/vault:1", two.address)), index);
-    // On another thread, as a daemon does it.
+    // Run it on another thread, as the daemon does.
     let again = async move { copy(&source, &target, &Options::default()).await };
     let again = tokio::spawn(again).await.unwrap().unwrap();
     assert_eq!((again.sent_blobs, again.sent_bytes, again.present_blobs), (0, 0, 5));
@@ -54,7 +54,7 @@ async fn platforms_are_chosen_and_keep_their_digests() {
         ..Options::default()
     };
     let receipt = copy(&source, &target, &of("linux/arm64")).await.unwrap();
-    // One registry has all blobs already.
+    // The same registry already has all blobs.
     assert_eq!((receipt.sent_blobs, receipt.present_blobs), (0, 3), "{receipt:?}");
     assert_eq!(receipt.platforms, ["linux/arm64".parse().unwrap()]);
     let words =
@@ -75,7 +75,7 @@ async fn folders_and_archives_are_places_as_well() {
     let name = oci(&folder.path().join("ours"), "1");
     let ours = image(&registries, &name).await;
     copy(&source, &ours, &Options::default()).await.unwrap();
-    // skopeo takes it, and gives it back as an archive, which we read.
+    // skopeo converts the layout to an archive, which is then read back.
     let archive = folder.path().join("image.tar");
     let words = ["copy", "--all", "--preserve-digests", &name];
     skopeo(&[&words[..], &[&format!("oci-archive:{}:1", archive.display())]].concat());
@@ -85,7 +85,7 @@ async fn folders_and_archives_are_places_as_well() {
     assert_eq!(receipt.digest, made);
     assert_eq!(digest_by_skopeo(&format!("{}/back:1", one.address)), made);
     let refused = copy(&source, &archive, &Options::default()).await.unwrap_err().to_string();
-    assert!(refused.contains("it is an archive; write the path of a folder"), "{refused}");
+    assert!(refused.contains("archives are read-only; specify a directory"), "{refused}");
 }
 
 #[tokio::test]
@@ -97,7 +97,7 @@ async fn what_belongs_to_an_image_goes_with_it() {
     let subject: Descriptor = serde_json::from_value(made.clone()).unwrap();
     let (kind, sbom) = ("application/vnd.cyclonedx+json", Bytes::from_static(b"{\"a\": 1}"));
     let first = attach(&source.store, &subject, kind, kind, sbom.clone()).await.unwrap();
-    // A signature of the SBOM, which belongs to it and not to the image.
+    // A signature whose subject is the SBOM, not the image.
     attach(&source.store, &first, "signature", "text/plain", Bytes::from_static(b"s"))
         .await
         .unwrap();
@@ -121,7 +121,7 @@ async fn what_belongs_to_an_image_goes_with_it() {
     assert_eq!(digest_by_skopeo(&format!("{}/b:{tag}", two.address)), signature);
 }
 
-/// docker-registry keeps no such lists, so the proxy does.
+/// docker-registry has no referrers API, so the proxy simulates it.
 #[tokio::test]
 async fn lists_of_referrers_are_read_to_their_last_page() {
     let (one, registries) = (Registry::start(HERE).await, registries());
@@ -146,7 +146,7 @@ async fn lists_of_referrers_are_read_to_their_last_page() {
     assert_eq!(found, [Digest::of(b"first"), Digest::of(b"second")]);
 }
 
-/// As the registry of go-containerregistry does (`pkg/registry/manifest.go`).
+/// Simulates the registry of go-containerregistry (`pkg/registry/manifest.go`).
 #[tokio::test]
 async fn a_document_is_found_whatever_type_the_registry_lists() {
     let (one, registries) = (Registry::start(HERE).await, registries());

@@ -1,4 +1,4 @@
-//! What networks and registries do wrong.
+//! Tests of network and registry failures.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -19,10 +19,10 @@ use crate::sample::{
 };
 
 const MIB: usize = 1 << 20;
-/// Three pieces, of which the last is no whole one.
+/// Three chunks, the last one partial.
 const LARGE: usize = 20 * MIB;
 
-/// Two registries, an image with one large layer in the first, and its digest.
+/// Returns two registries, an image with one large layer in the first, and its digest.
 async fn large(registries: &Registries) -> (Registry, Registry, Image, Digest) {
     let (one, two) = (Registry::start(HERE).await, Registry::start(HERE).await);
     let source = at(registries, one.address, "a:1").await;
@@ -48,7 +48,7 @@ async fn a_download_goes_on_where_it_was_cut() {
     assert_eq!(receipt.digest, made);
     let ranges = proxy.seen().iter().filter(|it| it.headers.contains("range: bytes=")).count();
     assert_eq!(ranges, 2);
-    // The target saw nothing of it.
+    // The interruptions did not affect the upload.
     assert!(receipt.sent_bytes < LARGE as u64 + 1000, "{receipt:?}");
 }
 
@@ -56,7 +56,7 @@ async fn a_download_goes_on_where_it_was_cut() {
 async fn an_upload_goes_on_where_it_was_cut() {
     let registries = registries();
     let (_one, two, source, made) = large(&registries).await;
-    // The last piece, just before its end.
+    // Cut the last chunk just before its end.
     let cut = only(3);
     let proxy = Proxy::start(two.address, move |it| match it.line.starts_with("PATCH") && cut() {
         true => Act::CutRequest(3 * MIB),
@@ -109,7 +109,7 @@ async fn a_later_process_goes_on_with_an_upload() {
     };
     let process = || Registries::new(settings.clone(), Arc::new(LoginFiles::default())).unwrap();
     let (_one, two, source, made) = large(&process()).await;
-    // The registry is gone after two of three pieces, and comes back later.
+    // The registry goes down after two of three chunks, and recovers later.
     let is_gone = Arc::new(std::sync::atomic::AtomicBool::new(true));
     let gone = is_gone.clone();
     let pieces = first(2);
@@ -134,7 +134,7 @@ async fn a_later_process_goes_on_with_an_upload() {
     assert_eq!(std::fs::read_dir(folder.path().join("uploads")).unwrap().count(), 0);
 }
 
-/// Here docker-registry itself, which forgets uploads that are broken off.
+/// Uploads directly to docker-registry, which discards uploads that are cut off.
 #[tokio::test]
 async fn a_copy_that_is_stopped_loses_nothing() {
     let folder = tempfile::tempdir().unwrap();
@@ -158,7 +158,7 @@ async fn a_copy_that_is_stopped_loses_nothing() {
     assert!(receipt.sent_bytes <= 8 * MIB as u64 + 1000, "{receipt:?}");
 }
 
-/// Stops a copy at a byte.
+/// Stops a copy at a given offset.
 struct Reached {
     byte: u64,
     stop: watch::Sender<bool>,
@@ -195,7 +195,7 @@ async fn a_registry_that_is_busy_is_asked_again_when_it_says() {
         (at(&registries, proxy.address, "a:1").await, at(&registries, proxy.address, "b:1").await);
     assert_eq!(copy(&from, &to, &Options::default()).await.unwrap().digest, made);
     assert!(begun.elapsed() >= Duration::from_secs(1));
-    // It is not obeyed beyond all patience.
+    // A `Retry-After` beyond the retry timeout is not honored.
     let busy = "429 Too Many Requests\r\nretry-after: 86400".to_owned();
     let proxy = Proxy::start(one.address, move |_| Act::Answer(busy.clone())).await;
     let failed = at(&registries, proxy.address, "a:1").await.resolve().await.unwrap_err();
@@ -210,10 +210,10 @@ async fn other_bytes_than_the_digest_says_never_arrive() {
     let made = build(&source.store, "amd64", &["the layer as it was".into()], Some("1")).await;
     let made = digest(&made).to_string();
     for (from, to, path, says) in [
-        ("as it was", "as it is!", "/blobs/", "its bytes are sha256:"),
-        ("content-length: 19", "content-length: 18", "/blobs/", "it has 18 bytes and not 19"),
-        ("linux", "plan9", "/blobs/", "its bytes are sha256:"),
-        ("layers", "Layers", &made, "it is sha256:"),
+        ("as it was", "as it is!", "/blobs/", "its digest is sha256:"),
+        ("content-length: 19", "content-length: 18", "/blobs/", "it has 18 bytes, expected 19"),
+        ("linux", "plan9", "/blobs/", "its digest is sha256:"),
+        ("layers", "Layers", &made, "its digest is sha256:"),
     ] {
         let (from, to) =
             (from.replace("content-l", "Content-L"), to.replace("content-l", "Content-L"));
@@ -264,7 +264,7 @@ async fn manifests_that_are_none_or_lead_in_a_circle_end_the_copy() {
     let source = at(&registries, one.address, "a:1").await;
     let target = at(&registries, one.address, "b:1").await;
     let made = build(&source.store, "amd64", &[noise(1, 100)], Some("1")).await;
-    // A list of referrers that holds the image itself, and one that is gone.
+    // A referrers list with the image itself and a deleted manifest.
     let gone = build(&source.store, "arm64", &[noise(2, 100)], Some("gone")).await;
     let kind = "application/vnd.oci.image.index.v1+json";
     let index = json!({"schemaVersion": 2, "mediaType": kind, "manifests": [made, gone]});
@@ -274,13 +274,13 @@ async fn manifests_that_are_none_or_lead_in_a_circle_end_the_copy() {
     skopeo(&["delete", "--tls-verify=false", &name]);
     let receipt = copy(&source, &target, &Options::default()).await.unwrap();
     assert_eq!((receipt.companions.len(), receipt.left.len()), (1, 1), "{receipt:?}");
-    // A list that no registry would take.
+    // An oversized index.
     let folder = tempfile::tempdir().unwrap();
     std::fs::write(folder.path().join("index.json"), vec![b' '; 5 * MIB]).unwrap();
     let large = format!("oci:{}", folder.path().display());
     let large = crate::sample::image(&registries, &large).await.resolve().await.unwrap_err();
     assert!(large.to_string().contains("larger than 4194304 bytes"), "{large}");
-    // An image of docker's first format.
+    // An image in Docker's schema 1.
     let odd = r#"{"schemaVersion": 1, "name": "a", "fsLayers": []}"#;
     let path = descriptor("", odd.as_bytes());
     let folder = tempfile::tempdir().unwrap();

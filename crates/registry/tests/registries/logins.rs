@@ -1,4 +1,4 @@
-//! Who we are there.
+//! Tests of registry authentication.
 
 use std::os::unix::fs::PermissionsExt;
 use std::sync::{Arc, Mutex};
@@ -64,7 +64,7 @@ impl Logins for Fixed {
     }
 }
 
-/// The proxy stands for a registry whose tokens hold for three requests, and for the service that gives them.
+/// The proxy simulates a token service, and a registry whose tokens are valid for three requests.
 #[tokio::test]
 async fn a_token_that_expires_in_the_middle_is_replaced() {
     let (one, two) = (Registry::start(HERE).await, Registry::start(HERE).await);
@@ -105,7 +105,7 @@ async fn a_token_that_expires_in_the_middle_is_replaced() {
     assert!(proxy.uploaded() < (31 << 20), "{}", proxy.uploaded());
 }
 
-/// As registries do that keep blobs in a cloud.
+/// Registries that store blobs in cloud storage redirect like this.
 #[tokio::test]
 async fn a_redirect_to_another_host_carries_no_login() {
     let one = Registry::with_password(HERE).await;

@@ -1,4 +1,4 @@
-//! What stands between us and a registry, and does what networks do.
+//! A proxy that injects faults between the client and a registry.
 
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -11,38 +11,38 @@ use tokio::task::JoinHandle;
 
 use crate::sample::HERE;
 
-/// A request as it came.
+/// A recorded request.
 #[derive(Debug, Clone)]
 pub(crate) struct Seen {
     /// `GET /v2/…`
     pub(crate) line: String,
-    /// In small letters.
+    /// In lower case.
     pub(crate) headers: String,
-    /// So many bytes of its body came.
+    /// The number of body bytes received.
     pub(crate) body: usize,
 }
 
-/// What happens to a request.
+/// The action to take on a request.
 #[derive(Debug, Clone)]
 pub(crate) enum Act {
     Pass,
-    /// The connection ends after so many bytes of the request's body; the registry sees none of them.
+    /// Closes the connection after this many request body bytes, without forwarding them.
     CutRequest(usize),
-    /// The same, and it sees them.
+    /// Like `CutRequest`, but forwards them.
     CutBoth(usize),
-    /// The connection ends after so many bytes of the answer.
+    /// Closes the connection after this many response bytes.
     CutAnswer(usize),
-    /// The answer comes from here: what follows `HTTP/1.1 `, up to the empty line.
+    /// Responds directly with this head: the text after `HTTP/1.1 `, up to the empty line.
     Answer(String),
-    /// The same with a body.
+    /// Like `Answer`, with a body.
     Body(String, String),
-    /// In the answer, head and body, the first is replaced by the second, of the same length.
+    /// Replaces the first string with the second, of equal length, in the response's head and body.
     Replace(String, String),
-    /// Up to 64 KiB of the answer in each of these.
+    /// Forwards at most 64 KiB of the response in each interval.
     Slow(Duration),
 }
 
-/// A proxy. Dropped, it ends.
+/// A running proxy, which stops when dropped.
 pub(crate) struct Proxy {
     pub(crate) address: SocketAddr,
     seen: Arc<Mutex<Vec<Seen>>>,
@@ -50,7 +50,7 @@ pub(crate) struct Proxy {
 }
 
 impl Proxy {
-    /// As nginx does by default, it passes on whole requests only. `rule` decides by the request's line and headers.
+    /// Starts a proxy that buffers whole requests, as nginx does by default. `rule` sees the request line and headers.
     pub(crate) async fn start(
         registry: SocketAddr,
         rule: impl Fn(&Seen) -> Act + Send + Sync + 'static,
@@ -62,7 +62,7 @@ impl Proxy {
         let task = tokio::spawn(async move {
             while let Ok((client, _)) = listener.accept().await {
                 let (rule, noted) = (rule.clone(), noted.clone());
-                // A connection that ends is what this is for.
+                // Broken connections are expected here.
                 tokio::spawn(async move { drop(serve(client, registry, &*rule, &noted).await) });
             }
         });
@@ -73,7 +73,7 @@ impl Proxy {
         self.seen.lock().unwrap().clone()
     }
 
-    /// How many bytes of blobs were sent.
+    /// Returns the number of blob bytes uploaded.
     pub(crate) fn uploaded(&self) -> usize {
         let seen = self.seen();
         seen.iter().filter(|it| it.line.contains("/uploads/")).map(|it| it.body).sum()
@@ -86,19 +86,19 @@ impl Drop for Proxy {
     }
 }
 
-/// True for one call, counted from 1.
+/// Returns a closure that is true only for call number `which`, counted from 1.
 pub(crate) fn only(which: usize) -> impl Fn() -> bool + Send + Sync {
     let count = AtomicUsize::new(0);
     move || count.fetch_add(1, Ordering::Relaxed) + 1 == which
 }
 
-/// True for the first `times` calls.
+/// Returns a closure that is true for the first `times` calls.
 pub(crate) fn first(times: usize) -> impl Fn() -> bool + Send + Sync {
     let count = AtomicUsize::new(0);
     move || count.fetch_add(1, Ordering::Relaxed) < times
 }
 
-/// A body whose length nobody has said (RFC 9112, 7.1), as it came, up to `most` bytes; and how many bytes it has.
+/// Reads up to `most` bytes of a chunked body (RFC 9112, 7.1). Returns the raw bytes and the decoded length.
 async fn chunks(client: &mut TcpStream, most: usize) -> std::io::Result<(Vec<u8>, usize)> {
     let (mut raw, mut count) = (Vec::new(), 0);
     while count < most {
@@ -119,7 +119,7 @@ async fn chunks(client: &mut TcpStream, most: usize) -> std::io::Result<(Vec<u8>
     Ok((raw, count))
 }
 
-/// One request for each connection.
+/// Serves one request on a connection.
 async fn serve(
     mut client: TcpStream,
     registry: SocketAddr,
@@ -130,7 +130,7 @@ async fn serve(
     while !head.ends_with(b"\r\n\r\n") {
         head.push(client.read_u8().await?);
         if !head[0].is_ascii_uppercase() {
-            // Somebody tries TLS.
+            // The client is attempting TLS.
             return Ok(());
         }
     }
@@ -176,7 +176,7 @@ async fn serve(
             );
             client.write_all(answer.as_bytes()).await?;
             client.shutdown().await?;
-            // What still comes is read, or the answer would be lost with it.
+            // Drain the request, or closing the socket would discard the response.
             let mut rest = [0; 65536];
             while client.read(&mut rest).await? > 0 {}
             return Ok(());

@@ -1,4 +1,4 @@
-//! Images of the tests, and how they are reached.
+//! Sample images and clients for the tests.
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::Path;
@@ -17,7 +17,7 @@ use vaultyard_registry::store::{Feed, Image, Store};
 pub(crate) const HERE: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
 const LAYER: &str = "application/vnd.oci.image.layer.v1.tar+gzip";
 
-/// Those of a test, which gives up early.
+/// Returns settings with a short retry timeout.
 pub(crate) fn settings() -> Settings {
     Settings { patience: Duration::from_secs(5), ..Settings::default() }
 }
@@ -34,7 +34,7 @@ pub(crate) async fn at(registries: &Registries, address: SocketAddr, name: &str)
     image(registries, &format!("{address}/{name}")).await
 }
 
-/// Bytes that no compression makes smaller, the same ones each time.
+/// Returns deterministic, incompressible bytes.
 pub(crate) fn noise(seed: u64, length: usize) -> Bytes {
     let mut state = seed.wrapping_mul(0x9e37_79b9_7f4a_7c15) | 1;
     let words = std::iter::repeat_with(|| {
@@ -50,7 +50,7 @@ pub(crate) fn descriptor(kind: &str, bytes: &[u8]) -> Value {
     json!({"mediaType": kind, "digest": Digest::of(bytes), "size": bytes.len()})
 }
 
-/// Stores a blob, and says how manifests name it.
+/// Stores a blob and returns its descriptor.
 pub(crate) async fn blob(store: &Store, kind: &str, bytes: Bytes) -> Value {
     let named = descriptor(kind, &bytes);
     let blob: Descriptor = serde_json::from_value(named.clone()).unwrap();
@@ -104,7 +104,7 @@ pub(crate) fn digest(named: &Value) -> Digest {
     named["digest"].as_str().unwrap().parse().unwrap()
 }
 
-/// What skopeo prints.
+/// Runs skopeo and returns its output.
 pub(crate) fn skopeo(words: &[&str]) -> Vec<u8> {
     let done = Command::new("skopeo").args(words).output();
     let done = done.expect("skopeo is missing: apt-get install skopeo");
@@ -112,7 +112,7 @@ pub(crate) fn skopeo(words: &[&str]) -> Vec<u8> {
     done.stdout
 }
 
-/// The digest of a manifest, as skopeo finds it.
+/// Returns a manifest's digest according to skopeo.
 pub(crate) fn digest_by_skopeo(name: &str) -> Digest {
     let words = ["inspect", "--raw", "--tls-verify=false", &format!("docker://{name}")];
     Digest::of(&skopeo(&words))

@@ -1,4 +1,4 @@
-//! The body of a request that is made while it is sent.
+//! A streaming request body.
 
 use std::io;
 use std::pin::Pin;
@@ -8,14 +8,14 @@ use bytes::Bytes;
 use http_body::{Body, Frame, SizeHint};
 use tokio::sync::mpsc;
 
-/// A part of a blob.
+/// A chunk of a blob.
 pub(super) struct Piece {
     bytes: mpsc::Receiver<Bytes>,
-    /// So many bytes are still to come; `None`: it may end at any byte.
+    /// The number of remaining bytes, or `None` if the body may end at any point.
     left: Option<u64>,
 }
 
-/// A body, and where its bytes go in. One waits while another one is sent.
+/// Returns a body and its sender. One buffer is queued while another is being sent.
 pub(super) fn piece(length: Option<u64>) -> (Piece, mpsc::Sender<Bytes>) {
     let (sender, bytes) = mpsc::channel(1);
     (Piece { bytes, left: length }, sender)
@@ -39,7 +39,7 @@ impl Body for Piece {
             }
             None if self.left.is_none() => None,
             None => {
-                let error = io::Error::new(io::ErrorKind::UnexpectedEof, "the blob ends too early");
+                let error = io::Error::new(io::ErrorKind::UnexpectedEof, "the blob is truncated");
                 Some(Err(error))
             }
         })
