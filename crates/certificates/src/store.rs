@@ -108,7 +108,7 @@ impl Location {
         };
         format!(
             "restore {restored} from a backup, or {put_away} to create a new CA, whose root must \
- then be distributed to every client"
+             then be distributed to every client"
         )
     }
 }

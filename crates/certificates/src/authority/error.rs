@@ -80,7 +80,7 @@ pub enum IssueError {
     /// The current time is outside the CA's validity period.
     #[error(
         "the current time is {now}, but {subject} is valid from {not_before} to {not_after}; \
- correct the clock or create a new CA"
+         correct the clock or create a new CA"
     )]
     NotValid {
         /// The CA.

@@ -36,7 +36,7 @@ impl Given {
         let pair = key.as_ref().and_then(|key| KeyPair::from_pem(key.expose_text()?).ok());
         let (key, pair) = key.zip(pair).ok_or(
             "the key file does not contain a valid private key; it must be unencrypted PEM, and an RSA key \
- needs at least 2048 bits",
+             needs at least 2048 bits",
         )?;
         let public = inspect::public_key(&der).map_err(|error| error.to_string())?;
         let subject = &said.subject;

@@ -55,7 +55,7 @@ pub enum ImportError {
     /// The input has no supported content.
     #[error(
         "{path} contains no supported advisories; specify an OSV all.zip, a directory or tar archive of OSV JSON \
- files, CISA's known_exploited_vulnerabilities.json, FIRST's epss_scores-….csv.gz, or a Vaultyard export{first}"
+         files, CISA's known_exploited_vulnerabilities.json, FIRST's epss_scores-….csv.gz, or a Vaultyard export{first}"
     )]
     Nothing {
         /// The file.

@@ -120,7 +120,7 @@ impl Refusal {
                 }
                 None => {
                     "no fix is available: use an image without the package, or add an exception to \
- the policy's `allowed`"
+                     the policy's `allowed`"
                         .to_owned()
                 }
             },

@@ -51,7 +51,7 @@ pub enum KeyError {
     /// The file is not a supported public key.
     #[error(
         "{path} does not contain a supported public key: expected a PEM PUBLIC KEY, as written by \
- `cosign generate-key-pair`, for ECDSA P-256, RSA with at least 2048 bits, or Ed25519"
+         `cosign generate-key-pair`, for ECDSA P-256, RSA with at least 2048 bits, or Ed25519"
     )]
     Public {
         /// The file.
@@ -60,7 +60,7 @@ pub enum KeyError {
     /// The input is not a supported private key.
     #[error(
         "not a supported private key: expected a PEM ENCRYPTED SIGSTORE PRIVATE KEY or PRIVATE KEY (PKCS #8), \
- for ECDSA P-256, RSA with at least 2048 bits, or Ed25519"
+         for ECDSA P-256, RSA with at least 2048 bits, or Ed25519"
     )]
     Private,
     /// The key's encryption is not supported.
