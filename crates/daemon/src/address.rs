@@ -1,24 +1,24 @@
-//! Where a cluster on one machine begins.
+//! The first loopback address of a local cluster.
 
 use std::net::Ipv4Addr;
 
 /// The first address of a cluster.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Address {
-    /// A free block, found when it is needed.
+    /// A free block, chosen when it is needed.
     Auto,
-    /// This one.
+    /// An explicit address.
     First(Ipv4Addr),
 }
 
 impl Address {
-    /// Reads `auto` or a loopback address.
+    /// Parses `auto` or a loopback address.
     pub fn parse(text: &str) -> Result<Self, String> {
         if text == "auto" {
             return Ok(Self::Auto);
         }
         let address: Ipv4Addr =
-            text.parse().map_err(|_| "not an IPv4 address and not `auto`".to_owned())?;
+            text.parse().map_err(|_| "expected an IPv4 address or `auto`".to_owned())?;
         if address.is_loopback() { Ok(Self::First(address)) } else { Err(NOT_LOOPBACK.to_owned()) }
     }
 }

@@ -1,8 +1,8 @@
-//! Makes the ports of a prepared cluster and starts the loops on them.
+//! Builds the ports of a prepared cluster and starts the loops on them.
 //!
-//! What listens, the servers' processes with their supervisors, and the keepers that run once for the cluster last as long as the
-//! program. Everything else is started for the servers that stand: when one comes or goes it ends and is started anew, while
-//! clients and the other servers notice nothing.
+//! The listeners, the server processes with their supervisors, and the cluster-wide keepers (reconcilers) live as long
+//! as the process. Everything else belongs to the current set of servers, and is restarted when one is added or
+//! removed. Clients and the other servers are not affected by that.
 
 pub mod channels;
 mod cluster_keepers;
@@ -49,56 +49,55 @@ use crate::control::server::Desk;
 use crate::error::DaemonError;
 use crate::members::Members;
 
-/// How long a keeper may take for the round it is in: initialising takes up to 9 s.
+/// The timeout for a reconciler to finish its current round. Initialising takes up to 9 s.
 const LAST_ROUND: Duration = Duration::from_secs(30);
-/// Before it is tried again to have other servers stand.
+/// The delay before a failed change of the server set is retried.
 const TRY_AGAIN: Duration = Duration::from_secs(5);
 
-/// A cluster whose loops run.
+/// A running cluster.
 pub struct Assembly {
-    /// What all of it stands on; keeps the lock.
+    /// The shared ports. They hold the state directory's lock.
     target_ports: TargetPorts,
     /// The servers that the loops were started for.
     stands: Stand,
     /// The servers' processes.
     pub servers: BTreeMap<ServerName, Supervised>,
-    /// What is published, and what is asked for.
+    /// The channels between the loops.
     pub channels: Channels,
-    /// What runs.
+    /// The running tasks.
     pub(crate) tasks: Tasks,
-    /// Ends the keepers beside the servers, each after its present round.
+    /// Stops the per-server reconcilers after their current round.
     stop_server_keepers: watch::Sender<bool>,
-    /// What runs once for the cluster.
+    /// The cluster-wide reconcilers.
     cluster_keepers: ClusterKeepers,
-    /// When it began, for all watchers of the cluster.
+    /// The start time, shared by all watchers of the cluster.
     began: Instant,
-    /// The proxy, and what its clients see.
+    /// The proxy, and the certificate that it serves.
     proxy: RunningProxy,
     public: Arc<Swappable>,
     names: vaultyard_dns::Handle,
-    /// Where clients come in, whoever listens; kept for another program that may take over.
+    /// The listening sockets, kept for a handover to a new binary.
     sockets: Option<Sockets>,
 }
 
-/// The tasks of a cluster. None of them ends by itself before it is told to.
+/// The tasks of a cluster. None of them exits until it is stopped.
 pub(crate) struct Tasks {
-    /// Beside the servers; ended each after its present round.
+    /// The per-server reconcilers. Each stops after its current round.
     server_keepers: JoinSet<()>,
-    /// For the cluster; ended in the same way.
+    /// The cluster-wide reconcilers, which stop in the same way.
     cluster_keepers: JoinSet<()>,
-    /// The other loops for the servers that stand.
+    /// The other loops for the current servers.
     loops: JoinSet<()>,
-    /// What listens, and follows documents.
+    /// The listeners, and the task that applies documents.
     lasting: JoinSet<()>,
-    /// A supervisor ends with a server that goes for good.
+    /// The supervisors. One exits when its server is removed.
     supervisors: JoinSet<()>,
-    /// Is closed when the proxy has ended.
+    /// Closes when the proxy exits.
     proxy: watch::Receiver<()>,
 }
 
 impl Tasks {
-    /// Returns when one of them has ended all the same: a fault of ours, after which nothing
-    /// keeps the cluster as it should be any more.
+    /// Waits until a task exits unexpectedly. That is a bug, and leaves the cluster unmanaged.
     async fn first_end(&mut self) -> Failure {
         let ended = |what: &str, how: Result<(), JoinError>| {
             failed(match how {
@@ -107,8 +106,8 @@ impl Tasks {
             })
         };
         tokio::select! {
-            Some(how) = self.server_keepers.join_next() => ended("a keeper", how),
-            Some(how) = self.cluster_keepers.join_next() => ended("a keeper", how),
+            Some(how) = self.server_keepers.join_next() => ended("a reconciler", how),
+            Some(how) = self.cluster_keepers.join_next() => ended("a reconciler", how),
             Some(how) = self.loops.join_next() => ended("a loop", how),
             Some(how) = self.lasting.join_next() => ended("a loop", how),
             how = Self::panicked(&mut self.supervisors) => ended("a supervisor", Err(how)),
@@ -127,15 +126,15 @@ impl Tasks {
     }
 }
 
-/// Lets each of these keepers end the round it is in.
+/// Waits for these reconcilers to finish their current round.
 async fn end_of(keepers: &mut JoinSet<()>) {
     let ended = timeout(LAST_ROUND, async { while keepers.join_next().await.is_some() {} });
     if ended.await.is_err() {
-        tracing::warn!("a keeper did not end its round within {LAST_ROUND:?}");
+        tracing::warn!("a reconciler did not finish its round within {LAST_ROUND:?}");
     }
 }
 
-/// Starts everything. The first thing that cannot be had ends it, before any server is started.
+/// Starts everything. Fails on the first unavailable resource, before any server is started.
 pub async fn assemble(mut prepared: Prepared, control: UnixListener) -> Result<Assembly, Failure> {
     let inheritance = std::mem::take(&mut prepared.inheritance);
     let target_ports = TargetPorts::lay(prepared).await?;
@@ -206,7 +205,7 @@ pub async fn assemble(mut prepared: Prepared, control: UnixListener) -> Result<A
     Ok(assembly)
 }
 
-/// Starts a supervisor, and with it the process, of every server that has none.
+/// Starts a supervisor, and thus the process, for each server that has none.
 fn start_servers(
     target_ports: &TargetPorts,
     servers: &mut BTreeMap<ServerName, Supervised>,
@@ -223,7 +222,7 @@ fn start_servers(
     }
 }
 
-/// The servers that stand, for the keepers of the cluster.
+/// Returns the current servers for the cluster-wide reconcilers.
 fn members(
     target_ports: &TargetPorts,
     servers: &BTreeMap<ServerName, Supervised>,
@@ -233,13 +232,13 @@ fn members(
 }
 
 impl Assembly {
-    /// What was prepared, and how it stands now.
+    /// Returns the prepared cluster in its current state.
     pub fn prepared(&self) -> &Prepared {
         &self.target_ports.prepared
     }
 
-    /// Goes on until something ends that should not. Whoever drops this future must end the cluster: the
-    /// loops may be about to be started anew.
+    /// Runs until a task exits unexpectedly. Not cancel safe: the loops may be mid-restart, so a caller that drops
+    /// this future must stop the cluster.
     pub async fn live(&mut self) -> Failure {
         loop {
             if let Err(failure) = self.resized().await {
@@ -251,8 +250,7 @@ impl Assembly {
         }
     }
 
-    /// Returns when another number of servers is to stand; fails when something ends that should not. Can
-    /// be dropped.
+    /// Waits until the desired set of servers changes, or fails if a task exits unexpectedly. Cancel safe.
     pub(crate) async fn resized(&mut self) -> Result<(), Failure> {
         let mut wanted = self.channels.standing.subscribe();
         let now = self.stands;
@@ -262,14 +260,13 @@ impl Assembly {
         }
     }
 
-    /// Starts the loops anew, for the servers that are to stand now. The present ones go on while what that takes
-    /// cannot be had.
+    /// Restarts the loops for the desired servers. The current loops continue if that cannot be prepared.
     pub(crate) async fn hand_over(&mut self) -> Result<(), Failure> {
         let stands = *self.channels.standing.borrow();
         let next = match self.target_ports.next(stands.servers) {
             Ok(next) => next,
             Err(failure) => {
-                tracing::warn!("{} servers cannot stand: {}", stands.servers, failure.message());
+                tracing::warn!("cannot scale to {} servers: {}", stands.servers, failure.message());
                 tokio::time::sleep(TRY_AGAIN).await;
                 return Ok(());
             }
@@ -279,7 +276,7 @@ impl Assembly {
         self.stop_server_keepers.send_replace(true);
         end_of(&mut self.tasks.server_keepers).await;
         self.tasks.loops.shutdown().await;
-        // What was seen of other servers is not to be gone by.
+        // Discard observations of the previous set of servers.
         self.channels.observed.send_replace(None);
         self.target_ports.stand(next);
         self.stands = stands;
@@ -288,11 +285,11 @@ impl Assembly {
             layout.place(server).is_some() && process.process() != ProcessSeen::Stopped
         };
         self.servers.retain(|server, process| stays(server, process));
-        // Only now: a keeper of before may still have written there.
+        // Not earlier: a previous reconciler may still have been writing there.
         let state = &self.target_ports.prepared.state;
         for server in state.fallen(stands.servers) {
             if let Err(error) = state.remove_server(&server) {
-                tracing::warn!(%server, "its data is removed by the next `up`: {}", chain(&error));
+                tracing::warn!(%server, "cannot delete the server's data until the next `up`: {}", chain(&error));
             }
         }
         self.proxy.handle.stand(&listeners::servers(layout)).map_err(failed)?;
@@ -303,7 +300,7 @@ impl Assembly {
         self.start_loops(asked, History { in_service, ..History::default() })
     }
 
-    /// Starts the loops for the servers that stand.
+    /// Starts the loops for the current servers.
     fn start_loops(&mut self, asked: Asked, history: History) -> Result<(), Failure> {
         let Self { target_ports, servers, channels, proxy, cluster_keepers, .. } = self;
         let observed = channels.observed.subscribe();
@@ -359,6 +356,6 @@ impl Assembly {
 
 async fn answer_names(dns: vaultyard_dns::Server) {
     if let Err(error) = dns.run(std::future::pending()).await {
-        tracing::error!("the DNS server ended: {error}");
+        tracing::error!("the DNS server stopped: {error}");
     }
 }

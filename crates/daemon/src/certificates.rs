@@ -1,7 +1,7 @@
-//! Keeps every certificate fresh and proves by a handshake that the fresh one is served.
+//! Renews every certificate, and verifies with a handshake that the new one is served.
 //!
-//! A server is never restarted for a certificate: it gets SIGHUP, and only the serial that a new
-//! handshake shows tells whether that worked.
+//! A server is never restarted for a certificate. It gets SIGHUP, and only the serial number in a new handshake shows
+//! whether that worked.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -32,22 +32,22 @@ use vaultyard_runtime::system::SystemRandom;
 use vaultyard_target_local::server_files::{self, ServerFilesError};
 use vaultyard_target_local::{Paths, ServerFolder};
 
-/// Between two looks while all is well. A lifetime is at least half a minute.
+/// The poll interval while healthy. A certificate's lifetime is at least 30 s.
 const CALM: Duration = Duration::from_secs(5);
-/// Between two looks while something is not proven yet.
+/// The poll interval while a certificate is not verified yet.
 const BUSY: Duration = Duration::from_millis(200);
-/// The same while a server does not run, which may last.
+/// The poll interval while a server is down, which may last.
 const STOPPED: Duration = Duration::from_secs(1);
-/// The keeper of all certificates of a local cluster.
+/// The reconciler for all certificates of a local cluster.
 pub(crate) struct CertificateKeeper {
     pub(crate) authority: Arc<Authority>,
     pub(crate) random: Arc<dyn Random>,
     pub(crate) servers: Vec<ServerCertificate>,
     pub(crate) proxy: Public,
     pub(crate) pki: PathBuf,
-    /// What Vaultyard's own login shows.
+    /// Vaultyard's own client certificate.
     pub(crate) own: Arc<Swappable>,
-    /// The serial number of what it shows.
+    /// Its serial number.
     pub(crate) own_serial: String,
     pub(crate) trust: Arc<ClientConfig>,
     pub(crate) served: watch::Sender<BTreeMap<ServerName, CertificateStatus>>,
@@ -55,17 +55,17 @@ pub(crate) struct CertificateKeeper {
 
 /// A server with its certificate.
 pub struct ServerCertificate {
-    /// Which server.
+    /// The server.
     pub name: ServerName,
-    /// What its certificate must say.
+    /// The specification of its certificate.
     pub wanted: Wanted,
-    /// Where it lies.
+    /// The directory that holds the certificate.
     pub folder: ServerFolder,
     /// Where it is served.
     pub address: SocketAddr,
-    /// What is told to load it.
+    /// The process to signal for a reload.
     pub host: Arc<dyn Host>,
-    /// How far that is.
+    /// The state of the reload.
     pub(crate) loading: Loading,
 }
 
@@ -75,25 +75,25 @@ impl ServerCertificate {
     }
 }
 
-/// What clients of the proxy see.
+/// The certificate that the proxy serves.
 pub(crate) struct Public {
-    /// What it must say.
+    /// Its specification.
     pub(crate) wanted: Wanted,
-    /// Where it lies.
+    /// Its directory.
     pub(crate) folder: PathBuf,
-    /// Where the proxy takes it from.
+    /// The proxy's in-memory copy.
     pub(crate) served: Arc<Swappable>,
-    /// Where the proxy shows it.
+    /// The proxy's address.
     pub(crate) address: SocketAddr,
 }
 
-/// What a server's certificate must say.
+/// Returns the specification of a server's certificate.
 pub fn of_server(cluster: &Cluster, place: &vaultyard_model::layout::ServerPlace) -> Wanted {
     let PrivateCa { lifetime } = cluster.certificates.servers;
     Wanted::server(&place.name, &cluster.dns, place.api.ip(), lifetime)
 }
 
-/// What the proxy's certificate must say.
+/// Returns the specification of the proxy's certificate.
 pub(crate) fn of_proxy(cluster: &Cluster, layout: &Layout) -> Wanted {
     let lifetime = cluster.certificates.private_lifetime();
     Wanted::proxy(&cluster.name, &cluster.dns, layout.proxy.ip(), lifetime)
@@ -118,7 +118,7 @@ pub fn refuse_unusable_ca(
     given.try_out(&cluster.name, &needed(cluster, layout), &SystemRandom, now).map_err(bad_input)
 }
 
-/// Why a server has no certificate in its folder.
+/// An error writing a server's certificate.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum ServerLeafError {
     #[error(transparent)]
@@ -127,8 +127,7 @@ pub(crate) enum ServerLeafError {
     Leaf(#[from] LeafError),
 }
 
-/// Sees to it that a server's folder holds its certificate and whom it believes, also when the
-/// folder was lost.
+/// Ensures that a server's directory holds its certificate and trusted CA, recreating the directory if it was lost.
 pub(crate) fn ensure_for_server(
     folder: &ServerFolder,
     wanted: &Wanted,
@@ -143,7 +142,7 @@ pub(crate) fn ensure_for_server(
     Ok(Leaf::ensure(folder.path(), wanted, authority, random, now)?)
 }
 
-/// The folder of the proxy's certificate.
+/// Returns the directory of the proxy's certificate.
 pub fn proxy_folder(paths: &Paths) -> PathBuf {
     paths.pki().join("leaves/proxy")
 }
@@ -185,7 +184,7 @@ impl CertificateKeeper {
         Ok(())
     }
 
-    /// Renews the proxy's certificate where it is due, and looks at what the proxy shows.
+    /// Renews the proxy's certificate if it is due, and checks that it is served.
     async fn keep_proxy(&self, now: Timestamp) -> Result<(), String> {
         let (folder, wanted) = (self.proxy.folder.clone(), self.proxy.wanted.clone());
         let (authority, random) = (self.authority.clone(), self.random.clone());
@@ -202,8 +201,7 @@ impl CertificateKeeper {
         }
     }
 
-    /// Renews a server's certificate where it is due, has the server load it, and looks at what
-    /// it serves.
+    /// Renews a server's certificate if it is due, makes the server load it, and checks that it is served.
     async fn keep_server(&mut self, index: usize, now: Timestamp) -> Result<(), String> {
         let Some(server) = self.servers.get(index) else { return Ok(()) };
         let (folder, wanted) = (server.folder.clone(), server.wanted.clone());
@@ -213,9 +211,9 @@ impl CertificateKeeper {
         let (leaf, ensured) = ensured.await?;
         note(server.name.as_str(), &leaf, ensured);
         if !server.runs() {
-            // What a server serves is looked at as soon as it does.
+            // The certificate is checked once the server is running.
             return Err(format!(
-                "{}: it serves no certificate, since it does not run",
+                "{}: cannot check its certificate because it is not running",
                 server.name
             ));
         }
@@ -229,7 +227,7 @@ impl CertificateKeeper {
         loaded.map_err(|why| format!("{name}: {why}"))
     }
 
-    /// What is shown at an address where this leaf should be.
+    /// Checks whether `address` presents this certificate.
     async fn look(&self, address: SocketAddr, leaf: &Leaf) -> Shown {
         let name = TlsName::from(address.ip());
         served_certificate::look(address, name, &leaf.certificate.serial, &self.trust).await
@@ -256,7 +254,7 @@ fn replace(served: &Swappable, leaf: &Leaf) -> Result<(), String> {
     served.replace(&pair).map_err(|error| error.to_string())
 }
 
-/// Runs file work where it holds up nobody.
+/// Runs file I/O on the blocking thread pool.
 pub(crate) async fn blocking<T: Send + 'static, E: std::error::Error + Send + 'static>(
     work: impl FnOnce() -> Result<T, E> + Send + 'static,
 ) -> Result<T, String> {

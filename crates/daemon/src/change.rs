@@ -1,4 +1,4 @@
-//! Follows a changed document while the cluster runs: what it says of the servers.
+//! Applies a changed document's server settings to a running cluster.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -20,31 +20,31 @@ use super::state::{self, Known};
 use super::{document, plugins};
 use crate::error::DaemonError;
 
-/// What somebody wants followed, and where the answer goes.
+/// A request to apply a document.
 pub struct Request {
     /// The document.
     pub text: String,
-    /// Whether a snapshot comes before another version.
+    /// Whether to take a snapshot before a version change.
     pub snapshot: bool,
-    /// What comes of it.
+    /// The channel for the result.
     pub answer: oneshot::Sender<Result<Accepted, Failure>>,
 }
 
 /// The servers that a document changes.
 pub(crate) type Accepted = BTreeMap<ServerName, Changed>;
 
-/// What becomes of a server.
+/// The effect of a change on one server.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Changed {
-    /// It is replaced, since it is not as the document says in this.
+    /// It is replaced because it differs from the document in this way.
     Replaced(Stale),
-    /// It comes.
+    /// It is added.
     Added,
-    /// It goes for good.
+    /// It is removed permanently.
     Removed,
 }
 
-/// The same as programs read it.
+/// Converts the changed servers to their API form.
 pub fn accepted(accepted: &Accepted) -> ChangedServers {
     let word = |changed: &Changed| match changed {
         Changed::Replaced(Stale::Version) => "version",
@@ -55,27 +55,27 @@ pub fn accepted(accepted: &Accepted) -> ChangedServers {
     accepted.iter().map(|(server, it)| (server.to_string(), word(it).to_owned())).collect()
 }
 
-/// The one who changes what is declared.
+/// The task that applies documents.
 pub(crate) struct Changer {
-    /// The cluster, and what is declared now.
+    /// The cluster and its current document.
     pub(crate) known: Known,
-    /// Where fetched programs are.
+    /// The directory of fetched binaries.
     pub(crate) binaries: PathBuf,
-    /// Starts servers as is declared.
+    /// The server launcher.
     pub(crate) launcher: Arc<LocalLauncher>,
-    /// Told what is declared.
+    /// Publishes the declared cluster.
     pub(crate) cluster: watch::Sender<Cluster>,
-    /// How often a document was declared.
+    /// The number of times a document was applied.
     pub(crate) generation: watch::Sender<u64>,
-    /// The version before which no snapshot is wanted. Whoever begins anew after Vaultyard has ended takes one.
+    /// The target version whose pre-upgrade snapshot is skipped. Not persisted: a restarted Vaultyard takes one.
     pub(crate) without_snapshot: watch::Sender<Option<Version>>,
 }
 
 impl Changer {
-    /// Follows one document after another, for ever.
+    /// Applies documents one at a time, forever.
     pub(crate) async fn run(mut self, mut requests: mpsc::Receiver<Request>) {
         while let Some(Request { text, snapshot, answer }) = requests.recv().await {
-            // Who does not wait for the answer any more can read it in the status.
+            // A caller that stopped waiting can read the result in the status.
             answer.send(self.follow(text, snapshot).await).ok();
         }
     }
@@ -93,10 +93,10 @@ impl Changer {
                 return Err(failed(DaemonError::NotFetched { software, version }));
             }
         };
-        // What cannot be read now would be found out too late.
+        // Fail now, before anything changes, if the release records cannot be read.
         self.launcher.standing().map_err(failed)?;
         plugins::link(&new.cluster, &self.binaries, self.known.state.paths())?;
-        // Said with this document, and of its version.
+        // The opt-out applies only to this document's version.
         let without = (!snapshot).then(|| new.cluster.servers.version.clone());
         self.without_snapshot.send_replace(without);
         self.known.state.keep_document(&new.text).map_err(failed)?;
@@ -115,7 +115,7 @@ impl Changer {
         Ok(all)
     }
 
-    /// The servers that do not stand yet; their addresses must be free.
+    /// Returns the servers to add, after checking that their addresses are free.
     fn coming(&self, new: &Cluster, standing: u8) -> Result<Vec<ServerName>, Failure> {
         let (servers, first) = (new.servers.replicas.count(), prepare::first(&self.known.layout));
         let layout = Layout::of_servers(new, servers.max(standing), first).map_err(bad_input)?;
@@ -126,8 +126,7 @@ impl Changer {
     }
 }
 
-/// Refuses what a running cluster cannot follow, all in one message; else says what it is to come to the
-/// version of the new document.
+/// Rejects all changes that a running cluster cannot apply, in one message. Otherwise classifies the version change.
 pub fn refuse(known: &Known, new: &Cluster) -> Result<Passage, Failure> {
     let old = &known.document.cluster;
     let passage = refuse_at_rest(&known.state, old, new, Vec::new())?;
@@ -137,13 +136,13 @@ pub fn refuse(known: &Known, new: &Cluster) -> Result<Passage, Failure> {
     Ok(passage)
 }
 
-/// Whether the cluster can follow this document only by `down` and `up`.
+/// Returns whether this document can be applied only with `down` and `up`.
 pub fn takes_a_restart(known: &Known, new: &Cluster) -> bool {
     let old = &known.document.cluster;
     change::beyond_servers(old, new) && refuse_at_rest(&known.state, old, new, Vec::new()).is_ok()
 }
 
-/// Refuses what a cluster cannot follow even when it starts anew. `faults` are others that were found.
+/// Rejects changes that cannot be applied even with a restart, together with the other `faults`.
 pub(crate) fn refuse_at_rest(
     state: &StateDirectory,
     old: &Cluster,
@@ -154,13 +153,13 @@ pub(crate) fn refuse_at_rest(
     passage(state, old, new)
 }
 
-/// Refuses the differences between two documents that no cluster can follow, with the other `faults`.
+/// Rejects the differences between two documents that no cluster can apply, together with the other `faults`.
 pub(crate) fn refuse_documents(
     old: &Cluster,
     new: &Cluster,
     mut faults: Vec<Fault>,
 ) -> Result<(), Failure> {
-    // Documents say less of versions than what servers run.
+    // Versions are checked against what the servers run, not against the old document.
     faults.splice(0..0, change::refuse(old, new).into_iter().filter(|it| !it.is_refused_passage()));
     if !faults.is_empty() {
         let lines: Vec<String> = faults.iter().map(ToString::to_string).collect();
@@ -169,7 +168,7 @@ pub(crate) fn refuse_documents(
     Ok(())
 }
 
-/// What it is to come from the versions that servers were last started as to the one of the new document.
+/// Classifies the change from the versions that the servers were last started with to the new document's version.
 fn passage(state: &StateDirectory, old: &Cluster, new: &Cluster) -> Result<Passage, Failure> {
     let wanted = &new.servers.version;
     let running = running(state, old)?;
@@ -180,7 +179,7 @@ fn passage(state: &StateDirectory, old: &Cluster, new: &Cluster) -> Result<Passa
         return Err(bad_input(DaemonError::UnknownVersions(old.servers.version.clone())));
     };
     let change = state.version_change().map_err(bad_input)?;
-    // The new version has not led yet, so that nothing is there which the old one could not read.
+    // The new version has not been leader yet, so the old one can still read all data.
     let way_back =
         change.filter(|change| change.leads_back_to(wanted)).map(|change| change.towards);
     let mut all = Passage::BothWays;
@@ -200,7 +199,7 @@ fn passage(state: &StateDirectory, old: &Cluster, new: &Cluster) -> Result<Passa
     Ok(all)
 }
 
-/// The versions that the servers were last started as; `None` while that of one of them is not known.
+/// Returns the versions that the servers were last started with, or `None` if any is unknown.
 fn running(state: &StateDirectory, old: &Cluster) -> Result<Option<BTreeSet<Version>>, Failure> {
     let mut all = BTreeSet::new();
     for ordinal in 0..state::standing(state, old)? {

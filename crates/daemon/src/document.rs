@@ -1,4 +1,4 @@
-//! Finds the document of a cluster on this machine.
+//! Finds the document of a local cluster.
 
 use std::path::{Path, PathBuf};
 
@@ -7,11 +7,10 @@ use vaultyard_runtime::document::{self, Document, parse};
 use vaultyard_runtime::failure::{Failure, bad_input};
 use vaultyard_target_local::StateDirectory;
 
-/// The file that `up` takes when none is named.
+/// The file that `up` uses if none is specified.
 const DEFAULT_FILE: &str = "vaultyard.yaml";
 
-/// Reads the file that was named, else `./vaultyard.yaml`, else what was last brought up in
-/// `folder`, else the built-in document.
+/// Reads the first of: the named file, `./vaultyard.yaml`, the document last applied in `folder`, the built-in one.
 pub fn find(named: Option<&Path>, folder: &Path) -> Result<Document, Failure> {
     match named_or_default(named) {
         Some(path) => from_file(&path),
@@ -19,44 +18,44 @@ pub fn find(named: Option<&Path>, folder: &Path) -> Result<Document, Failure> {
     }
 }
 
-/// The file that was named, else `./vaultyard.yaml` where there is one.
+/// Returns the named file, or else `./vaultyard.yaml` if it exists.
 pub fn named_or_default(named: Option<&Path>) -> Option<PathBuf> {
     let default = || Some(PathBuf::from(DEFAULT_FILE)).filter(|path| path.exists());
     named.map(Path::to_owned).or_else(default)
 }
 
-/// What was last brought up in `folder`, else the built-in document.
+/// Returns the document last applied in `folder`, or else the built-in one.
 pub fn last_or_built_in(folder: &Path) -> Result<Document, Failure> {
     match StateDirectory::open(folder) {
         Ok(state) => of_state(&state)?.map_or_else(built_in, Ok),
-        // What is wrong with the folder is told by whoever takes it.
+        // Problems with the directory are reported when it is locked.
         Err(_) => built_in(),
     }
 }
 
-/// The built-in document.
+/// Returns the built-in document.
 pub fn built_in() -> Result<Document, Failure> {
     document::built_in(Target::Local)
 }
 
-/// The document in this file.
+/// Reads a document from a file.
 pub fn from_file(path: &Path) -> Result<Document, Failure> {
     document::from_file(path, Target::Local)
 }
 
-/// What was last brought up in this state directory.
+/// Returns the document last applied in this state directory.
 pub fn of_state(state: &StateDirectory) -> Result<Option<Document>, Failure> {
     let name = state.paths().document().display().to_string();
     state.document().map_err(bad_input)?.map(|text| kept(&name, text)).transpose()
 }
 
-/// What was brought up in it before that. One that this Vaultyard cannot read is as good as none.
+/// Returns the previous document. One that this version cannot parse counts as absent.
 pub fn before(state: &StateDirectory) -> Result<Option<Document>, Failure> {
     let text = state.former_document().map_err(bad_input)?;
-    Ok(text.and_then(|text| kept("the document of before", text).ok()))
+    Ok(text.and_then(|text| kept("the previous document", text).ok()))
 }
 
-/// Reads a document that was kept in a state directory.
+/// Parses a document that was stored in a state directory.
 pub fn kept(name: &str, text: String) -> Result<Document, Failure> {
     parse(name, text, Target::Local)
 }

@@ -1,4 +1,4 @@
-//! What can go wrong with a cluster on one machine.
+//! Errors of a local cluster.
 
 use std::io;
 use std::path::PathBuf;
@@ -13,113 +13,113 @@ use vaultyard_plan::versions::{Lost, Refused};
 use vaultyard_runtime::failure::Failure;
 use vaultyard_target_local::state::StateError;
 
-/// What was to be done on one machine, and what went wrong there.
+/// An error in preparing or running a local cluster.
 #[derive(Debug, thiserror::Error)]
 pub enum DaemonError {
-    /// Somebody asked to stop before anything was started.
+    /// A stop was requested before anything was started.
     #[error("stopped before anything was started")]
     NotBegun,
-    /// Somebody asked to stop while a temporary server ran.
-    #[error("interrupted; nothing is left of it")]
+    /// A stop was requested while a temporary server was running.
+    #[error("interrupted; the temporary server was removed")]
     Interrupted,
-    /// Nobody knows where to keep the cluster's state.
-    #[error("there is no home directory to keep the cluster's state in")]
+    /// The default state directory cannot be determined.
+    #[error("cannot locate the state directory: there is no home directory")]
     NoHome,
-    /// There was no `up` in this state directory.
-    #[error("no cluster was brought up in {} yet", .0.display())]
+    /// `up` has never run in this state directory.
+    #[error("no cluster has been started in {} yet", .0.display())]
     NeverUp(PathBuf),
     /// Another Vaultyard runs in the state directory.
     #[error(transparent)]
     InUse(StateError),
-    /// Addresses that somebody else has, a line each.
+    /// Required addresses are in use.
     #[error("{taken}")]
     AddressesTaken {
-        /// Which, and who has them.
+        /// The addresses and their holders, one per line.
         taken: String,
-        /// Whether the cluster stays where it is.
+        /// Whether the cluster's addresses are already fixed.
         kept: bool,
     },
-    /// The document should have been refused.
-    #[error("no provider of spec.dns writes the proofs for the certificate")]
+    /// DNS-01 is configured without a provider. Validation should have rejected this.
+    #[error("cannot answer the DNS-01 challenge: spec.dns has no provider")]
     NobodyWritesProofs,
-    /// The server's program can be had, but is not here.
-    #[error("{software} {version} is not here yet")]
+    /// The server binary can be fetched but is not installed.
+    #[error("{software} {version} is not installed yet")]
     NotFetched {
         /// OpenBao or Vault.
         software: Software,
-        /// Of which version.
+        /// The version.
         version: Version,
     },
-    /// The server's program cannot be had.
-    #[error("{software} {version} is not here and cannot be fetched{passed_over}")]
+    /// The server binary is neither installed nor fetchable.
+    #[error("{software} {version} is not installed and cannot be fetched{passed_over}")]
     NoProgram {
         /// OpenBao or Vault.
         software: Software,
-        /// Of which version.
+        /// The version.
         version: Version,
-        /// The programs that were found and are none of it, a line each.
+        /// The binaries that were found but did not match, one per line.
         passed_over: String,
         /// The versions that can be fetched.
         fetched: Vec<&'static str>,
     },
-    /// The server takes every byte of the file.
-    #[error("{} ends with a line break, which the servers would take for a part of the secret", .0.display())]
+    /// A secret file has a trailing newline.
+    #[error("{} ends with a line break, which the servers would treat as part of the secret", .0.display())]
     EndsWithLineBreak(PathBuf),
-    /// A running cluster follows only what concerns its servers.
+    /// A running cluster can apply only changes to its servers.
     #[error(
-        "the document changes more than number, version, plugins and configuration of the servers"
+        "the document changes more than the servers' number, version, plugins and configuration"
     )]
     BeyondServers,
-    /// Changes that no cluster can follow, a line each.
+    /// Changes that no cluster can apply, one per line.
     #[error("{0}")]
     NotFollowed(String),
-    /// The versions of the servers are not on record.
+    /// The servers' versions are not recorded.
     #[error(
-        "it is not recorded which version each server was last started with, only that it was {0}"
+        "cannot verify the version change: {0} was declared, but the version that each server last ran is not recorded"
     )]
     UnknownVersions(Version),
-    /// The servers cannot come to another version.
-    #[error("spec.servers.version cannot be {wanted}: {refused}")]
+    /// The version change is not supported.
+    #[error("cannot set spec.servers.version to {wanted}: {refused}")]
     VersionRefused {
         /// The version.
         wanted: Version,
-        /// Why.
+        /// The reason.
         refused: Refused,
     },
-    /// Another version would lose what the cluster holds.
-    #[error("the version of the servers cannot change: {0}")]
+    /// The new version would skip some of the cluster's mounts.
+    #[error("cannot change the server version: {0}")]
     WouldLose(Lost),
-    /// A snapshot is of a version that the declared one may not follow.
-    #[error("the snapshot is of {taken}, and the cluster is declared as {declared}: {refused}")]
+    /// The declared version cannot read a snapshot's data.
+    #[error("cannot restore a snapshot from {taken} into a cluster that declares {declared}: {refused}")]
     SnapshotOfOtherVersion {
         /// Its version.
         taken: Version,
-        /// That of the document.
+        /// The version in the document.
         declared: Version,
-        /// Why one may not follow the other.
+        /// The reason.
         refused: Refused,
     },
-    /// The server refuses settings of the document.
-    #[error("{software} {version} refuses {settings}")]
+    /// The server rejects settings in the document.
+    #[error("{software} {version} rejects {settings}")]
     SettingsRefused {
         /// OpenBao or Vault.
         software: Software,
-        /// Of which version.
+        /// The version.
         version: Version,
-        /// Which, and why, a line each.
+        /// The settings and their errors, one per line.
         settings: String,
     },
     /// A file that a seal needs cannot be read.
-    #[error("{field}: {} cannot be read: {error}", file.display())]
+    #[error("{field}: cannot read {}: {error}", file.display())]
     SealFileUnreadable {
         /// The field that names it.
         field: String,
         /// The file.
         file: PathBuf,
-        /// Why.
+        /// The cause.
         error: io::Error,
     },
-    /// The file of a token holds more than the token.
+    /// A token file contains more than the token.
     #[error("{field}: {} contains more than a token", file.display())]
     NotAToken {
         /// The field that names it.
@@ -127,55 +127,55 @@ pub enum DaemonError {
         /// The file.
         file: PathBuf,
     },
-    /// The keys are there, but cannot be opened as the new document says.
+    /// The stored keys cannot be loaded with the new document's settings.
     #[error("{0}")]
     KeysDoNotOpen(LoadError),
-    /// The new store of the keys lacks some.
-    #[error("{new} does not hold {name}, which {before} has")]
+    /// The new key store is incomplete.
+    #[error("{new} is missing {name}, which exists in {before}")]
     KeysNotCopied {
         /// The new store.
         new: String,
-        /// What it lacks.
+        /// The missing object.
         name: String,
-        /// The store of before.
+        /// The previous store.
         before: String,
     },
-    /// Nobody leads.
+    /// There is no leader.
     #[error(transparent)]
     NobodyLeads(CallError),
-    /// The running cluster could not be asked for its secret engines.
+    /// The running cluster's secrets engines could not be listed.
     #[error("{0}")]
     SecretEnginesUnknown(Failure),
     /// There is no temporary server.
     #[error("there is no temporary server")]
     NoThrowAwayServer,
-    /// A temporary server has exited, in this way.
+    /// A temporary server exited with this status.
     #[error("cannot run a temporary server: it exited ({0})")]
     ThrowAwayServerEnded(String),
-    /// A server was given no client.
-    #[error("there is no client of {0}")]
+    /// There is no client for a server.
+    #[error("there is no client for {0}")]
     NoClient(ServerName),
     /// The cluster did not become ready in time.
     #[error("not ready within {within:?}: {reason}")]
     NotReady {
-        /// How long was waited.
+        /// The timeout.
         within: Duration,
-        /// What it still lacks.
+        /// The outstanding problem.
         reason: String,
     },
     /// Something that the administrator's login needs was deleted.
     #[error("cannot log in: {0}")]
     LoginDamaged(Missing),
-    /// The cluster has given up.
+    /// The cluster's phase is `Failed`.
     #[error("{0}")]
     GaveUp(String),
-    /// The program that was to take over cannot be started.
-    #[error("cannot start the program that replaced this one: {0}")]
+    /// The new binary cannot be executed.
+    #[error("cannot execute the new vaultyard binary: {0}")]
     NotReplaced(io::Error),
-    /// A task has ended that should not.
-    #[error("{0} ended")]
+    /// A task exited unexpectedly.
+    #[error("{0} exited unexpectedly")]
     TaskEnded(String),
-    /// The same, in a panic.
-    #[error("{0} ended: {1}")]
+    /// A task panicked.
+    #[error("{0} failed: {1}")]
     TaskFailed(String, JoinError),
 }

@@ -1,8 +1,10 @@
-//! Makes a cluster of another one's data. While nothing runs, a server in another folder, at the address of the first one, is given the
-//! snapshot and opened with its keys; then its data is put where the first one looks for its own, and the keys into the store. With
-//! the next `up` the others join that one, and logins are made as in any new cluster.
+//! Creates a cluster from another cluster's data.
 //!
-//! Whoever is interrupted before the keys are kept begins anew.
+//! While the cluster is stopped, a temporary server at the first server's address restores the snapshot and is unsealed
+//! with its keys. Its data then moves to the first server's directory, and the keys go into the store. On the next `up`
+//! the other servers join, and auth methods are set up as in any new cluster.
+//!
+//! An import that is interrupted before the keys are stored starts over.
 
 use std::fs::File;
 
@@ -23,7 +25,7 @@ use super::prepare::{Prepared, Site, first};
 use super::throw_away::{temporary, with_server};
 use crate::address::Address;
 
-/// Gives the first server the data of this archive; what is noted of its keys.
+/// Imports the archive into the first server, and returns the header of the stored keys.
 pub async fn run(
     prepared: &Prepared,
     archive: File,
@@ -40,7 +42,7 @@ pub async fn run(
     let work = async |other: &Prepared, client: &Client| {
         let temporary = temporary(&known, other, client, other.state.paths().root_tokens())?;
         temporary.restore(&[&keys], pieces_of_archive(archive), progress).await?;
-        // What `up` makes the logins with. It revokes it then, as the first token of any cluster.
+        // `up` sets up auth methods with this token and then revokes it, like any initial root token.
         let root = temporary.way_in.generate_root(client, &keys).await?;
         let server = other.state.paths().server(&other.layout.servers[0].name);
         Ok((server, root.token))

@@ -1,5 +1,5 @@
-//! What a Vaultyard leaves to the one that takes its place in the same process: the servers, which go on, and the
-//! sockets of clients, who wait in them meanwhile.
+//! The state that survives a handover to a new binary (`exec`): the running servers, and the listening sockets in
+//! which clients wait.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -17,7 +17,7 @@ use vaultyard_target_local::process::inherited::inherited;
 use vaultyard_target_local::process::leftover::Leftover;
 use vaultyard_target_local::{Paths, StateDirectory};
 
-/// What was left to this program; nothing, unless another one ran before in its process.
+/// The state inherited from a previous binary in this process, if there was one.
 #[derive(Default)]
 pub struct Inheritance {
     tcp: Vec<TcpListener>,
@@ -26,8 +26,8 @@ pub struct Inheritance {
 }
 
 impl Inheritance {
-    /// Takes what there is, for the cluster in `folder`. To be called while nothing else runs: it takes variables out of
-    /// the environment.
+    /// Claims the inherited state for the cluster in `folder`. Call this before any other thread runs: it removes
+    /// environment variables.
     pub fn claim(folder: &Path) -> Result<Self, Failure> {
         let mut given = ListenFd::from_env();
         let all = 0..given.len();
@@ -35,31 +35,31 @@ impl Inheritance {
         let udp = all.filter_map(|at| given.take_udp_socket(at).ok().flatten()).collect();
         let servers = match StateDirectory::open(folder) {
             Ok(state) if given.len() > 0 => {
-                inherited(state.paths()).map_err(cannot("find", "the servers that keep running"))?
+                inherited(state.paths()).map_err(cannot("find", "the running servers"))?
             }
             _ => Vec::new(),
         };
         Ok(Self { tcp, udp, servers })
     }
 
-    /// Whether servers go on, which then are as the document says that was followed last.
+    /// Returns whether any servers were inherited. They match the last applied document.
     pub fn has_servers(&self) -> bool {
         !self.servers.is_empty()
     }
 
-    /// Whether this server goes on.
+    /// Returns whether this server was inherited.
     pub fn includes(&self, server: &Leftover) -> bool {
         self.servers.contains(server)
     }
 
-    /// Leaves out the servers that have no place any more.
+    /// Drops the servers that are not in the layout.
     pub(crate) fn keep_to(&mut self, cluster: &Cluster, layout: &Layout) {
         self.servers.retain(|server| {
             name(server, cluster).is_some_and(|server| layout.place(&server).is_some())
         });
     }
 
-    /// The addresses that are in use by what was left.
+    /// Returns the addresses that inherited sockets and servers use.
     pub fn addresses(&self, cluster: &Cluster, layout: &Layout) -> BTreeSet<SocketAddr> {
         let tcp = self.tcp.iter().filter_map(|socket| socket.local_addr().ok());
         let servers = self.servers.iter().filter_map(|server| name(server, cluster));
@@ -67,7 +67,7 @@ impl Inheritance {
         tcp.chain(places.flat_map(|place| [place.api, place.cluster])).collect()
     }
 
-    /// The servers that go on.
+    /// Returns the processes of the inherited servers.
     pub(crate) fn processes(
         &self,
         cluster: &Cluster,
@@ -86,16 +86,16 @@ fn name(server: &Leftover, cluster: &Cluster) -> Option<ServerName> {
     cluster.name.server_named(server.folder.file_name()?.to_str()?)
 }
 
-/// The sockets at which clients are answered, whichever program listens.
+/// The listening sockets for clients, which survive a handover.
 pub(crate) struct Sockets {
-    /// Of the proxy.
+    /// The proxy's socket.
     pub(crate) proxy: TcpListener,
-    /// Of the DNS server.
+    /// The DNS server's sockets.
     pub(crate) names: vaultyard_dns::Sockets,
 }
 
 impl Sockets {
-    /// Those that were left, and new ones where none were.
+    /// Reuses inherited sockets and binds the missing ones.
     pub(crate) fn open(left: Inheritance, layout: &Layout) -> Result<Self, Failure> {
         let Inheritance { mut tcp, mut udp, .. } = left;
         let mut listener = |address: SocketAddr| {
@@ -115,15 +115,15 @@ impl Sockets {
         Ok(Self { proxy, names })
     }
 
-    /// The same sockets, for who listens now.
+    /// Duplicates the sockets for the current listeners.
     pub(crate) fn duplicate(&self) -> io::Result<Self> {
         let Self { proxy, names: vaultyard_dns::Sockets { udp, tcp } } = self;
         let names = vaultyard_dns::Sockets { udp: udp.try_clone()?, tcp: tcp.try_clone()? };
         Ok(Self { proxy: proxy.try_clone()?, names })
     }
 
-    /// Has the program that `command` starts in this process find them, as services of systemd find theirs
-    /// (sd_listen_fds(3)). They are open for it as long as what is returned lives.
+    /// Passes the sockets to the binary that `command` executes, as systemd does (sd_listen_fds(3)). Keep the returned
+    /// descriptors alive until the `exec`.
     pub(crate) fn leave_to(&self, command: &mut Command) -> io::Result<Vec<OwnedFd>> {
         let vaultyard_dns::Sockets { udp, tcp } = &self.names;
         let row = in_a_row(&[self.proxy.as_fd(), tcp.as_fd(), udp.as_fd()])?;
@@ -138,14 +138,14 @@ impl Sockets {
     }
 }
 
-/// Copies of these sockets whose numbers follow each other.
+/// Duplicates these sockets to consecutive file descriptors.
 fn in_a_row(sockets: &[BorrowedFd<'_>]) -> io::Result<Vec<OwnedFd>> {
     let mut from = 0;
     loop {
         let mut row = Vec::new();
         let mut next = from;
         for socket in sockets {
-            // It gets the first number from there on that is free.
+            // This takes the lowest free descriptor from `next` on.
             let copy = fcntl_dupfd_cloexec(socket, next)?;
             next = copy.as_raw_fd() + 1;
             row.push(copy);
@@ -165,7 +165,7 @@ mod tests {
     #[test]
     fn sockets_are_left_under_numbers_that_follow_each_other() {
         let socket = UdpSocket::bind("127.0.0.1:0").unwrap();
-        // The numbers of files that are open already lie in the way.
+        // Open files occupy some descriptors.
         let _taken: Vec<_> = (0..4).map(|_| socket.try_clone().unwrap()).collect();
         let row = in_a_row(&[socket.as_fd(); 5]).unwrap();
         let numbers: Vec<_> = row.iter().map(AsRawFd::as_raw_fd).collect();

@@ -1,4 +1,4 @@
-//! The servers of a rehearsal have production's data, and no way to what production uses.
+//! Isolates rehearsal servers, which hold production data, from the systems that production uses.
 
 use vaultyard_model::Cluster;
 use vaultyard_model::address::Host;
@@ -9,7 +9,7 @@ use vaultyard_runtime::progress::Progress;
 use vaultyard_target_local::Spawner;
 use vaultyard_target_local::process::isolation::{Closed, DNS};
 
-/// What starts the servers of this cluster.
+/// Returns the spawner for this cluster's servers, isolated if it is a rehearsal.
 pub(crate) async fn spawner(
     cluster: &Cluster,
     spawner: Spawner,
@@ -22,15 +22,15 @@ pub(crate) async fn spawner(
         spawner.isolated(open_ports(cluster)).await.map_err(cannot("isolate", "the servers"))?;
     progress.done(match closed {
         Closed::TcpAndUdp => "the servers are isolated",
-        Closed::Tcp => "the servers are isolated, except for UDP: that takes Linux 7.2",
+        Closed::Tcp => "the servers are isolated, except for UDP, which requires Linux 7.2",
         Closed::Nothing => {
-            "the servers are kept from HTTP and HTTPS only: more takes Linux 6.7 with Landlock"
+            "only HTTP and HTTPS are blocked for the servers; more isolation requires Linux 6.7 with Landlock"
         }
     });
     Ok(spawner)
 }
 
-/// Their own, and those that their seal takes.
+/// Returns the servers' own ports and those that their seal needs.
 fn open_ports(cluster: &Cluster) -> Vec<u16> {
     let services = cluster.asked_seal().map(Seal::services).unwrap_or_default();
     let names = services.iter().any(|it| matches!(it.host, Host::Name(_))).then_some(DNS);

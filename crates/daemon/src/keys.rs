@@ -1,4 +1,4 @@
-//! Where the keys of a local cluster are, and what opens them.
+//! The key store and key encryption of a local cluster.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -27,9 +27,9 @@ use crate::error::DaemonError;
 /// The key store and the encryption of a cluster.
 #[derive(Clone)]
 pub struct Custody {
-    /// Where the encrypted keys are.
+    /// The store of the encrypted keys.
     pub store: Arc<dyn KeyStore>,
-    /// What opens them.
+    /// The key encryption.
     pub encryption: Arc<dyn KeyEncryption>,
     /// When they last unsealed a server.
     pub log: UnsealLog,
@@ -38,12 +38,12 @@ pub struct Custody {
 }
 
 impl Custody {
-    /// The keys of this cluster that count, decrypted.
+    /// Loads and decrypts the cluster's current keys.
     pub async fn load(&self, cluster: &ClusterName) -> Result<envelope::Keys, Failure> {
         stored::load_settled(cluster, &*self.store, &*self.encryption).await.map_err(failed)
     }
 
-    /// What a rekey needs, with the leader and a login there.
+    /// Returns the ports for a rekey on this leader.
     pub fn ports<'a>(&'a self, cluster: &'a Cluster, leader: Authorised<'a>) -> rekey::Ports<'a> {
         rekey::Ports {
             cluster: &cluster.name,
@@ -56,26 +56,26 @@ impl Custody {
         }
     }
 
-    /// All that it has and had.
+    /// Loads the cluster's current and former keys.
     pub async fn load_all(&self, cluster: &ClusterName) -> Result<KeyRing, Failure> {
         stored::load_all(cluster, &*self.store, &*self.encryption).await.map_err(failed)
     }
 }
 
-/// The cluster in the state directory, and where its keys are.
+/// Opens the cluster in the state directory, and its key storage.
 pub async fn of_state(state: Option<&Path>) -> Result<(Known, Custody), Failure> {
     let known = state::known(state)?;
     let custody = open(&known.document.cluster, &known.state, Missing::Refuse).await?;
     Ok((known, custody))
 }
 
-/// Refuses a document whose encryption does not open the keys that are kept. Servers would stay sealed.
+/// Rejects a document whose encryption cannot decrypt the stored keys: servers would stay sealed.
 pub(crate) async fn refuse_unopened(state: &StateDirectory, new: &Cluster) -> Result<(), Failure> {
     let Some(old) = document::of_state(state)? else { return Ok(()) };
     if old.cluster.keys == new.keys {
         return Ok(());
     }
-    // A cluster that was refused another one's store has no keys to keep.
+    // A cluster that was denied another cluster's store has no keys to protect.
     if !ownership::was_initialised(state) && !ownership::owns_keys(&old.cluster, state).await {
         return Ok(());
     }
@@ -89,8 +89,8 @@ pub(crate) async fn refuse_unopened(state: &StateDirectory, new: &Cluster) -> Re
     }
 }
 
-/// Whether the new store has all that the one of before holds. Nobody knows it of one that is gone; then there must be keys in the
-/// new one.
+/// Checks that the new store has everything in the previous one. Returns `false` if that cannot be read, in which
+/// case the new store must contain keys.
 async fn is_copied(
     old: &Cluster,
     state: &StateDirectory,
@@ -107,7 +107,7 @@ async fn is_copied(
     }
 }
 
-/// The store that the document in this file names.
+/// Opens the key store that the document in this file specifies.
 pub async fn store_of(known: &Known, file: &Path) -> Result<Arc<dyn KeyStore>, Failure> {
     let document = document::from_file(file)?;
     known.state.refuse_other(&document.cluster.name).map_err(failed)?;
@@ -127,7 +127,7 @@ pub async fn open(
     let (paths, stores) = (state.paths(), ownership::stores(cluster, state)?);
     let encryption = match key_store::open(&cluster.keys, &StateFolder { paths, missing }).await {
         Ok((_, encryption)) => encryption,
-        // The key that opens another cluster's keys is not lost; it was never here.
+        // For another cluster's store, report the ownership instead of a lost key-encryption key.
         Err(failure) => {
             let foreign = stores.foreign().await.into_iter().find(|it| it.role == Role::Keys);
             return Err(foreign.map_or(failure, bad_input));
@@ -137,7 +137,7 @@ pub async fn open(
     Ok(Custody { store: stores.keys(), encryption, log, stores })
 }
 
-/// What stands in the state directory.
+/// The key store and key-encryption key in the state directory.
 struct StateFolder<'a> {
     paths: &'a Paths,
     missing: Missing,
@@ -147,8 +147,8 @@ struct StateFolder<'a> {
 impl Own for StateFolder<'_> {
     async fn store(&self, path: Option<&Path>) -> Result<Arc<dyn KeyStore>, Failure> {
         let folder = path.map_or_else(|| self.paths.keys(), Path::to_owned);
-        // The folder is made before the first key. One that is gone later was lost, and an empty one
-        // in its place would only be in the way of what is brought back.
+        // Create the directory only before the first key. If it is missing later it was lost, and an empty one would
+        // obstruct restoring it.
         let used = key_file(self.paths).exists() || self.paths.last_unsealed().exists();
         let store = match self.missing {
             Missing::Create if !used => {
@@ -169,7 +169,7 @@ impl Own for StateFolder<'_> {
     }
 }
 
-/// The file of the key-encryption key.
+/// Returns the path of the key-encryption key.
 pub(crate) fn key_file(paths: &Paths) -> PathBuf {
     paths.key_encryption().join("key-encryption.key")
 }

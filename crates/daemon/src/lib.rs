@@ -1,7 +1,7 @@
-//! `vaultyard up` on one machine: everything of a cluster in one process.
+//! `vaultyard up` on one machine: manages a whole cluster from one process.
 //!
-//! [`document`] reads what is wanted, [`prepare`] puts it in place, [`assemble`] makes the ports
-//! of it, [`run`] runs the loops until it is told to stop.
+//! [`document`] reads the desired state, [`prepare`] sets up files and certificates, [`assemble`] builds the ports and
+//! starts the loops, and [`run`] waits until the cluster is ready.
 
 pub mod address;
 pub mod assemble;

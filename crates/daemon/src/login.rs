@@ -1,4 +1,4 @@
-//! Logs the administrator in at a cluster on this machine.
+//! Logs the administrator in to a local cluster.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -21,22 +21,22 @@ use super::state::Known;
 use crate::error::DaemonError;
 
 const DEADLINE: Duration = Duration::from_secs(10);
-/// An election is over by then.
+/// The time to wait for an election.
 const ELECTION: Duration = Duration::from_secs(10);
 const PAUSE: Duration = Duration::from_millis(100);
 
-/// The administrator, logged in at the server that leads.
+/// An administrator's login on the leader.
 pub struct LoggedIn {
     /// The login.
     pub login: Login,
     /// The server.
     pub server: ServerName,
-    /// How it is asked.
+    /// The client for it.
     pub client: Arc<Client>,
 }
 
-/// Logs in as the administrator, straight at the server that leads: the proxy ends TLS, so it
-/// cannot pass a client certificate on.
+/// Logs in as the administrator directly on the leader: the proxy terminates TLS, so it cannot pass a client
+/// certificate on.
 pub async fn log_in(known: &Known) -> Result<LoggedIn, Failure> {
     let (server, client) = leader(known).await?;
     let identity = Identity::Administrator;
@@ -49,7 +49,7 @@ pub async fn log_in(known: &Known) -> Result<LoggedIn, Failure> {
     Ok(LoggedIn { login, server, client })
 }
 
-/// The way into a server with data of an earlier time, by its unix socket; `record` is where it is noted what was made for that.
+/// Returns access to a server with older data through its unix socket. Generated root tokens are recorded in `record`.
 pub fn way_in(known: &Known, socket: PathBuf, record: PathBuf) -> Result<WayIn, Failure> {
     Ok(WayIn {
         socket: Client::unix(socket),
@@ -66,12 +66,12 @@ pub(crate) fn client_authorities(known: &Known) -> Result<String, Failure> {
     Ok(authority.clients_pem().to_owned())
 }
 
-/// Returns a client of every server that shows the administrator's certificate.
+/// Returns a client for each server that presents the administrator's certificate.
 pub fn clients(known: &Known) -> Result<BTreeMap<ServerName, Arc<Client>>, Failure> {
     clients_of(known, Identity::Administrator)
 }
 
-/// Returns a client of every server that shows the certificate of this identity.
+/// Returns a client for each server that presents this identity's certificate.
 pub(crate) fn clients_of(
     known: &Known,
     identity: Identity,
@@ -84,7 +84,7 @@ pub(crate) fn clients_of(
     identities::clients(&known.layout.sites(), software, &tls)
 }
 
-/// Returns the leader and the administrator's client of it. Waits for an election.
+/// Returns the leader and the administrator's client for it. Waits for an election.
 pub(crate) async fn leader(known: &Known) -> Result<(ServerName, Arc<Client>), Failure> {
     let clients = clients(known)?;
     let session = Session::new(clients.clone(), Identity::Administrator);

@@ -1,4 +1,4 @@
-//! The servers that stand, as what runs once for the cluster finds them whenever it looks.
+//! The current set of servers, which the cluster-wide reconcilers read in each round.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -9,13 +9,13 @@ use vaultyard_model::ServerName;
 
 use crate::state::Known;
 
-/// The servers that stand.
+/// The current servers.
 #[derive(Clone)]
 pub(crate) struct Members {
-    /// What is declared of them, and where they are.
+    /// Their document and layout.
     pub(crate) known: Arc<Known>,
     /// Their processes.
     pub(crate) processes: BTreeMap<ServerName, Supervised>,
-    /// How a fresh look at all of them is asked for.
+    /// Requests a fresh observation of all of them.
     pub(crate) looks: Looks,
 }

@@ -1,4 +1,4 @@
-//! The names of the cluster, published whenever what they say changes.
+//! Publishes the cluster's records to the embedded DNS server whenever they change.
 
 use tokio::sync::watch;
 use vaultyard_api as api;
@@ -6,7 +6,7 @@ use vaultyard_dns::{Facts, Handle, Records, Zone};
 use vaultyard_model::observed::{Observed, State};
 use vaultyard_model::{Cluster, Layout};
 
-/// What DNS is told of the cluster when this was seen.
+/// Returns the input for the DNS records, given this observation.
 pub fn facts(cluster: &Cluster, layout: &Layout, seen: Option<&Observed>) -> Facts {
     let follows = |seen: &Observed| {
         let standby = |(name, of_it): (_, &vaultyard_model::observed::ServerSeen)| {
@@ -25,7 +25,7 @@ pub fn facts(cluster: &Cluster, layout: &Layout, seen: Option<&Observed>) -> Fac
     }
 }
 
-/// Publishes for ever what is observed.
+/// Publishes the records for each observation, forever.
 pub(crate) async fn publish(
     cluster: Cluster,
     layout: Layout,
@@ -35,9 +35,9 @@ pub(crate) async fn publish(
 ) {
     loop {
         let seen = observed.borrow_and_update().clone();
-        // While nothing was seen yet, what an earlier one has published is still so.
+        // Until the first observation, keep what the previous loop published.
         let news = seen.is_some() || list.borrow().is_empty();
-        // The names were proved to fit when the server was bound; other leaders bring no new ones.
+        // The names were validated when the server was bound, and a leader change adds none.
         if news && let Ok(records) = Records::new(&facts(&cluster, &layout, seen.as_ref())) {
             let changed = handle.publish(records);
             if changed || list.borrow().is_empty() {
@@ -65,7 +65,7 @@ fn listed(zone: &Zone) -> Vec<api::Record> {
     zone.records().iter().map(record).collect()
 }
 
-/// The first serial number of a zone: it grows over restarts.
+/// Returns a zone's first serial number, which increases across restarts.
 pub(crate) fn first_serial(now: jiff::Timestamp) -> u32 {
     // RFC 1982 arithmetic wraps; only the low bits matter.
     (now.as_second() & i64::from(u32::MAX)) as u32

@@ -1,4 +1,4 @@
-//! Which stores a cluster on this machine owns.
+//! Determines which stores a local cluster owns.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -65,7 +65,7 @@ pub async fn refuse_foreign(cluster: &Cluster, directory: &Path) -> Result<(), F
     };
     let mut foreign = stores.foreign().await.into_iter();
     let Some(foreign) = foreign.find(|it| is_new(it.role)) else { return Ok(()) };
-    // To recover a lost cluster from a snapshot, `up` starts empty servers beside its keys.
+    // To recover a lost cluster from a snapshot, `up` starts empty servers that use its key store.
     let may_recover = in_use.is_none()
         && cluster.servers.bucket.is_none()
         && cluster.keys.encryption != Encryption::Local

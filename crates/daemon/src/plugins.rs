@@ -1,5 +1,5 @@
-//! Plugins on one machine. Their programs lie beside the servers' own, where temporary servers and rehearsals find them too.
-
+//! Plugins of a local cluster. Their binaries are stored next to the server binaries, where temporary servers and
+//! rehearsals find them too.
 use std::collections::BTreeMap;
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
@@ -22,7 +22,7 @@ fn folder(binaries: &Path) -> PathBuf {
     binaries.join("plugins")
 }
 
-/// Refuses plugins that are not here yet and cannot be had as they are declared. Keeps nothing.
+/// Checks that missing plugins can be fetched as declared, without storing them.
 pub async fn check(cluster: &Cluster, binaries: &Path) -> Result<(), Failure> {
     for plugin in cluster.servers.plugins.iter().filter(|it| !plugins::is_in(&folder(binaries), it))
     {
@@ -31,24 +31,24 @@ pub async fn check(cluster: &Cluster, binaries: &Path) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Fetches those that are not here yet. No server notices.
+/// Fetches missing plugins. Running servers are not affected.
 pub async fn fetch(cluster: &Cluster, binaries: &Path, progress: &Progress) -> Result<(), Failure> {
     plugins::place(&cluster.servers.plugins, &folder(binaries), &Logins::OfPerson, progress).await
 }
 
-/// From now on the servers' configuration names their folder, if the document has plugins.
+/// Links the plugin directory, if the document has plugins. The servers' configuration then includes it.
 pub(crate) fn link(cluster: &Cluster, binaries: &Path, paths: &Paths) -> Result<(), Failure> {
     let link = paths.plugins();
     if cluster.servers.plugins.is_empty() || link.exists() {
         return Ok(());
     }
     let folder = std::path::absolute(folder(binaries)).map_err(cannot("find", binaries))?;
-    // A state directory that is copied or moved takes its own along.
+    // A relative link keeps working if the state directory is copied or moved.
     let target = folder.strip_prefix(paths.root()).unwrap_or(&folder);
-    durable::remove(&link).and_then(|()| symlink(target, &link)).map_err(cannot("make", &link))
+    durable::remove(&link).and_then(|()| symlink(target, &link)).map_err(cannot("create", &link))
 }
 
-/// The files of the plugins that each server was last started with.
+/// Returns the plugin files that each server was last started with.
 pub fn of_servers(
     layout: &Layout,
     paths: &Paths,
@@ -61,7 +61,7 @@ pub fn of_servers(
     Ok(all)
 }
 
-/// What the keeper of plugins sees of this machine.
+/// The plugin reconciler's view of the local target.
 pub(crate) struct LocalSite {
     pub(crate) paths: Paths,
     pub(crate) launcher: Arc<LocalLauncher>,

@@ -1,5 +1,4 @@
-//! Puts everything in place that must stand before the first server starts. What can be refused
-//! is refused before anything is written.
+//! Sets up everything that the first server needs. Validation happens before anything is written.
 
 use std::collections::BTreeSet;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -34,16 +33,16 @@ use crate::address::Address;
 use crate::control;
 use crate::error::DaemonError;
 
-/// The proxy's address when nothing else is said.
+/// The proxy's default address.
 const FIRST_ADDRESS: Ipv4Addr = Ipv4Addr::new(127, 0, 0, 10);
-/// How long sockets may outlive their process: a killed Vaultyard's lock is free before its servers
-/// get the signal of its death, and their threads hold the sockets to the last.
+/// How long sockets may outlive a killed Vaultyard. Its lock is released before its servers get the parent-death
+/// signal, and their threads hold the sockets until they exit.
 const SOCKETS_LINGER: Duration = Duration::from_secs(2);
 const PAUSE: Duration = Duration::from_millis(50);
 
 /// A local cluster that can be started.
 pub struct Prepared {
-    /// What is wanted.
+    /// The desired state.
     pub(crate) document: Document,
     /// Its files.
     pub state: StateDirectory,
@@ -51,11 +50,11 @@ pub struct Prepared {
     pub(crate) lock: Lock,
     /// Where everything will listen.
     pub(crate) layout: Layout,
-    /// The server's program.
+    /// The server binary.
     pub program: PathBuf,
-    /// Where fetched programs are.
+    /// The directory of fetched binaries.
     pub(crate) binaries: PathBuf,
-    /// Who signs.
+    /// The private CA.
     pub(crate) authority: Arc<Authority>,
     /// The certificate of the proxy.
     pub(crate) proxy: Leaf,
@@ -63,19 +62,19 @@ pub struct Prepared {
     pub(crate) own: Leaf,
     /// The certificate of the administrator's login.
     pub(crate) administrator: Leaf,
-    /// What runs already.
+    /// The servers and sockets inherited from a previous binary.
     pub(crate) inheritance: Inheritance,
-    /// What starts servers.
+    /// The server spawner.
     pub(crate) spawner: Spawner,
 }
 
 impl Prepared {
-    /// What is wanted.
+    /// Returns the declared cluster.
     pub(crate) fn cluster(&self) -> &Cluster {
         &self.document.cluster
     }
 
-    /// What the commands that only look would read.
+    /// Returns the view that read-only commands use.
     pub fn known(&self) -> Known {
         Known {
             state: self.state.clone(),
@@ -89,18 +88,18 @@ impl Prepared {
 pub struct Site<'a> {
     /// The state directory.
     pub folder: &'a Path,
-    /// The first address, when one was asked for.
+    /// The first address, if one was requested.
     pub address: Option<Address>,
-    /// Where fetched programs are kept.
+    /// The directory of fetched binaries.
     pub binaries: PathBuf,
-    /// What runs already.
+    /// The servers and sockets inherited from a previous binary.
     pub inheritance: Inheritance,
-    /// What starts servers.
+    /// The server spawner.
     pub spawner: Spawner,
 }
 
 impl<'a> Site<'a> {
-    /// One that lasts no longer than this command.
+    /// Returns a site that lasts only for this command.
     pub fn throw_away(folder: &'a Path, binaries: PathBuf) -> Result<Self, Failure> {
         Ok(Self {
             folder,
@@ -112,8 +111,8 @@ impl<'a> Site<'a> {
     }
 }
 
-/// Prepares the cluster of `document`. The commands of other terminals are answered as soon as the
-/// state directory is taken; the socket that they ask is handed on.
+/// Prepares the cluster of `document`. Binds the control socket as soon as the state directory is locked, and
+/// returns it.
 pub async fn prepare(
     document: Document,
     site: Site<'_>,
@@ -133,7 +132,7 @@ pub async fn prepare(
     }
     seal::refuse_unusable(cluster)?;
     let found = program::look(cluster, &binaries).await?;
-    // Servers that go on have read theirs.
+    // Inherited servers have already accepted their settings.
     if let Program::Here(program) = &found
         && !inheritance.has_servers()
     {
@@ -141,7 +140,7 @@ pub async fn prepare(
     }
     let taken = StateDirectory::take(folder, &cluster.name, VERSION, clock.now());
     let (state, lock) = taken.map_err(not_taken)?;
-    // One that ran until now may have come to another number meanwhile.
+    // The previous Vaultyard may have scaled the cluster before it released the lock.
     let standing = stood(&state, cluster)?;
     if standing != standing_of(&layout) {
         layout = Layout::of_servers(cluster, standing, first(&layout)).map_err(bad_input)?;
@@ -149,14 +148,14 @@ pub async fn prepare(
     refuse_change(&state, cluster, &layout)?;
     keys::refuse_unopened(&state, cluster).await?;
     let control = state.paths().control_socket();
-    let control = control::server::bind(&control).map_err(cannot("listen at", &control))?;
+    let control = control::server::bind(&control).map_err(cannot("listen on", &control))?;
     inheritance.keep_to(cluster, &layout);
     end_leftovers(state.paths(), &inheritance, progress).await?;
-    // What was found out about the servers' data counts no more.
+    // Discard any earlier record of data loss.
     system::remove_folder(&state.paths().recovery())?;
     for server in state.fallen(standing) {
         state.remove_server(&server).map_err(failed)?;
-        progress.done(format!("the remaining data of {server}, which was removed, is deleted"));
+        progress.done(format!("deleted the remaining data of the removed server {server}"));
     }
     let addresses = if kept.is_some() { Addresses::Kept } else { Addresses::Open };
     refuse_still_taken(&layout, &inheritance.addresses(cluster, &layout), addresses).await?;
@@ -184,7 +183,7 @@ pub async fn prepare(
     let pki = state.paths().pki();
     let now = clock.now();
     let mut folder = Folder::new(pki.join("ca"));
-    // Its files may be gone once it has been read.
+    // The given CA's files may be deleted once they have been imported.
     if !Authority::has_root(&folder).map_err(failed)?
         && let Some(given) = identities::given_authority(cluster, now)?
     {
@@ -193,7 +192,7 @@ pub async fn prepare(
     }
     let authority = Authority::open(&mut folder, &cluster.name, &random, now).map_err(failed)?;
     let [proxy, own, administrator] = leaves(cluster, &layout, state.paths(), &authority, now)?;
-    progress.done(format!("certificates are in place, from the private CA in {}", pki.display()));
+    progress.done(format!("certificates are ready, issued by the private CA in {}", pki.display()));
     let authority = Arc::new(authority);
     let spawner = crate::isolation::spawner(cluster, spawner, progress).await?;
     let prepared = Prepared {
@@ -213,20 +212,20 @@ pub async fn prepare(
     Ok((prepared, control))
 }
 
-/// Somebody asked to stop while it was prepared.
+/// Returns the error for a stop request during preparation.
 pub fn not_begun() -> Failure {
     Failure::new(Kind::Interrupted, DaemonError::NotBegun)
 }
 
-/// Our own version, as it is noted in a state directory.
+/// This Vaultyard's version, as recorded in a state directory.
 pub const VERSION: &str = env!("CARGO_PKG_VERSION");
 
-/// How many servers have a place.
+/// Returns the number of servers in the layout.
 pub(crate) fn standing_of(layout: &Layout) -> u8 {
     u8::try_from(layout.servers.len()).unwrap_or(u8::MAX)
 }
 
-/// How many servers stood here last, or are to when there were none.
+/// Returns the number of servers that last ran here, or the declared number for a new cluster.
 pub fn stood(state: &StateDirectory, new: &Cluster) -> Result<u8, Failure> {
     match document::of_state(state)? {
         Some(kept) => state::standing(state, &kept.cluster),
@@ -234,7 +233,7 @@ pub fn stood(state: &StateDirectory, new: &Cluster) -> Result<u8, Failure> {
     }
 }
 
-/// Where everything will listen: where it was asked to, else where it was, else the default.
+/// Returns the layout at the requested address, or else the stored one, or else the default.
 pub fn layout(
     cluster: &Cluster,
     servers: u8,
@@ -253,7 +252,7 @@ pub fn layout(
     Layout::of_servers(cluster, servers, first).map_err(bad_input)
 }
 
-/// The first address, which is the proxy's.
+/// Returns the first address, which is the proxy's.
 pub fn first(layout: &Layout) -> Ipv4Addr {
     match layout.proxy.ip() {
         std::net::IpAddr::V4(first) => first,
@@ -261,16 +260,16 @@ pub fn first(layout: &Layout) -> Ipv4Addr {
     }
 }
 
-/// Whether a cluster can come to other addresses.
+/// Whether a cluster's addresses can still change.
 #[derive(Clone, Copy)]
 pub enum Addresses {
     /// It is new.
     Open,
-    /// It was brought up before, and stays where it is.
+    /// It has run before, so its addresses are fixed.
     Kept,
 }
 
-/// Refuses these, all in one message.
+/// Fails with one message that lists all unavailable addresses, if there are any.
 pub fn refuse(taken: Vec<Unavailable>, addresses: Addresses) -> Result<(), Failure> {
     if taken.is_empty() {
         return Ok(());
@@ -280,7 +279,7 @@ pub fn refuse(taken: Vec<Unavailable>, addresses: Addresses) -> Result<(), Failu
     Err(failed(DaemonError::AddressesTaken { taken: lines.join("\n       "), kept }))
 }
 
-/// Refuses addresses that somebody else still has after [`SOCKETS_LINGER`]; some are `ours`.
+/// Fails if addresses other than `ours` are still in use after [`SOCKETS_LINGER`].
 async fn refuse_still_taken(
     layout: &Layout,
     ours: &BTreeSet<SocketAddr>,
@@ -297,7 +296,7 @@ async fn refuse_still_taken(
     }
 }
 
-/// Refuses a document that the existing state cannot follow, all in one message.
+/// Rejects all changes that the existing cluster cannot apply, in one message.
 pub fn refuse_change(
     state: &StateDirectory,
     new: &Cluster,
@@ -309,7 +308,7 @@ pub fn refuse_change(
     local_change::refuse_at_rest(state, &old.cluster, new, moved).map(drop)
 }
 
-/// A directory in use is no mistake of the person who named it.
+/// A directory that is in use is a failure, not bad input.
 fn not_taken(error: StateError) -> Failure {
     match error {
         StateError::InUse { .. } => failed(DaemonError::InUse(error)),
@@ -317,7 +316,7 @@ fn not_taken(error: StateError) -> Failure {
     }
 }
 
-/// Ends the servers that outlived a killed Vaultyard, but for those that go on.
+/// Kills the servers that outlived a killed Vaultyard, except the inherited ones.
 pub async fn end_leftovers(
     paths: &Paths,
     go_on: &Inheritance,
@@ -328,21 +327,20 @@ pub async fn end_leftovers(
     for leftover in ending {
         let pid = leftover.identity.pid;
         progress.waiting(format!(
-            "process {pid}, a server left by a killed Vaultyard, is being stopped"
+            "stopping process {pid}, a server left by a killed Vaultyard"
         ));
-        leftover.end().await.map_err(cannot("end", format!("process {pid}")))?;
-        progress.done(format!("process {pid}, left by a killed Vaultyard, was stopped"));
+        leftover.end().await.map_err(cannot("stop", format!("process {pid}")))?;
+        progress.done(format!("stopped process {pid}, left by a killed Vaultyard"));
     }
     for server in paths.server_folders() {
         if staying.iter().all(|it| it.folder != server.path()) {
-            end_plugins(&server).await.map_err(cannot("end the plugins of", server.path()))?;
+            end_plugins(&server).await.map_err(cannot("stop the plugins of", server.path()))?;
         }
     }
     Ok(())
 }
 
-/// Every certificate that must be there before something starts; those of the proxy, of
-/// Vaultyard's own login and of the administrator's are handed on.
+/// Ensures that all certificates exist, and returns those of the proxy, Vaultyard and the administrator.
 pub fn leaves(
     cluster: &Cluster,
     layout: &Layout,

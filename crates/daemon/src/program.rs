@@ -1,4 +1,4 @@
-//! The server's program: found before anything is written, or fetched.
+//! Finds the server binary before anything is written, or fetches it.
 
 use std::path::{Path, PathBuf};
 
@@ -12,15 +12,15 @@ use vaultyard_target_local::binaries::known;
 
 use crate::error::DaemonError;
 
-/// A program that is here, or one that can be fetched.
+/// The availability of the server binary.
 pub enum Program {
-    /// It is here.
+    /// It is installed at this path.
     Here(PathBuf),
     /// It has to be fetched.
     Fetch,
 }
 
-/// Looks for the program; refuses a document whose version is neither here nor known.
+/// Looks for the binary. Fails if the document's version is neither installed nor fetchable.
 pub async fn look(cluster: &Cluster, binaries: &Path) -> Result<Program, Failure> {
     let servers = &cluster.servers;
     let path = system::search_path();
@@ -50,7 +50,7 @@ fn is_known(software: Software, version: &Version) -> bool {
     known::package(software, version, std::env::consts::ARCH).is_some()
 }
 
-/// Fetches a version with progress; its path.
+/// Fetches a version, reporting progress, and returns its path.
 pub async fn fetch(
     software: Software,
     version: &Version,
@@ -76,6 +76,6 @@ pub async fn fetch(
         FetchError::Unknown { .. } => bad_input(error),
         error => failed(error),
     })?;
-    progress.done(format!("{name} is downloaded and its checksum is correct"));
+    progress.done(format!("downloaded {name} and verified its checksum"));
     Ok(fetched)
 }

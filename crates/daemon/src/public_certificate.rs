@@ -1,4 +1,4 @@
-//! Where the public certificate of a cluster on this machine lies, and how clients are seen to get it.
+//! Stores and serves the public certificate of a local cluster.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -21,24 +21,24 @@ use zeroize::Zeroizing;
 
 use crate::certificates::blocking;
 
-/// What the encrypted record is.
+/// The purpose string that the encrypted record is bound to.
 const PURPOSE: &str = "ACME account";
 
-/// The folder of the public certificate.
+/// Returns the directory of the public certificate.
 pub fn folder(paths: &Paths) -> PathBuf {
     paths.pki().join("leaves/public")
 }
 
-/// See above.
+/// The files of an ACME certificate and its account.
 pub(crate) struct LocalStore {
     pub(crate) folder: PathBuf,
     /// The record of the ACME account, encrypted.
     pub(crate) record: PathBuf,
     pub(crate) authority: Arc<Authority>,
     pub(crate) random: Arc<dyn Random>,
-    /// Where the proxy takes it from.
+    /// The proxy's certificate resolver.
     pub(crate) served: Arc<ByHost>,
-    /// Where the proxy shows it, and by which name.
+    /// The proxy's address and host name.
     pub(crate) address: SocketAddr,
     pub(crate) host: DnsName,
 }
@@ -94,13 +94,13 @@ impl PublicStore for LocalStore {
     }
 }
 
-/// A certificate in files that somebody else writes.
+/// An externally managed certificate in files.
 pub(crate) struct ExistingFiles {
     pub(crate) certificate: PathBuf,
     pub(crate) key: PathBuf,
-    /// Where the proxy takes it from.
+    /// The proxy's certificate resolver.
     pub(crate) served: Arc<ByHost>,
-    /// Where the proxy shows it, and by which name.
+    /// The proxy's address and host name.
     pub(crate) address: SocketAddr,
     pub(crate) host: DnsName,
 }

@@ -1,8 +1,8 @@
-//! Brings back a cluster of which only keys and snapshots are left. While nothing of it runs, a server in another folder, at
-//! the address of the first one, is given a snapshot; then its data is put where the first one looks for its own. The others
-//! join that one with the next `up`.
+//! Recovers a cluster from its keys and snapshots.
 //!
-//! The data takes its place in one step, after all else: whoever is interrupted before begins anew.
+//! While the cluster is stopped, a temporary server at the first server's address restores a snapshot. Its data then
+//! moves to the first server's directory, and the other servers join on the next `up`. The move is the last step and is
+//! atomic, so a recovery that is interrupted earlier starts over.
 
 use std::fs::File;
 use std::io::BufReader;
@@ -50,22 +50,22 @@ async fn is_lost(known: &Known, status: &api::Status) -> Result<bool, Failure> {
     Ok(loss::is_lost(servers))
 }
 
-/// Notes it if it is so, until the next `up`: of servers that do not run nobody can tell.
+/// Records data loss until the next `up`, since it cannot be detected once the servers are stopped.
 pub async fn note_loss(known: &Known, status: &api::Status) -> Result<bool, Failure> {
     let lost = is_lost(known, status).await?;
     if lost {
         let folder = known.state.paths().recovery();
-        std::fs::create_dir_all(&folder).map_err(cannot("make", &folder))?;
+        std::fs::create_dir_all(&folder).map_err(cannot("create", &folder))?;
     }
     Ok(lost)
 }
 
-/// Whether that is noted.
+/// Returns whether data loss is recorded.
 pub fn loss_is_noted(known: &Known) -> bool {
     known.state.paths().recovery().exists()
 }
 
-/// Gives the first server the data of a snapshot. Nothing of the cluster may run.
+/// Restores a snapshot into the first server. The cluster must be stopped.
 pub async fn run(
     (known, custody): (&Known, &Custody),
     ring: &KeyRing,
@@ -84,7 +84,7 @@ pub async fn run(
         let temporary = temporary(known, prepared, client, paths.root_tokens())?;
         let opened = temporary.restore(&candidates, pieces(unlocked), progress).await?;
         let token = temporary.way_in.log_in(client, opened).await?;
-        progress.done("the administrator logs in");
+        progress.done("logged in as the administrator");
         let ports = custody.ports(&known.document.cluster, client.with_token(&token));
         if header.rekey != ring.current().header.rekey {
             let kept = reinstate(&ports, ring, header.rekey, SystemClock.now()).await;
@@ -96,8 +96,8 @@ pub async fn run(
     let (of, how) = ((known, version), Signal::Terminate);
     let restored = with_server(of, site, how, (stops, progress), work).await?;
     let (first, others) = (&known.layout.servers[0], &known.layout.servers[1..]);
-    // What they have is another cluster's. While the first one does not lead yet they would be a majority that refuses the keys,
-    // and `up` would give up.
+    // The others hold another cluster's data. Until the first server is the leader, they would form a majority that
+    // rejects the keys, and `up` would fail.
     for other in others {
         server_files::remove_data(&paths.server(&other.name)).map_err(failed)?;
     }
@@ -142,7 +142,7 @@ pub fn declare_rollback(old: &Known, record: &VersionChange) -> Result<(), Failu
     old.state.keep_version_change(record).map_err(failed)
 }
 
-/// The version that the document declares, if it may follow that of the snapshot.
+/// Returns the declared version, if it can follow the snapshot's version.
 fn declared_after(known: &Known, header: &Header) -> Result<Version, Failure> {
     let servers = &known.document.cluster.servers;
     let taken = Version::new(&header.version).map_err(bad_input)?;

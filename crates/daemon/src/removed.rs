@@ -1,4 +1,4 @@
-//! Whether the cluster uses what another version does not have any more.
+//! Checks whether the cluster uses mount types that a new version removes.
 
 use vaultyard_model::cluster::Servers;
 use vaultyard_plan::versions;
@@ -8,8 +8,7 @@ use super::login::log_in;
 use super::state::Known;
 use crate::error::DaemonError;
 
-/// Refuses to come from one version to another that would skip mounts. Where that can be, it asks the servers, as the
-/// administrator.
+/// Rejects a version change that would skip mounts. Lists the mounts as the administrator if any could be affected.
 pub async fn refuse(known: &Known, old: &Servers, new: &Servers) -> Result<(), Failure> {
     if !versions::removes_any(new.software, &old.version, &new.version) {
         return Ok(());
@@ -20,7 +19,7 @@ pub async fn refuse(known: &Known, old: &Servers, new: &Servers) -> Result<(), F
     refuse_lost(versions::lost(old, new, mounts.map_err(failed)?))
 }
 
-/// Refuses what would be lost. The same wherever the servers run.
+/// Rejects the change if mounts would be lost. Shared by both targets.
 pub fn refuse_lost(lost: Option<versions::Lost>) -> Result<(), Failure> {
     let Some(lost) = lost else { return Ok(()) };
     Err(refused(DaemonError::WouldLose(lost)))

@@ -1,4 +1,4 @@
-//! Restores Vaultyard's own logins in a cluster on this machine.
+//! Restores Vaultyard's own auth methods in a local cluster.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ use crate::keys::Custody;
 use crate::login;
 use crate::state::Known;
 
-/// Restores the logins at the leader, with the stored keys.
+/// Restores the auth methods on the leader, using the stored keys.
 pub async fn logins(known: &Known, custody: &Custody) -> Result<(), Failure> {
     let (cluster, paths) = (&known.document.cluster, known.state.paths());
     let (server, administrator) = login::leader(known).await?;

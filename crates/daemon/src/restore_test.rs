@@ -1,4 +1,4 @@
-//! Restores a snapshot into a temporary server, to see that it can be done.
+//! Tests a snapshot by restoring it into a temporary server.
 
 use std::fs::File;
 use std::io::BufReader;
@@ -30,7 +30,7 @@ use super::state::Known;
 use super::throw_away::{temporary, with_server};
 use crate::error::DaemonError;
 
-/// Verifies a snapshot, restores it into a temporary server that one of `keys` opens, and notes that it was proven.
+/// Verifies a snapshot, restores it into a temporary server with one of `keys`, and records the successful test.
 pub async fn prove<'a>(
     (known, custody, repository): (&Known, &Custody, &SnapshotRepository),
     ring: &'a KeyRing,
@@ -47,8 +47,8 @@ pub async fn prove<'a>(
     Ok(found(name, verified, Some(restored)))
 }
 
-/// Restores a snapshot into a server of its version, on addresses and in a folder of its own; opens that with
-/// one of the keys, and logs in as the administrator. Nothing is left of the server.
+/// Restores a snapshot into a server of its version, with its own addresses and directory. Unseals it with one of the
+/// keys, logs in as the administrator, and removes the server.
 async fn restore_into_another(
     known: &Known,
     keys: &[&Keys],
@@ -66,7 +66,7 @@ async fn restore_into_another(
         let temporary = temporary(known, prepared, client, prepared.state.paths().root_tokens())?;
         temporary.prove(keys, unlocked, progress).await
     };
-    // It holds nothing that anybody would miss.
+    // Its data is disposable, so SIGKILL is safe.
     let (of, how) = ((known, version), Signal::Kill);
     let mounts = with_server(of, site, how, (stops, progress), prove).await;
     let removed = folder.remove();

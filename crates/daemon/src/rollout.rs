@@ -1,4 +1,4 @@
-//! Changes the servers of this machine, one at a time.
+//! Replaces, adds and removes local servers, one at a time.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
@@ -33,44 +33,44 @@ use super::members::Members;
 use super::state::Known;
 use super::{removed, snapshots};
 
-/// How long the proxy may take until nothing is in flight.
+/// The timeout for draining the proxy.
 const IN_FLIGHT: Duration = Duration::from_secs(10);
-/// How long a fresh look at all servers may take.
+/// The timeout for a fresh observation of all servers.
 const LOOK: Duration = Duration::from_secs(5);
-/// How long a server that was ended may take until it is seen to stay out of raft.
+/// The timeout for confirming that a stopped server stays out of raft.
 const STAYS_OUT: Duration = Duration::from_secs(60);
-/// How long the keepers beside the servers may take for the round they are in, and others to start.
+/// The timeout for the per-server reconcilers to finish their round and be restarted.
 const STANDS: Duration = Duration::from_secs(60);
-const WHY: &str = "it is restarted as the document says now";
+const WHY: &str = "restarted to apply the document";
 
-/// The named steps, in the order in which a change of version or of the number of servers comes to them. Each is a
-/// fault point before and after it: `rollout/STEP/before`, `rollout/STEP/after`.
+/// The named steps of an upgrade or scaling, in order. Each has two fault points: `rollout/STEP/before` and
+/// `rollout/STEP/after`.
 #[cfg(feature = "fault-injection")]
 pub const STEPS: [&str; 6] = ["take-snapshot", "drain", "renew", "remove-peer", "remove", "add"];
 
-/// The servers of this machine, as what changes them.
+/// The [`Rollout`] port for local servers.
 pub(crate) struct LocalRollout {
-    /// Starts them as they were, or as is declared.
+    /// Starts servers with their previous or the declared release.
     pub(crate) launcher: Arc<LocalLauncher>,
-    /// Those that stand now.
+    /// The current servers.
     pub(crate) members: watch::Receiver<Members>,
-    /// The cluster as Vaultyard's own login sees it.
+    /// Vaultyard's own authenticated access to the cluster.
     pub(crate) operator: Arc<dyn Operator>,
     /// Holds requests.
     pub(crate) proxy: Handle,
-    /// Its keys, and whether they are kept.
+    /// The key storage, and the report of the key check.
     pub(crate) custody: (Custody, watch::Receiver<Report>),
-    /// What was last seen.
+    /// The latest observation.
     pub(crate) observed: watch::Receiver<Option<Observed>>,
-    /// What is declared.
+    /// The declared cluster.
     pub(crate) cluster: watch::Receiver<Cluster>,
-    /// Told how many servers are to stand.
+    /// Publishes the desired number of servers.
     pub(crate) standing: watch::Sender<Stand>,
-    /// The version before which no snapshot is wanted.
+    /// The target version whose pre-upgrade snapshot is skipped.
     pub(crate) without_snapshot: watch::Receiver<Option<Version>>,
-    /// How often a document was declared.
+    /// The number of times a document was applied.
     pub(crate) generation: watch::Receiver<u64>,
-    /// The time.
+    /// The clock.
     pub(crate) clock: Arc<dyn Clock>,
     /// Fault points.
     pub(crate) faults: Arc<dyn FaultHook>,
@@ -79,7 +79,7 @@ pub(crate) struct LocalRollout {
 #[async_trait]
 impl Rollout for LocalRollout {
     async fn standing(&self) -> Result<Standing, HostError> {
-        let failed = |error: &dyn Error| refused("tell what servers were started as", chain(error));
+        let failed = |error: &dyn Error| refused("read the servers' release records", chain(error));
         let generation = *self.generation.borrow();
         let (version, stale) = self.launcher.standing().map_err(|error| failed(&error))?;
         let last = self.last_change()?;
@@ -130,10 +130,10 @@ impl Rollout for LocalRollout {
                 snapshots::take(&known, &self.custody.0, &repository, Moment::asked(taken));
             let kept = self.step("take-snapshot", taking).await;
             let kept = kept.map_err(|failure| refused(WHAT, failure.message().to_owned()))?;
-            info!(snapshot = %kept.name, "the change of version is bound to this snapshot");
+            info!(snapshot = %kept.name, "took the snapshot for the version change");
             Some(kept.name.to_string())
         } else {
-            info!("no snapshot is wanted before the change of version");
+            info!("skipping the snapshot before the version change");
             None
         };
         let change = VersionChange { from, towards, snapshot, taken, led: false };
@@ -152,13 +152,12 @@ impl Rollout for LocalRollout {
         if leads {
             self.keep_way_back(version).await?;
         }
-        // The one that goes is not taken for the leader any more, so requests wait for another one until
-        // there is one.
+        // Exclude the old leader from the proxy, so that requests wait for the new one.
         let _excluded = if leads { self.proxy.exclude(server) } else { None };
         if leads {
             self.step("drain", self.drain(server)).await;
         }
-        // Meanwhile the one that was to take over may have gone, or another one may lead.
+        // The successor may have failed during the drain, or leadership may have moved.
         let seen = self.fresh().await;
         let seen = seen.ok_or_else(|| not_now("the servers cannot be observed"))?;
         let alone = self.processes().len() == 1;
@@ -167,14 +166,14 @@ impl Rollout for LocalRollout {
             HandOver::To(_) if leads => {}
             _ if alone => {}
             HandOver::NotYet(why) => return Err(not_now(why)),
-            HandOver::Nothing => return Err(not_now("it does not lead any more")),
-            HandOver::To(_) | HandOver::Alone => return Err(not_now("it leads now")),
+            HandOver::Nothing => return Err(not_now("it is no longer the leader")),
+            HandOver::To(_) | HandOver::Alone => return Err(not_now("it has become the leader")),
         }
         if leads && let Some(change) = self.change_towards(version)? {
             self.note_led(&change)?;
         }
         if !self.launcher.renew(server, version) {
-            return Err(not_now("the document says something else by now"));
+            return Err(not_now("the document has changed"));
         }
         let renewed = async {
             match seen.servers.get(server).and_then(ServerSeen::pid) {
@@ -188,7 +187,7 @@ impl Rollout for LocalRollout {
     async fn add(&self, server: &ServerName) -> Result<(), HostError> {
         let (what, standing) = (format!("add {server}"), server.ordinal() + 1);
         if usize::from(server.ordinal()) != self.processes().len() {
-            return Err(refused(&what, "it is not the next one".to_owned()));
+            return Err(refused(&what, "it does not have the next ordinal".to_owned()));
         }
         let noted = async {
             let kept = self.known().state.keep_standing(standing);
@@ -198,8 +197,8 @@ impl Rollout for LocalRollout {
         self.have(standing, &what).await
     }
 
-    /// Until it is noted that one less stands, a Vaultyard that begins after this one was killed has all of them
-    /// stand again, and from then on it removes what is left of this one.
+    /// Recording the lower count is the commit point. After a crash before it, all servers are started again. After
+    /// a crash following it, this server's files are deleted.
     async fn remove(&self, server: &ServerName) -> Result<(), HostError> {
         let what = format!("remove {server}");
         let not_now = |why: &str| refused(&what, why.to_owned());
@@ -210,26 +209,26 @@ impl Rollout for LocalRollout {
         let standing = server.ordinal();
         let processes = self.processes();
         let Some(process) = processes.get(server) else {
-            // Only raft knows it still.
+            // It remains only in the raft configuration.
             return out_of_raft().await;
         };
         if usize::from(standing) + 1 != self.processes().len() {
-            return Err(not_now("it is not the last one"));
+            return Err(not_now("it does not have the highest ordinal"));
         }
         if self.may_lead(server).await.ok_or_else(|| not_now("the servers cannot be observed"))? {
-            return Err(not_now("it leads now, or nobody is known to"));
+            return Err(not_now("it is the leader, or the leader is unknown"));
         }
         let out = async {
-            // Of two servers both are needed to agree on this, so it lives to see it; and not a moment longer.
+            // With two servers the removal needs both votes, so stop it only afterwards, but then immediately.
             out_of_raft().await?;
             if process.process() != ProcessSeen::Stopped {
                 process.stop(Signal::Kill).await?;
             }
             let out = timeout(STAYS_OUT, stays_out(server, self.operator.as_ref())).await;
-            out.map_err(|_| not_now("it does not stay out of raft"))
+            out.map_err(|_| not_now("it keeps rejoining raft"))
         };
         if let Err(error) = self.step("remove-peer", out).await {
-            // It is started again, as what it was: a document may ask for it by now.
+            // Restart it unchanged: a newer document may require it.
             self.standing.send_modify(|stand| stand.anew += 1);
             return Err(error);
         }
@@ -238,18 +237,18 @@ impl Rollout for LocalRollout {
             kept.map_err(|error| refused(&what, chain(&error)))
         };
         self.step("remove", noted).await?;
-        // Its data goes when the keepers beside it have ended.
+        // Its data is deleted once its reconcilers have stopped.
         self.have(standing, &what).await
     }
 
     async fn note_well(&self, server: &ServerName) -> Result<(), HostError> {
         let noted = self.launcher.note_ran(server);
-        noted.map_err(|error| refused(&format!("note that {server} runs"), chain(&error)))
+        noted.map_err(|error| refused(&format!("record that {server} is running"), chain(&error)))
     }
 }
 
 impl LocalRollout {
-    /// The cluster's files and addresses.
+    /// Returns the cluster's files and addresses.
     fn known(&self) -> Arc<Known> {
         self.members.borrow().known.clone()
     }
@@ -258,48 +257,48 @@ impl LocalRollout {
         self.members.borrow().processes.clone()
     }
 
-    /// Has as many servers stand; returns when they do.
+    /// Requests this number of servers, and waits until the loops have switched to them.
     async fn have(&self, standing: u8, what: &str) -> Result<(), HostError> {
         self.standing.send_modify(|stand| stand.servers = standing);
         let mut members = self.members.clone();
         let stand = members.wait_for(|now| now.processes.len() == usize::from(standing));
         let stand = timeout(STANDS, stand).await;
-        let late = || refused(what, "the other servers' keepers do not end".to_owned());
+        let late = || refused(what, "timed out waiting for the other servers' reconcilers to stop".to_owned());
         stand.ok().and_then(Result::ok).map(drop).ok_or_else(late)
     }
 
-    /// Does it between the two fault points of its name.
+    /// Runs `what` between the two fault points for `name`.
     async fn step<T>(&self, name: &str, what: impl Future<Output = T>) -> T {
         around(&*self.faults, "rollout", name, what).await
     }
 
-    /// What is seen now.
+    /// Returns a fresh observation.
     async fn fresh(&self) -> Option<Observed> {
         let looks = self.members.borrow().looks.clone();
         timeout(LOOK, looks.fresh()).await.ok().flatten()
     }
 
-    /// Whether this server leads, or could without that being known: one that says nothing is seen not to by
-    /// another one that does. `None` while nothing is seen.
+    /// Returns whether this server may be the leader: only another known leader rules that out. `None` if there is no
+    /// observation.
     async fn may_lead(&self, server: &ServerName) -> Option<bool> {
         let seen = self.fresh().await?;
         Some(seen.leader().is_none_or(|leader| leader == server))
     }
 
-    /// The version of the server that leads.
+    /// Returns the leader's version.
     fn led_by(&self) -> Option<Version> {
         let seen = self.observed.borrow();
         let leader = seen.as_ref().and_then(|seen| seen.servers.get(seen.leader()?))?;
         leader.version().cloned()
     }
 
-    /// The change of version that is under way, or was the last.
+    /// Returns the current or last version change.
     fn last_change(&self) -> Result<Option<VersionChange>, HostError> {
         let change = self.known().state.version_change();
-        change.map_err(|error| refused("read the change of version", chain(&error)))
+        change.map_err(|error| refused("read the version change", chain(&error)))
     }
 
-    /// The same, if it is to this version.
+    /// Returns the last version change if its target is `version`.
     fn change_towards(&self, version: &Version) -> Result<Option<VersionChange>, HostError> {
         Ok(self.last_change()?.filter(|change| change.towards == *version))
     }
@@ -309,31 +308,31 @@ impl LocalRollout {
         can_be && self.without_snapshot.borrow().as_ref() != Some(towards)
     }
 
-    /// Once another version leads, only the snapshot leads back: one that was cut, swapped or removed since it was
-    /// taken is made up for while the old version still leads.
+    /// Verifies the pre-upgrade snapshot, which is the only rollback once the new version is leader. If it was
+    /// truncated, swapped or deleted, takes another while the old version is still the leader.
     async fn keep_way_back(&self, version: &Version) -> Result<(), HostError> {
         let change = self.change_towards(version)?.filter(|change| !change.led);
         let Some(snapshot) = change.and_then(|change| change.snapshot) else { return Ok(()) };
         match snapshots::check(&self.known(), &self.custody.0, &snapshot).await {
             Ok(()) => Ok(()),
             Err(failure) => {
-                warn!(%snapshot, why = failure.message(), "no way back; another snapshot is taken");
+                warn!(%snapshot, why = failure.message(), "the rollback snapshot is unusable; taking another");
                 self.take_snapshot().await
             }
         }
     }
 
-    /// From here on only the snapshot leads back.
+    /// Records that the new version has been leader. From then on, a rollback needs the snapshot.
     fn note_led(&self, change: &VersionChange) -> Result<(), HostError> {
         if change.led {
             return Ok(());
         }
         let led = VersionChange { led: true, ..change.clone() };
         let kept = self.known().state.keep_version_change(&led);
-        kept.map_err(|error| refused("note that the new version leads", chain(&error)))
+        kept.map_err(|error| refused("record that the new version is the leader", chain(&error)))
     }
 
-    /// Waits until nothing is in flight; what comes waits for a leader.
+    /// Waits until no request is in flight. New requests wait for a leader.
     async fn drain(&self, server: &ServerName) {
         let drain = self.proxy.drain(IN_FLIGHT).await;
         let left = drain.counts().in_flight;

@@ -1,4 +1,4 @@
-//! Does one step of a CA rotation in a state directory.
+//! Runs one step of a CA rotation in a state directory.
 
 use vaultyard_certificates::Folder;
 use vaultyard_certificates::authority::rotation::{self, Asked, Step};
@@ -10,7 +10,7 @@ use vaultyard_runtime::system::{SystemClock, SystemRandom};
 use crate::certificates;
 use crate::state::Known;
 
-/// Does the step. The caller holds the lock of the state directory.
+/// Runs the step. The caller holds the lock of the state directory.
 pub fn advance(known: &Known, asked: &Asked) -> Result<(), Failure> {
     let (cluster, now) = (&known.document.cluster, SystemClock.now());
     let given = match asked.step {

@@ -13,11 +13,11 @@ use vaultyard_runtime::progress::Progress;
 use super::assemble::Assembly;
 use crate::error::DaemonError;
 
-/// What ended the waiting for `Ready`.
+/// The result of waiting for `Ready`.
 pub enum Outcome {
-    /// All is proven.
+    /// The cluster is ready.
     Ready(Box<Status>),
-    /// Somebody wants it to stop.
+    /// A stop was requested.
     Stop,
     /// It is not ready, but it has a leader and serves clients. Stopping it would make that worse.
     Degraded(Failure),
@@ -35,11 +35,11 @@ fn not_ready(assembly: &Assembly, failure: Failure) -> Result<Outcome, Failure> 
 fn late(assembly: &Assembly, within: Duration) -> Failure {
     let status = assembly.channels.status.borrow();
     let reason = status.as_ref().map(|status| status.reason.clone());
-    let reason = reason.unwrap_or_else(|| "the servers are started".to_owned());
+    let reason = reason.unwrap_or_else(|| "the servers are starting".to_owned());
     Failure::new(Kind::NotInTime, DaemonError::NotReady { within, reason })
 }
 
-/// Shows progress until the cluster is ready, or `stop` completes, or the time is over.
+/// Shows progress until the cluster is ready, `stop` completes, or the wait times out.
 pub async fn until_ready(
     assembly: &mut Assembly,
     progress: &Progress,

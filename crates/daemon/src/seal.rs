@@ -1,5 +1,4 @@
-//! The files that the servers' own seal takes. A server that cannot use one of them ends at once, again
-//! and again; so they are looked at before the first server starts.
+//! Checks the seal's files before the first server starts. A server that cannot use one would crash-loop.
 
 use std::path::Path;
 
@@ -9,7 +8,7 @@ use vaultyard_runtime::failure::{Failure, bad_input};
 
 use crate::error::DaemonError;
 
-/// The length of a static key that is not encoded, and may end with any byte.
+/// The length of a raw static key, which may end with any byte.
 const RAW_KEY: usize = 32;
 
 /// Refuses a document whose seal names a file that the servers cannot use.
@@ -25,7 +24,7 @@ pub fn refuse_unusable(cluster: &Cluster) -> Result<(), Failure> {
             refuse_more_than_a_token(&format!("{path_of_seal}.{field}"), path, content.expose())?;
         }
         let is_text = match seal {
-            // A module locks its token after a few wrong PINs, and servers try again and again.
+            // A module locks its token after a few wrong PINs, and servers keep retrying.
             Seal::Pkcs11(_) => true,
             Seal::Static(_) => content.expose().len() != RAW_KEY,
             _ => false,
@@ -37,7 +36,7 @@ pub fn refuse_unusable(cluster: &Cluster) -> Result<(), Failure> {
     Ok(())
 }
 
-/// The server takes every byte of the file for the token.
+/// The server treats every byte of the file as the token.
 fn refuse_more_than_a_token(field: &str, path: &Path, content: &[u8]) -> Result<(), Failure> {
     if !content.is_empty() && content.iter().all(u8::is_ascii_graphic) {
         return Ok(());

@@ -1,5 +1,5 @@
-//! What only the server can judge in a document: its settings. One that cannot read them ends at once, again and again;
-//! so its program is asked before the first server starts.
+//! Validates a document's server settings with the server binary before the first server starts. Only the server can
+//! judge them, and one that rejects them would crash-loop.
 
 use std::path::Path;
 
@@ -12,11 +12,11 @@ use vaultyard_target_local::{ServerFolder, StateDirectory};
 
 use crate::error::DaemonError;
 
-/// Where they stand in a document.
+/// The field that holds the settings.
 const FIELD: &str = "spec.servers.configuration";
 
-/// Refuses a document with settings that the server's `program` cannot read, all in one message. `state` is the
-/// state directory, which need not be there yet. Says whether the program could be asked.
+/// Rejects all settings that `program` cannot parse, in one message. `state` is the state directory, which need not
+/// exist yet. Returns whether the check could run.
 pub async fn refuse_unreadable(
     cluster: &Cluster,
     program: &Path,
@@ -27,7 +27,7 @@ pub async fn refuse_unreadable(
     if settings.is_empty() {
         return Ok(true);
     }
-    // Whoever has no room for temporary files finds out by the servers' start.
+    // Without a temporary directory, errors surface when the servers start.
     let Ok(scratch) = TemporaryFolder::make() else {
         return Ok(false);
     };

@@ -1,4 +1,4 @@
-//! Takes a snapshot of a cluster on this machine.
+//! Takes and tests snapshots of a local cluster.
 
 use std::sync::Arc;
 
@@ -27,14 +27,14 @@ use super::ownership;
 use super::restore_test::prove;
 use super::state::Known;
 
-/// Where the cluster's snapshots are kept.
+/// Returns the cluster's snapshot repository.
 pub fn repository(known: &Known) -> Result<SnapshotRepository, Failure> {
     let cluster = &known.document.cluster;
     let stores = ownership::stores(cluster, &known.state)?;
     Ok(stores.snapshots(known.state.paths().snapshots(), &cluster.snapshots.store))
 }
 
-/// Takes one of the server that leads, with a login of the administrator that ends at once.
+/// Takes a snapshot from the leader with an administrator's token, which is then revoked.
 pub async fn take(
     known: &Known,
     custody: &Custody,
@@ -43,7 +43,7 @@ pub async fn take(
 ) -> Result<Taken, Failure> {
     snapshots::refuse_a_bucket(&known.document.cluster)?;
     let cluster = &known.document.cluster.name;
-    // Without the keys it would be worth nothing, and that is better known before.
+    // Load the keys first: a snapshot is useless without them.
     let ring = custody.load_all(cluster).await?;
     let LoggedIn { login, server, client } = login::log_in(known).await?;
     let leader = Leader { cluster, server: &server, client: &client, token: &login.token };
@@ -51,7 +51,7 @@ pub async fn take(
     snapshots::take(leader, keys, &*custody.encryption, repository, moment).await
 }
 
-/// Tells whether a cluster could be restored from this one.
+/// Checks that the cluster could be restored from this snapshot.
 pub async fn check(known: &Known, custody: &Custody, name: &str) -> Result<(), Failure> {
     let (name, cluster) = (named(name)?, &known.document.cluster.name);
     let ring = custody.load_all(cluster).await?;
@@ -60,7 +60,7 @@ pub async fn check(known: &Known, custody: &Custody, name: &str) -> Result<(), F
     sound.map(drop)
 }
 
-/// Takes and restores them by schedule while `up` runs.
+/// Takes and tests scheduled snapshots while `up` runs.
 #[derive(Clone)]
 pub(crate) struct Scheduled {
     pub(crate) repository: Arc<SnapshotRepository>,
@@ -97,7 +97,7 @@ impl Restoring for Scheduled {
     }
 
     async fn restore(&self, name: &Name, stopped: Stops) -> Result<(), Failure> {
-        // What prepares a temporary server stays on one thread.
+        // Preparing a temporary server must stay on one thread.
         let (this, name, runtime) = (self.clone(), name.clone(), Handle::current());
         let restore = move || runtime.block_on(this.restore_here(&name, stopped));
         spawn_blocking(restore).await.map_err(failed)?

@@ -1,4 +1,4 @@
-//! Which state directory, and what the commands that only look read from it.
+//! Locates the state directory and reads it for read-only commands.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -17,18 +17,18 @@ use super::prepare::VERSION;
 use crate::control::client::Control;
 use crate::error::DaemonError;
 
-/// How long a Vaultyard that answers no more may still hold the lock while it ends.
+/// How long an exiting Vaultyard may hold the lock after it stops responding.
 const LOCK_LINGERS: Duration = Duration::from_secs(5);
 const PAUSE: Duration = Duration::from_millis(50);
 
-/// The folder that was named, else the default. With its whole path: servers are started from another folder.
+/// Returns the given or default state directory as an absolute path: servers have another working directory.
 pub fn folder(state: Option<&Path>) -> Result<PathBuf, Failure> {
     let folder = state.map(Path::to_path_buf).or_else(system::default_state);
     let folder = folder.ok_or_else(|| bad_input(DaemonError::NoHome))?;
     std::path::absolute(&folder).map_err(cannot("find", &folder))
 }
 
-/// Takes the state directory; waits up to [`LOCK_LINGERS`] for one who is about to end.
+/// Locks the state directory, waiting up to [`LOCK_LINGERS`] for an exiting process.
 pub async fn take(
     folder: &Path,
     cluster: &ClusterName,
@@ -45,18 +45,18 @@ pub async fn take(
     tokio::time::timeout(LOCK_LINGERS, free).await.unwrap_or_else(|_| once())
 }
 
-/// A cluster that was brought up here before, as far as its files tell.
+/// An existing local cluster, as described by its state directory.
 #[derive(Clone)]
 pub struct Known {
     /// Its files.
     pub state: StateDirectory,
-    /// What was declared last.
+    /// The last applied document.
     pub document: Document,
-    /// Where it is.
+    /// Its addresses.
     pub layout: Layout,
 }
 
-/// Reads what the last `up` left. Changes nothing.
+/// Reads the state of the last `up` without changing anything.
 pub fn known(state: Option<&Path>) -> Result<Known, Failure> {
     let state = StateDirectory::open(&folder(state)?).map_err(bad_input)?;
     let never = || bad_input(DaemonError::NeverUp(state.paths().root().to_owned()));
@@ -68,14 +68,13 @@ pub fn known(state: Option<&Path>) -> Result<Known, Failure> {
     Ok(Known { state, document, layout })
 }
 
-/// How many servers stand: as many as `kept`, the document of the last `up`, asks for, until it is noted that
-/// a rollout has come to another number.
+/// Returns the recorded number of servers, or else the number in `kept`, the document of the last `up`.
 pub fn standing(state: &StateDirectory, kept: &Cluster) -> Result<u8, Failure> {
     let noted = state.standing().map_err(bad_input)?;
     Ok(noted.unwrap_or(kept.servers.replicas.count()))
 }
 
-/// The control socket of the state directory.
+/// Returns a client for the state directory's control socket.
 pub fn control(state: Option<&Path>) -> Result<Control, Failure> {
     let state = StateDirectory::open(&folder(state)?).map_err(bad_input)?;
     Ok(Control::new(state.paths().root(), &state.paths().control_socket()))

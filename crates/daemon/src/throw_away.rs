@@ -1,4 +1,4 @@
-//! One server in a folder of its own, for the time of one piece of work.
+//! Runs one temporary server in its own directory.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -26,8 +26,8 @@ use super::prepare::{Prepared, Site, prepare};
 use super::state::Known;
 use crate::error::DaemonError;
 
-/// Starts a server of the cluster's kind and of this version at `site`, has `work` do something with it, and ends it by `end`,
-/// whatever came of that.
+/// Starts a server with the cluster's settings and this version at `site`, runs `work`, and then always stops the
+/// server with `end`.
 pub(crate) async fn with_server<T>(
     (known, version): (&Known, Version),
     site: Site<'_>,
@@ -58,7 +58,7 @@ pub(crate) async fn with_server<T>(
         done = work(&prepared, &client) => done,
         _ = stops.next() => Err(Failure::new(Kind::Interrupted, DaemonError::Interrupted)),
     };
-    progress.waiting("the temporary server ends");
+    progress.waiting("stopping the temporary server");
     let ended = server.last_end();
     let stopped = server.stop(end).await;
     running.await.map_err(failed)?;
@@ -70,7 +70,7 @@ pub(crate) async fn with_server<T>(
     Ok(done)
 }
 
-/// The cluster's document with one server, of this version.
+/// Returns the cluster's document with a single server of this version.
 fn alone(known: &Known, version: Version) -> Document {
     let mut document = known.document.clone();
     let servers = &mut document.cluster.servers;
@@ -82,7 +82,7 @@ fn alone(known: &Known, version: Version) -> Document {
     document
 }
 
-/// The server behind `client`; `record` is where its root tokens are noted.
+/// Wraps the server behind `client`. Its root tokens are recorded in `record`.
 pub(crate) fn temporary<'a>(
     known: &Known,
     prepared: &Prepared,
@@ -97,7 +97,7 @@ pub(crate) fn temporary<'a>(
     Ok(TemporaryServer { client, way_in, kind: prepared.cluster().key_kind(), last_error })
 }
 
-/// A client that believes the temporary server, and shows what the administrator of the cluster shows.
+/// Returns a client that trusts the temporary server and presents the cluster administrator's certificate.
 fn client(known: &Known, prepared: &Prepared) -> Result<Arc<Client>, Failure> {
     let folder = identities::folder(&known.state.paths().pki(), Identity::Administrator);
     let administrator = Leaf::load(&folder).map_err(bad_input)?;

@@ -1,4 +1,4 @@
-//! What the loops of a cluster on this machine tell each other for as long as it runs, also when they are started anew.
+//! The channels between the loops of a local cluster. They persist when the loops are restarted.
 
 use tokio::sync::watch;
 use vaultyard_api as api;
@@ -6,45 +6,45 @@ use vaultyard_model::observed::Observed;
 use vaultyard_model::status::Status;
 use vaultyard_model::{Cluster, Version};
 
-/// Each fact has one writer; whoever wants to know subscribes.
+/// Watch channels, each with one writer and any number of subscribers.
 pub struct Channels {
-    /// What was last seen.
+    /// The latest observation.
     pub(crate) observed: watch::Sender<Option<Observed>>,
-    /// How it is.
+    /// The cluster's status.
     pub status: watch::Sender<Option<Status>>,
-    /// The names that DNS answers for.
+    /// The records of the embedded DNS server.
     pub(crate) records: watch::Sender<Vec<api::Record>>,
-    /// Those at a DNS provider.
+    /// The records at a DNS provider.
     pub(crate) published: watch::Sender<Vec<api::Record>>,
-    /// What somebody asked for over the control socket.
+    /// The shutdown requested over the control socket.
     pub end: watch::Sender<Option<End>>,
-    /// Whether nobody waits for the first `Ready` any more.
+    /// Whether the wait for the first `Ready` has timed out.
     pub overdue: watch::Sender<bool>,
-    /// What is declared.
+    /// The declared cluster.
     pub(crate) cluster: watch::Sender<Cluster>,
-    /// How often a document was declared.
+    /// The number of times a document was applied.
     pub(crate) generation: watch::Sender<u64>,
-    /// The version before which no snapshot is wanted.
+    /// The target version whose pre-upgrade snapshot is skipped.
     pub(crate) without_snapshot: watch::Sender<Option<Version>>,
-    /// Which servers are to stand now.
+    /// The servers that should run now.
     pub(crate) standing: watch::Sender<Stand>,
 }
 
-/// How this program is to end.
+/// How this process should exit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum End {
-    /// With the servers.
+    /// Stop the servers too.
     Stop,
-    /// Without them: another program takes its place.
+    /// Leave the servers running and hand over to a new binary.
     GiveWay,
 }
 
-/// Which servers are to stand.
+/// The servers that should run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Stand {
-    /// How many.
+    /// The number of servers.
     pub(crate) servers: u8,
-    /// How often one that was ended is to be started again.
+    /// A counter that is incremented to restart a stopped server.
     pub(crate) anew: u32,
 }
 

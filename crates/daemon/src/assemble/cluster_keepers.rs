@@ -1,5 +1,5 @@
-//! The keepers that run once for the cluster, each a row of `vaultyard_plan::keepers`. They live on when the number of servers
-//! changes, and look in each round who stands: what one of them does may take longer than that change.
+//! The cluster-wide keepers (reconcilers), each a row of `vaultyard_plan::keepers`. Their work can outlast a scaling
+//! step, so they keep running and read the current servers in each round.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -47,21 +47,21 @@ use crate::public_certificate::{self, ExistingFiles, LocalStore};
 use crate::rollout::LocalRollout;
 use crate::snapshots::Scheduled;
 
-/// How each server is asked while access is set up.
+/// The clients of each server for access setup.
 type AllWays = Arc<BTreeMap<ServerName, Ways>>;
 
-/// What runs once for the cluster.
+/// The cluster-wide reconcilers.
 pub(super) struct ClusterKeepers {
-    /// The keepers.
+    /// Their tasks.
     pub(super) running: Running,
-    /// What is known of a root token that lives.
+    /// A description of the live root token, if any.
     pub(super) root_token: watch::Receiver<Option<String>>,
     members: watch::Sender<Members>,
     ways: watch::Sender<AllWays>,
 }
 
 impl ClusterKeepers {
-    /// Starts them.
+    /// Starts the reconcilers.
     pub(super) fn start(
         target_ports: &TargetPorts,
         members: Members,
@@ -85,7 +85,7 @@ impl ClusterKeepers {
         Ok(keepers)
     }
 
-    /// From now on other servers stand.
+    /// Updates the set of servers.
     pub(super) fn stand(
         &self,
         target_ports: &TargetPorts,
@@ -96,7 +96,7 @@ impl ClusterKeepers {
         Ok(())
     }
 
-    /// Keeps logins.
+    /// Starts the reconciler for auth methods.
     fn start_access(
         &mut self,
         target_ports: &TargetPorts,
@@ -142,7 +142,7 @@ impl ClusterKeepers {
         self.running.start(&keepers::KEY_CHECK, None, keeper, never())
     }
 
-    /// Changes the servers. Another document wakes it.
+    /// Starts the rollout reconciler. A new document wakes it.
     fn start_rollout(
         &mut self,
         target_ports: &TargetPorts,
@@ -168,7 +168,7 @@ impl ClusterKeepers {
         self.running.start(&keepers::ROLLOUT, None, roller, wake);
     }
 
-    /// Keeps the catalog of plugins, and their mounts.
+    /// Starts the reconciler for the plugin catalog and mounts.
     fn start_plugins(&mut self, target_ports: &TargetPorts, channels: &Channels) {
         let keeper = PluginKeeper::new(LocalSite {
             paths: target_ports.paths().clone(),
@@ -180,7 +180,7 @@ impl ClusterKeepers {
         self.running.start(&keepers::PLUGINS, None, keeper, channels.generation.subscribe());
     }
 
-    /// Takes snapshots by schedule, and restores them to see that it can be done, if the document asks for that.
+    /// Starts scheduled snapshots and restore tests, if the document requests them.
     fn start_snapshots(&mut self, target_ports: &TargetPorts, channels: &Channels) {
         let cluster = target_ports.cluster();
         let directory = target_ports.paths().snapshots();
@@ -191,7 +191,7 @@ impl ClusterKeepers {
             members: self.members.subscribe(),
             observed: channels.observed.subscribe(),
         });
-        // What is done by schedule changes with `down` and `up`.
+        // Schedule changes take effect after `down` and `up`.
         let wanted = watch::channel(cluster.snapshots.clone()).1;
         if (keepers::SNAPSHOTS.wanted)(cluster) {
             let (wanted, taking) = (wanted.clone(), scheduled.clone());
@@ -204,7 +204,7 @@ impl ClusterKeepers {
         }
     }
 
-    /// Holds the servers' program against the policy for images, if the document has one.
+    /// Starts checking the server binary against the image policy, if the document has one.
     fn start_image_policy(&mut self, target_ports: &TargetPorts, channels: &Channels) {
         if !(keepers::IMAGE_POLICY.wanted)(target_ports.cluster()) {
             return;
@@ -217,7 +217,7 @@ impl ClusterKeepers {
             let program = |it: Record| (it.release.program, it.release.version);
             started.map(|it| it.map(program).map_err(|error| chain(&error))).collect()
         };
-        // Of the same folder as the commands.
+        // Use the same directory as the commands.
         let named = system::variable("VAULTYARD_ADVISORIES").map(PathBuf::from);
         let folder = images::advisories(named.as_deref()).ok();
         let keeper =
@@ -226,7 +226,7 @@ impl ClusterKeepers {
         self.running.start(&keepers::IMAGE_POLICY, None, keeper, wake);
     }
 
-    /// Keeps the names and the certificate by which clients elsewhere come, where the document asks for that.
+    /// Starts the reconcilers for DNS records and the public certificate, if the document requests them.
     fn start_names(
         &mut self,
         target_ports: &TargetPorts,
@@ -236,10 +236,10 @@ impl ClusterKeepers {
         let dns = &target_ports.cluster().dns;
         let provider = names::Provider::of(dns, target_ports.clock.clone())?;
         let acme = target_ports.cluster().acme();
-        // An authority that comes to port 80 finds it by the name; a zone needs no name that leads here.
+        // HTTP-01 needs the host name to resolve first; DNS challenges do not.
         let name_first = acme.is_none_or(|acme| acme.challenge == Challenge::Http01);
         let mut certificate = After::NOTHING;
-        let why = "the name is published when its certificate is served";
+        let why = "waiting for the certificate to be served before publishing the DNS record";
         if let Some(Existing::Files { certificate: file, key }) =
             target_ports.cluster().existing_certificate()
         {
@@ -271,7 +271,7 @@ impl ClusterKeepers {
                 })
                 .1,
                 host: RecordName::of(&dns.host),
-                // Of one name there are never so many deletions that they wait.
+                // A single name never has enough deletions to need approval.
                 approved: watch::channel(None).1,
                 owner: dns.ownership.id.clone(),
                 instance: names::instance(
@@ -285,7 +285,7 @@ impl ClusterKeepers {
                 before: Before::default(),
             };
             let report = self.running.start(&keepers::NAMES, None, keeper, never());
-            name = After { report: Some(report), why: "the name must lead here first" };
+            name = After { report: Some(report), why: "waiting for the host name to resolve to this cluster" };
         }
         if let Some(acme) = acme.filter(|_| name_first) {
             let mut keeper = public_certificate(target_ports, acme, provider.as_ref(), served)?;
@@ -296,7 +296,7 @@ impl ClusterKeepers {
     }
 }
 
-/// The record by which clients find the proxy.
+/// Returns the DNS record that points to the proxy.
 fn wanted(dns: &Dns, layout: &Layout) -> Wanted {
     let address = layout.proxy.ip();
     Wanted {

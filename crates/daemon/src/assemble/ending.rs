@@ -1,4 +1,4 @@
-//! The end of an assembly: with its servers, or without them when another program takes the place of this one.
+//! Shuts down an assembly: with its servers, or without them for a handover to a new binary.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -19,20 +19,19 @@ use super::{Assembly, Tasks, end_of};
 use crate::error::DaemonError;
 use crate::inheritance::Sockets;
 
-/// How the proxy ends when another one goes on with its clients: each is asked to come by another connection, and those
-/// that come after it has ended wait until that one serves.
+/// How the proxy stops for a handover. Clients are asked to reconnect, and new connections wait for the next proxy.
 const HAND_OVER: Ending = Ending { linger: Duration::from_secs(2), grace: Duration::from_secs(10) };
 
 /// Stops everything in order: no new requests, then the keepers, then the servers, the leader
 /// last.
 pub async fn stop(mut assembly: Assembly, progress: &Progress) {
-    // Who comes now is refused, and does not wait for somebody who never comes.
+    // Close the sockets, so that new connections are refused instead of hanging.
     assembly.sockets = None;
     assembly.come_to_rest(Ending::default(), progress).await.stop(progress).await;
 }
 
-/// Has the program that lies where this one did take its place. The servers go on, and who comes meanwhile waits.
-/// Returns only why it cannot be; then the servers are stopped too.
+/// Replaces this process with the binary now at its path (`exec`). The servers keep running, and new connections wait
+/// in the listening sockets. Returns only on error, after stopping the servers.
 pub async fn give_way(mut assembly: Assembly, progress: &Progress) -> Failure {
     let sockets = assembly.sockets.take();
     let remains = assembly.come_to_rest(HAND_OVER, progress).await;
@@ -43,7 +42,7 @@ pub async fn give_way(mut assembly: Assembly, progress: &Progress) -> Failure {
     failed(DaemonError::NotReplaced(why))
 }
 
-/// An assembly in which only the servers still work.
+/// An assembly in which only the servers are still running.
 struct Remains {
     target_ports: TargetPorts,
     servers: BTreeMap<ServerName, Supervised>,
@@ -54,9 +53,9 @@ struct Remains {
 impl Assembly {
     async fn come_to_rest(self, ending: Ending, progress: &Progress) -> Remains {
         let Self { servers, channels, mut tasks, proxy, target_ports, .. } = self;
-        progress.waiting("requests in flight end");
+        progress.waiting("waiting for requests in flight");
         proxy.stop(ending).await;
-        progress.done("the proxy takes no more requests");
+        progress.done("the proxy has stopped accepting requests");
         self.stop_server_keepers.send_replace(true);
         self.cluster_keepers.running.stop.send_replace(true);
         tokio::join!(end_of(&mut tasks.server_keepers), end_of(&mut tasks.cluster_keepers));
@@ -74,16 +73,16 @@ impl Remains {
             Some(seen) if seen.servers.keys().eq(servers.keys()) => shutdown::order(seen),
             _ => servers.keys().rev().map(unseen).collect(),
         };
-        stop_all(&servers, &order, |name| progress.waiting(format!("{name} stops"))).await;
+        stop_all(&servers, &order, |name| progress.waiting(format!("stopping {name}"))).await;
         let names: Vec<_> = order.iter().map(|stop| stop.server.as_str()).collect();
         progress.done(format!("the servers are stopped: {}", names.join(", ")));
-        // A caller that comes now is told that nobody is there, not left waiting.
+        // Remove the socket, so that new callers fail instead of hanging.
         std::fs::remove_file(target_ports.prepared.state.paths().control_socket()).ok();
         drop(tasks);
         drop(target_ports.prepared.lock);
     }
 
-    /// Returns only why it cannot be. The lock is free from the moment in which this program is gone.
+    /// Executes the new binary, which releases the lock. Returns only on error.
     async fn give_way(&self, sockets: Option<&Sockets>) -> std::io::Error {
         let called = system::own_call().and_then(|mut call| {
             let left = sockets.map(|sockets| sockets.leave_to(&mut call)).transpose()?;

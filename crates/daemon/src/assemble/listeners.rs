@@ -1,5 +1,5 @@
-//! Everything that listens to clients. All doors are open before the first server is started, so that an
-//! address that cannot be had is told while nothing has happened yet.
+//! The client-facing listeners. All are bound before the first server starts, so that an unavailable address is
+//! reported before anything has happened.
 
 use std::num::NonZeroU16;
 use std::sync::Arc;
@@ -20,19 +20,19 @@ use super::target_ports::TargetPorts;
 use crate::inheritance::Sockets;
 use crate::names;
 
-/// What listens and, but for the proxy, does not answer yet.
+/// The bound listeners. Only the proxy is serving yet.
 pub(super) struct Listeners {
     /// The DNS server.
     pub(super) dns: vaultyard_dns::Server,
     /// `/metrics`
     pub(super) metrics: TcpListener,
-    /// What is counted.
+    /// The metrics registry.
     pub(super) registry: Registry,
-    /// The proxy; holds requests until somebody leads.
+    /// The proxy. It holds requests until there is a leader.
     pub(super) proxy: RunningProxy,
-    /// The certificate of the private CA that its clients see; replaced when it is renewed.
+    /// The proxy's certificate from the private CA; replaced on renewal.
     pub(super) public: Arc<Swappable>,
-    /// The same, beside that of an authority which the world trusts.
+    /// Selects the private or the publicly trusted certificate by host name.
     pub(super) by_host: Arc<ByHost>,
 }
 
@@ -45,9 +45,9 @@ impl Listeners {
         let records = Records::new(&names::facts(cluster, layout, None)).map_err(bad_input)?;
         let serial = names::first_serial(target_ports.clock.now());
         let Sockets { proxy: listener, names } =
-            sockets.duplicate().map_err(cannot("share", "the sockets of clients"))?;
+            sockets.duplicate().map_err(cannot("duplicate", "the listening sockets"))?;
         let dns = vaultyard_dns::Server::new(names, records, serial)
-            .map_err(cannot("answer at", layout.dns.to_string()))?;
+            .map_err(cannot("serve DNS on", layout.dns.to_string()))?;
         let metrics = metrics::bind(layout.metrics).await?;
         let mut registry = Registry::default();
         let counts = registry.sub_registry_with_prefix("vaultyard");
@@ -66,7 +66,7 @@ impl Listeners {
     }
 }
 
-/// The proxy's configuration: one proxy for the whole cluster.
+/// Returns the configuration of the cluster's single proxy.
 fn config(cluster: &Cluster, layout: &Layout, certificates: Option<HeaderName>) -> Config {
     Config {
         limits: cluster.ingress.proxy.clone(),
@@ -77,7 +77,7 @@ fn config(cluster: &Cluster, layout: &Layout, certificates: Option<HeaderName>) 
     }
 }
 
-/// The servers, as the proxy reaches them.
+/// Returns the proxy's upstream servers.
 pub(super) fn servers(layout: &Layout) -> Vec<Server> {
     let server = |place: &ServerPlace| Server {
         name: place.name.clone(),

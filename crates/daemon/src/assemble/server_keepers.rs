@@ -1,5 +1,5 @@
-//! The keepers beside the servers of one machine, each a row of `vaultyard_plan::keepers`. When the number of servers changes,
-//! they end after their present round, and others are started.
+//! The per-server keepers (reconcilers), each a row of `vaultyard_plan::keepers`. When the number of servers changes,
+//! they stop after their current round and new ones are started.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -31,10 +31,10 @@ use crate::certificates::{
 };
 use crate::error::DaemonError;
 
-/// The keepers of the servers that stand, made from the ports of their target.
+/// The reconcilers of the current servers.
 pub(super) struct ServerKeepers<'a> {
     target_ports: &'a TargetPorts,
-    /// Those that run.
+    /// Their tasks.
     pub(super) running: Running,
 }
 
@@ -59,7 +59,7 @@ impl<'a> ServerKeepers<'a> {
         Ok(())
     }
 
-    /// Starts who has every server take over what it is not started anew for. Another document wakes it.
+    /// Starts each server's configuration reloader. A new document wakes it.
     pub(super) fn start_configuration(
         &mut self,
         servers: &BTreeMap<ServerName, Supervised>,
@@ -75,7 +75,7 @@ impl<'a> ServerKeepers<'a> {
         }
     }
 
-    /// Starts the keeper of certificates; those that are seen in handshakes.
+    /// Starts the certificate reconciler, and returns the certificates that it sees in handshakes.
     pub(super) fn start_certificates(
         &mut self,
         servers: &BTreeMap<ServerName, Supervised>,
@@ -115,7 +115,7 @@ impl<'a> ServerKeepers<'a> {
     }
 }
 
-/// The configuration of one server of this machine.
+/// The configuration of one local server.
 struct Configured(Arc<LocalLauncher>, ServerName);
 
 #[async_trait]

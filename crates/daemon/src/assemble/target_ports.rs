@@ -1,4 +1,4 @@
-//! What everything stands on: the ports that more than one loop needs.
+//! The ports that several loops share.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -23,31 +23,31 @@ use crate::prepare::{self, Prepared};
 
 /// The ports of one cluster.
 pub(super) struct TargetPorts {
-    /// What was prepared.
+    /// The prepared cluster.
     pub(super) prepared: Prepared,
-    /// The time.
+    /// The clock.
     pub(super) clock: Arc<dyn Clock>,
     /// Randomness.
     pub(super) random: Arc<dyn Random>,
-    /// The keys.
+    /// The key store and encryption.
     pub(super) custody: Custody,
-    /// What starts servers.
+    /// The server launcher.
     pub(super) launcher: Arc<LocalLauncher>,
-    /// What Vaultyard's own login shows; replaced when it is renewed.
+    /// Vaultyard's own client certificate; replaced on renewal.
     pub(super) own: Arc<Swappable>,
-    /// Every server's API, asked with that certificate.
+    /// A client for each server that presents that certificate.
     pub(super) clients: BTreeMap<ServerName, Arc<Client>>,
     /// Vaultyard's own login.
     pub(super) session: Arc<Session>,
-    /// Trusts the cluster's root and shows nothing.
+    /// TLS settings that trust the cluster's root CA and present no certificate.
     pub(super) trust: Arc<ClientConfig>,
 }
 
-/// What other servers stand with.
+/// The resources for a new set of servers.
 pub(super) struct Next {
     document: Document,
     layout: Layout,
-    /// Of the proxy, of Vaultyard's own login and of the administrator's.
+    /// The certificates of the proxy, Vaultyard and the administrator.
     leaves: [Leaf; 3],
     clients: BTreeMap<ServerName, Arc<Client>>,
 }
@@ -84,8 +84,7 @@ impl TargetPorts {
         })
     }
 
-    /// What it takes to have so many servers stand, as the document says that is declared by now: certificates for
-    /// those that are new, and clients of all.
+    /// Prepares this number of servers under the current document: certificates for new ones, and clients for all.
     pub(super) fn next(&self, servers: u8) -> Result<Next, Failure> {
         let prepared = &self.prepared;
         let declared = document::of_state(&prepared.state)?;
@@ -100,7 +99,7 @@ impl TargetPorts {
         Ok(Next { document, layout, leaves, clients })
     }
 
-    /// Has these servers stand.
+    /// Switches to the prepared set of servers.
     pub(super) fn stand(&mut self, next: Next) {
         let Next { document, layout, leaves, clients } = next;
         self.launcher.stand(layout.clone());
@@ -116,7 +115,7 @@ impl TargetPorts {
         self.clients = clients;
     }
 
-    /// In which header servers take the certificates of clients from the proxy.
+    /// Returns the header in which the proxy forwards client certificates to servers.
     pub(super) fn certificate_header(&self) -> String {
         certificate_header(&self.prepared)
     }
@@ -133,13 +132,13 @@ impl TargetPorts {
         self.prepared.state.paths()
     }
 
-    /// A server's API as far as it needs no token.
+    /// Returns a server's unauthenticated API.
     pub(super) fn api(&self, server: &ServerName) -> Option<Arc<dyn Server>> {
         Some(self.clients.get(server)?.clone())
     }
 }
 
-/// Nobody else can name it, and so show a certificate without its key.
+/// The name is secret, so that no client can use the header to present a certificate without its key.
 fn certificate_header(prepared: &Prepared) -> String {
     format!("Client-Cert-{}", prepared.authority.word("the header of clients' certificates"))
 }

@@ -1,4 +1,4 @@
-//! Asks a running `up`.
+//! The client of the control socket.
 
 use std::future::Future;
 use std::path::{Path, PathBuf};
@@ -14,35 +14,35 @@ use vaultyard_certificates::authority::rotation::Asked;
 use vaultyard_runtime::failure::{Failure, failed};
 use vaultyard_runtime::http1;
 
-/// A question takes microseconds; a program that does not answer in this time hangs.
+/// The request timeout. A request takes microseconds, so a process that exceeds this is hung.
 const DEADLINE: Duration = Duration::from_secs(5);
-/// Before something is followed a program is asked which version it is, on a busy machine for long.
+/// The timeout for requests that run a binary to get its version, which is slow on a busy machine.
 const PROGRAM_ASKED: Duration = Duration::from_secs(60);
 
-/// Why a running `up` could not be asked.
+/// A failed request to a running `up`.
 #[derive(Debug, thiserror::Error)]
 pub enum AskError {
-    /// Nobody is there.
+    /// No process is listening.
     #[error("no `vaultyard up` is running on {}", .0.display())]
     NotRunning(PathBuf),
-    /// It is there, and has nothing to say yet.
-    #[error("`vaultyard up` has only begun on {}", .0.display())]
+    /// It is running but has no state to report yet.
+    #[error("`vaultyard up` on {} is still starting", .0.display())]
     TooEarly(PathBuf),
-    /// It did not answer as it should.
-    #[error("`vaultyard up` on {} does not answer: {why}", state.display())]
+    /// It did not return a valid response.
+    #[error("`vaultyard up` on {} is not responding: {why}", state.display())]
     Silent {
         /// The state directory.
         state: PathBuf,
-        /// What happened.
+        /// The cause.
         why: String,
     },
 }
 
-/// Why a document is not followed, as far as is known.
+/// A failure to apply a document.
 pub enum NotChanged {
     /// It was refused; nothing was changed.
     Refused(Failure),
-    /// No answer came: it may be followed or not.
+    /// There was no response, so it may or may not have been applied.
     Unknown(AskError),
 }
 
@@ -59,42 +59,42 @@ impl From<AskError> for NotChanged {
 pub struct Control {
     state: PathBuf,
     socket: PathBuf,
-    /// Only this process is asked; anybody else is as good as nobody.
+    /// If set, any other process on the socket counts as not running.
     only: Option<u32>,
 }
 
 impl Control {
-    /// The socket of this state directory; nothing is opened yet.
+    /// Creates a client for this state directory without connecting.
     pub fn new(state: &Path, socket: &Path) -> Self {
         Self { state: state.to_owned(), socket: socket.to_owned(), only: None }
     }
 
-    /// The same, but only where this process answers.
+    /// Restricts the client to this process.
     pub fn of(self, process: u32) -> Self {
         Self { only: Some(process), ..self }
     }
 
-    /// How the cluster is.
+    /// Returns the cluster's status.
     pub async fn status(&self) -> Result<api::Status, AskError> {
         self.read("/v1/status").await
     }
 
-    /// The names that the DNS server answers for.
+    /// Returns the cluster's DNS records.
     pub async fn records(&self) -> Result<Vec<api::Record>, AskError> {
         self.read("/v1/dns").await
     }
 
-    /// How requests were held, and how long at most in the last `within`.
+    /// Returns the number of held requests, and the longest hold in the last `within`.
     pub async fn waits(&self, within: Duration) -> Result<api::Waits, AskError> {
         self.read(&format!("{}?{}", api::WAITS, within.as_millis())).await
     }
 
-    /// Which program answers.
+    /// Returns the version and start time of the running Vaultyard.
     pub async fn program(&self) -> Result<api::Program, AskError> {
         self.read(api::PROGRAM).await
     }
 
-    /// Has the program that lies in its place take over.
+    /// Makes the process hand over to the binary now at its path.
     pub async fn give_way(&self) -> Result<(), Failure> {
         let asked = self.ask(Method::POST, api::PROGRAM, Bytes::new());
         self.accepted(self.within(PROGRAM_ASKED, asked).await.map_err(failed)?)
@@ -110,21 +110,20 @@ impl Control {
         }
     }
 
-    /// Has it do a step of a rotation of the certificate authority, and give way.
+    /// Makes the process run a CA rotation step and re-execute itself.
     pub async fn replace_authority(&self, step: &Asked) -> Result<(), Failure> {
         let body = Bytes::from(step.to_string());
         let asked = self.ask(Method::POST, api::AUTHORITY, body);
         self.accepted(self.within(PROGRAM_ASKED, asked).await.map_err(failed)?)
     }
 
-    /// Asks it to stop the servers in order and end.
+    /// Asks the process to stop the servers in order and exit.
     pub async fn stop(&self) -> Result<(), AskError> {
         let asked = self.ask(Method::POST, "/v1/down", Bytes::new());
         self.success(self.within(DEADLINE, asked).await?).map(drop)
     }
 
-    /// Has it follow this document, with a snapshot before another version or without; the servers that are
-    /// replaced for it.
+    /// Applies a document, optionally with a snapshot before a version change. Returns the affected servers.
     pub async fn change(
         &self,
         document: &str,
@@ -155,7 +154,7 @@ impl Control {
         serde_json::from_slice(bytes).map_err(|error| self.silent(&error))
     }
 
-    /// The answer, if it is one.
+    /// Returns the body of a successful response.
     fn success(&self, (status, bytes): (StatusCode, Bytes)) -> Result<Bytes, AskError> {
         match status {
             status if status.is_success() => Ok(bytes),
@@ -169,7 +168,7 @@ impl Control {
         deadline: Duration,
         asked: impl Future<Output = Result<T, AskError>>,
     ) -> Result<T, AskError> {
-        let late = |_| Err(self.silent(&format!("no answer within {deadline:?}")));
+        let late = |_| Err(self.silent(&format!("timed out after {deadline:?}")));
         tokio::time::timeout(deadline, asked).await.unwrap_or_else(late)
     }
 

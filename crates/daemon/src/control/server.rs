@@ -1,4 +1,4 @@
-//! Answers on the control socket while `up` prepares and while it runs.
+//! Serves the control socket while `up` prepares and runs the cluster.
 
 use std::fs::Permissions;
 use std::os::unix::fs::PermissionsExt;
@@ -27,31 +27,31 @@ use crate::assemble::channels::End;
 use crate::state::Known;
 use crate::{change, prepare, rotation};
 
-/// What the socket can answer from.
+/// The state behind the control socket.
 pub(crate) struct Desk {
     /// The status as the watcher publishes it.
     pub(crate) status: watch::Receiver<Option<status::Status>>,
-    /// The names as they are published: at a DNS provider, and by the server within.
+    /// The DNS records at the provider and in the embedded server.
     pub(crate) records: [watch::Receiver<Vec<api::Record>>; 2],
     /// The proxy; `None` while nothing runs yet.
     pub(crate) proxy: Option<Handle>,
-    /// Told when somebody asks for an end.
+    /// Receives shutdown requests.
     pub(crate) end: watch::Sender<Option<End>>,
-    /// Given documents that are to be followed; `None` while nothing runs yet.
+    /// Receives documents to apply; `None` while nothing runs yet.
     pub(crate) change: Option<mpsc::Sender<change::Request>>,
     /// The cluster whose CA can be rotated; `None` while nothing runs yet.
     pub(crate) authority: Option<Known>,
-    /// Who answers.
+    /// The identity of this process.
     pub(crate) program: api::Program,
 }
 
-/// This program, which begins to answer now.
+/// Returns this binary's version, with the current time as its start.
 pub fn own_program() -> api::Program {
     api::Program { version: prepare::VERSION.to_owned(), began: SystemClock.now().to_string() }
 }
 
-/// Takes the socket's place; the lock of the state directory says that a file left there is
-/// nobody's. Only the owner may ask; until that is so, the folder around it keeps others out.
+/// Binds the socket, replacing any leftover file: holding the state directory's lock shows that it is stale. Only the
+/// owner may connect. Until the mode is set, the directory's permissions keep others out.
 pub fn bind(path: &Path) -> std::io::Result<UnixListener> {
     match std::fs::remove_file(path) {
         Err(error) if error.kind() != std::io::ErrorKind::NotFound => return Err(error),
@@ -62,19 +62,19 @@ pub fn bind(path: &Path) -> std::io::Result<UnixListener> {
     Ok(listener)
 }
 
-/// How long whoever has asked to stop may take to read the answer.
+/// The time that a caller gets to read the response to a stop request.
 const LAST_ANSWER: Duration = Duration::from_secs(1);
 
-/// A word and a fingerprint are shorter.
+/// The size limit of a rotation request, which is one word and a fingerprint.
 const LONGEST_STEP: usize = 256;
 
-/// Answers while nothing is known yet, until somebody asks to stop.
+/// Serves during preparation, until a stop is requested.
 pub(crate) async fn serve_until_told_to_stop(listener: &UnixListener) {
     let (_, status) = watch::channel(None);
     let records = [watch::channel(Vec::new()).1, watch::channel(Vec::new()).1];
     let (end, mut told) = watch::channel(None);
     let told = async move {
-        // Its other end is on the desk, which is served as long as this is waited for.
+        // The sender is in the `Desk`, which outlives this wait.
         let _ = told.wait_for(Option::is_some).await;
     };
     let program = own_program();
@@ -82,7 +82,7 @@ pub(crate) async fn serve_until_told_to_stop(listener: &UnixListener) {
     serve_until(listener, desk, told).await;
 }
 
-/// Answers for ever.
+/// Serves forever.
 pub(crate) async fn serve(listener: UnixListener, desk: Desk) {
     serve_until(&listener, desk, std::future::pending()).await;
 }
@@ -108,7 +108,7 @@ async fn serve_until(listener: &UnixListener, desk: Desk, end: impl Future<Outpu
         }
     }
     let answered = async { while callers.join_next().await.is_some() {} };
-    // Who has not read it by then is not waited for.
+    // Do not wait longer for slow callers.
     tokio::time::timeout(LAST_ANSWER, answered).await.ok();
 }
 
@@ -151,7 +151,7 @@ fn waits(proxy: &Handle, within: Option<&str>) -> Response<Full<Bytes>> {
     json(&vaultyard_runtime::proxy::waits(&proxy.waits(within)))
 }
 
-/// Ends for another program, if that runs at all.
+/// Hands over to the new binary, if it can run.
 async fn give_way(end: &watch::Sender<Option<End>>) -> Response<Full<Bytes>> {
     if let Err(failure) = system::own_program_runs().await {
         return refused(&failure);
@@ -159,14 +159,14 @@ async fn give_way(end: &watch::Sender<Option<End>>) -> Response<Full<Bytes>> {
     end_by(end, End::GiveWay)
 }
 
-/// Only the first way to end takes effect, so a caller that asks for the other one has to try again.
+/// Only the first kind of shutdown takes effect, so a caller that requests the other kind must retry.
 fn end_by(end: &watch::Sender<Option<End>>, how: End) -> Response<Full<Bytes>> {
     let mut accepted = false;
     end.send_modify(|end| accepted = *end.get_or_insert(how) == how);
     plain(if accepted { StatusCode::ACCEPTED } else { StatusCode::SERVICE_UNAVAILABLE })
 }
 
-/// Does the step of a rotation that the request brings, and ends for a program that believes whom it should then.
+/// Runs the requested rotation step, then re-executes to load the new set of trusted CAs.
 async fn replace_authority(
     request: Request<Incoming>,
     known: &Known,
@@ -185,7 +185,7 @@ async fn replace_authority(
     }
 }
 
-/// Has the document followed that the request brings.
+/// Applies the document in the request.
 async fn follow(
     request: Request<Incoming>,
     change: &mpsc::Sender<change::Request>,
@@ -195,7 +195,7 @@ async fn follow(
     let text = body.ok().and_then(|body| String::from_utf8(body.to_bytes().into()).ok());
     let Some(text) = text else { return plain(StatusCode::BAD_REQUEST) };
     let (answer, answered) = oneshot::channel();
-    // Whoever follows documents ends only with the program.
+    // The receiving task lives as long as the process.
     change.send(change::Request { text, snapshot, answer }).await.ok();
     match answered.await {
         Ok(Ok(accepted)) => json(&change::accepted(&accepted)),
