@@ -1,4 +1,4 @@
-//! A server is taken out of raft for good.
+//! Removes a server from raft permanently.
 
 use std::time::Duration;
 
@@ -7,16 +7,16 @@ use tracing::warn;
 use vaultyard_model::port::server::Operator;
 use vaultyard_model::{ServerName, chain};
 
-/// For how long it must be seen to stay out. Autopilot looks once a second whom it has heard of and does not know.
+/// How long the server must stay out. Autopilot checks once a second for unknown servers that it has heard from.
 const SETTLES: Duration = Duration::from_millis(2500);
-/// Between two looks.
+/// The poll interval.
 const PAUSE: Duration = Duration::from_millis(250);
 
-/// Returns when the server, whose process has been ended, is no member and stays none.
+/// Waits until a stopped server is out of raft and stays out.
 ///
-/// The leader's autopilot takes a server in again that it hears of, and gives it a vote seconds later: one that is
-/// taken out must be ended in the same moment, and what it has said last may have been heard after all. A dead one
-/// that votes could cost the majority, so nothing of it may be removed before.
+/// The leader's autopilot re-adds any server that it hears from, and promotes it seconds later. A removed server must
+/// therefore be stopped immediately, and even then its last message may arrive. A dead voter could cost quorum, so the
+/// server's data must not be deleted before this returns.
 pub async fn stays_out(server: &ServerName, operator: &dyn Operator) {
     let mut out_since: Option<Instant> = None;
     loop {
@@ -24,13 +24,13 @@ pub async fn stays_out(server: &ServerName, operator: &dyn Operator) {
             Ok(peers) if peers.iter().any(|peer| peer.server == *server) => {
                 out_since = None;
                 if let Err(error) = operator.remove_peer(server).await {
-                    warn!(%server, "it cannot be removed from raft: {}", chain(&error));
+                    warn!(%server, "cannot remove the server from raft: {}", chain(&error));
                 }
             }
             Ok(_) if out_since.get_or_insert_with(Instant::now).elapsed() >= SETTLES => return,
             Ok(_) => {}
             Err(error) => {
-                warn!(%server, "it is not known whether it is still a member: {}", chain(&error));
+                warn!(%server, "cannot check whether the server is still a raft member: {}", chain(&error));
             }
         }
         sleep(PAUSE).await;
@@ -49,7 +49,7 @@ mod tests {
 
     use super::*;
 
-    /// Is asked for its members, and tells one list after another, the last one again and again.
+    /// A fake that returns each member list in turn, then repeats the last.
     struct Raft {
         lists: Mutex<VecDeque<Result<Vec<Peer>, CallError>>>,
         removed: Mutex<u32>,

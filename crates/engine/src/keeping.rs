@@ -1,4 +1,4 @@
-//! Runs a keeper: round after round, each when it asked for it or when something changed.
+//! Runs a keeper (reconciler) in rounds, each after the delay that it requested or when something changes.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,24 +14,24 @@ use vaultyard_plan::keepers::Row;
 
 use crate::reports::Heard;
 
-/// The keepers of one cluster or server, each on a task of its own.
+/// The reconcilers of one cluster or server, each in its own task.
 pub struct Running {
-    /// They end after the round that they are in once `stop` says so, and never before.
+    /// The tasks. They exit only after `stop` is set and their current round is finished.
     pub tasks: JoinSet<()>,
-    /// Ends all of them.
+    /// Stops all of them.
     pub stop: watch::Sender<bool>,
-    /// What they report.
+    /// Their reports.
     pub heard: Vec<Heard>,
     clock: Arc<dyn Clock>,
 }
 
 impl Running {
-    /// None runs yet.
+    /// Creates an empty set.
     pub fn new(clock: Arc<dyn Clock>) -> Self {
         Self { tasks: JoinSet::new(), stop: watch::channel(false).0, heard: Vec::new(), clock }
     }
 
-    /// Starts the keeper of a row; `server` is whose it is, where each has one. `wake` is as in [`keep`].
+    /// Starts the reconciler for a row. `server` is set if one runs per server. `wake` is as in [`keep`].
     pub fn start<T: Clone + Send + Sync + 'static>(
         &mut self,
         row: &'static Row,
@@ -47,12 +47,11 @@ impl Running {
     }
 }
 
-/// The shortest pause between two rounds that did nothing, so that no keeper can spin.
+/// The minimum delay after an idle round, which prevents a busy loop.
 const SHORTEST_PAUSE: Duration = Duration::from_millis(5);
 
-/// Keeps `keeper` going until `stop` says so; a round that has begun is always brought to its end.
-/// `wake` is what makes a round worth while before it is due; its sender's end does not stop the
-/// loop.
+/// Runs `keeper` until `stop` is set, always finishing the current round. A change of `wake` starts a round early.
+/// Dropping its sender does not stop the loop.
 pub async fn keep<T: Clone + Send + Sync>(
     name: &str,
     mut keeper: Box<dyn Keeper>,
@@ -77,7 +76,7 @@ pub async fn keep<T: Clone + Send + Sync>(
     }
 }
 
-/// Publishes what a round brought, and logs a reason once, when it is new.
+/// Publishes a round's result, and logs each new reason once.
 fn note(
     name: &str,
     report: &watch::Sender<Report>,
@@ -89,9 +88,9 @@ fn note(
         let found_news = last.found != found;
         if let Some(waiting) = waiting.as_ref().filter(|_| news) {
             if waiting.stuck {
-                warn!(keeper = name, "cannot go on: {}", waiting.reason);
+                warn!(keeper = name, "cannot continue: {}", waiting.reason);
             } else {
-                debug!(keeper = name, "waits: {}", waiting.reason);
+                debug!(keeper = name, "waiting: {}", waiting.reason);
             }
         }
         if waiting.is_none() {

@@ -1,16 +1,16 @@
 //! The loops: observe (I/O), plan (pure), execute (no choices), report.
 //!
-//! Everything outside is behind a port of `vaultyard-model`, so the same loops run on one machine
-//! and on Kubernetes. Each file is one loop:
+//! All I/O is behind the ports of `vaultyard-model`, so the same loops run on one machine and on Kubernetes. Each file
+//! is one loop:
 //!
 //! | file | loop |
 //! |---|---|
-//! | [`supervisor`] | one server's process: start, wait for its end, start again |
-//! | [`keeping`] | one [`Keeper`](vaultyard_model::port::keeper::Keeper): round after round |
-//! | [`rollout`] | bring the servers to what the document says, one after another |
-//! | [`prober`] | the authenticated read through the leader, and the raft configuration |
-//! | [`watcher`] | observe all servers, mend what only looks alive, publish the status |
-//! | [`departure`] | take a server out of raft so that it stays out |
+//! | [`supervisor`] | start one server's process, and restart it when it exits |
+//! | [`keeping`] | run the rounds of one [`Keeper`](vaultyard_model::port::keeper::Keeper) |
+//! | [`rollout`] | update the servers to match the document, one at a time |
+//! | [`prober`] | read through the leader with a token, and fetch the raft configuration |
+//! | [`watcher`] | observe all servers, restart those that only appear healthy, publish the status |
+//! | [`departure`] | remove a server from raft permanently |
 //! | [`shutdown`] | stop all servers in order |
 
 pub mod departure;

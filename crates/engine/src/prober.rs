@@ -1,4 +1,4 @@
-//! The authenticated read through the leader, and the raft configuration beside it.
+//! Probes the leader with an authenticated read, and fetches the raft configuration.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,21 +9,21 @@ use vaultyard_model::ServerName;
 use vaultyard_model::observed::{Observed, Peer, Probe, ServerSeen, State};
 use vaultyard_model::port::server::{CallError, Operator};
 
-/// Between two probes while all is well.
+/// The probe interval while healthy.
 const CALM: Duration = Duration::from_secs(1);
-/// While servers are still on their way to a vote, or nothing is known yet.
+/// The probe interval while servers are not yet voters, or nothing is known.
 const BUSY: Duration = Duration::from_millis(100);
-/// Between two writes while a server waits to be reached by its leader.
+/// The interval between writes while the leader has not reached a server.
 const ADVANCE: Duration = Duration::from_millis(200);
-/// So many reads of the raft configuration may fail in a row before it counts as unknown.
+/// The number of consecutive failed reads after which the raft configuration counts as unknown.
 const MISSES: u32 = 3;
 
-/// What the prober found last.
+/// The prober's latest result.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Probed {
-    /// The raft configuration; `None` while nobody could be asked.
+    /// The raft configuration, if it is known.
     pub peers: Option<Vec<Peer>>,
-    /// The read.
+    /// The result of the read.
     pub probe: Probe,
 }
 
@@ -33,19 +33,19 @@ impl Default for Probed {
     }
 }
 
-/// What is known of the leader that is being asked; another one begins anew.
+/// The probe state of the current leader. It is reset when the leader changes.
 struct Asked {
     leader: ServerName,
-    /// When the first of the reads without an answer was given up, and how many there were.
+    /// When the first of the consecutive unanswered reads timed out, and their number.
     silence: Option<(Instant, u32)>,
     /// The same for reads that failed with a server error.
     failures: Option<(Instant, u32)>,
     peers: Option<Vec<Peer>>,
-    /// How often in a row it has not told its peers.
+    /// The number of consecutive failures to fetch the peers.
     misses: u32,
 }
 
-/// Probes for ever whoever leads by `observed`.
+/// Probes the leader in `observed`, forever.
 pub async fn probe(
     operator: Arc<dyn Operator>,
     mut observed: watch::Receiver<Option<Observed>>,
@@ -63,11 +63,11 @@ pub async fn probe(
             None => Probed::default(),
             Some(asked) => asked.again(operator.as_ref()).await,
         };
-        // Only what is committed from now on shows whom the leader reaches.
+        // Only new commits show which servers the leader reaches.
         if waits && leader.is_some() && advanced.is_none_or(|then| then.elapsed() >= ADVANCE) {
             advanced = Some(Instant::now());
             if let Err(error) = operator.advance().await {
-                tracing::debug!("nothing could be written to see whom the leader reaches: {error}");
+                tracing::debug!("cannot write to check which servers the leader reaches: {error}");
             }
         }
         let settled = !waits
@@ -82,12 +82,12 @@ pub async fn probe(
 }
 
 impl Asked {
-    /// Nothing is known of it yet.
+    /// Creates the state for a new leader.
     fn first(leader: ServerName) -> Self {
         Self { leader, silence: None, failures: None, peers: None, misses: 0 }
     }
 
-    /// Asks it once more.
+    /// Probes the leader once.
     async fn again(&mut self, operator: &dyn Operator) -> Probed {
         let started = Instant::now();
         let result = operator.probe(&self.leader).await;
@@ -117,13 +117,13 @@ impl Asked {
                 let (since, times) = *self.failures.insert(one_more(failures));
                 Probe::Failing { leader, lasted: now - since, times, error: error.to_string() }
             }
-            // It may have gone between being seen to lead and being asked; the next round tells.
+            // It may have stopped since it was observed. The next round will show that.
             Err(CallError::Unreachable(_)) => Probe::NotTried,
             Err(error) => Probe::Answered(error.to_string()),
         }
     }
 
-    /// The raft configuration as it was last told: one read that fails makes it no less true.
+    /// Returns the last known raft configuration, tolerating occasional failed reads.
     fn remember(&mut self, told: Option<Vec<Peer>>) -> Option<Vec<Peer>> {
         if told.is_some() {
             (self.peers, self.misses) = (told, 0);
@@ -142,13 +142,13 @@ fn affects_clients(error: &CallError) -> bool {
         if !errors.iter().any(|error| error.contains("certificate")))
 }
 
-/// Whether a standby is not known to be reached by its leader.
+/// Returns whether the leader is not yet known to reach some standby.
 fn waits_to_be_reached(seen: &Observed) -> bool {
     let waits = |seen: &ServerSeen| seen.state() == Some(State::Standby) && !seen.reached;
     seen.servers.values().any(waits)
 }
 
-/// Returns when another one leads, or a server begins to wait.
+/// Waits until the leader changes, or a standby starts waiting to be reached.
 async fn differs(
     observed: &mut watch::Receiver<Option<Observed>>,
     leader: Option<&ServerName>,
@@ -159,7 +159,7 @@ async fn differs(
             || !waited && seen.as_ref().is_some_and(waits_to_be_reached)
     };
     if observed.wait_for(other).await.is_err() {
-        // Nobody observes any more: the program ends, and this task with it.
+        // The watcher has stopped, so the process is exiting.
         std::future::pending::<()>().await;
     }
 }

@@ -1,5 +1,4 @@
-//! What the loops tell each other and the world: one watch channel for each thing that is known,
-//! each with one writer.
+//! The reports that the loops publish: one watch channel per fact, each with one writer.
 
 use std::collections::BTreeMap;
 
@@ -9,32 +8,32 @@ use vaultyard_model::port::keeper::Report;
 use vaultyard_model::status::{CertificateStatus, ControllerStatus};
 use vaultyard_plan::keepers::{self, Row};
 
-/// What one keeper reports.
+/// The reports of one reconciler.
 #[derive(Clone)]
 pub struct Heard {
-    /// Which.
+    /// The reconciler.
     pub row: &'static Row,
-    /// Whose it is, where each server has one.
+    /// Its server, if one runs per server.
     pub server: Option<ServerName>,
     /// Its last report.
     pub report: watch::Receiver<Report>,
 }
 
-/// The reports that a status is made of, as the loops publish them.
+/// The reports from which a status is built.
 #[derive(Clone)]
 pub struct Reports {
-    /// The keepers.
+    /// The reconcilers' reports.
     pub keepers: Vec<Heard>,
-    /// Whom the proxy takes for the leader; `None` where no proxy runs beside.
+    /// The proxy's view of the leader; `None` if no proxy runs in this process.
     pub proxy_leader: Option<watch::Receiver<Option<ServerName>>>,
-    /// What is known of a root token that lives.
+    /// A description of the live root token, if any.
     pub root_token: watch::Receiver<Option<String>>,
     /// The certificates seen in handshakes.
     pub served: watch::Receiver<BTreeMap<ServerName, CertificateStatus>>,
 }
 
 impl Reports {
-    /// What the keepers report now.
+    /// Returns the reconcilers' current reports.
     pub fn keepers(&self) -> keepers::Reports {
         let mut all = keepers::Reports::default();
         for Heard { row, server, report } in &self.keepers {
@@ -43,10 +42,10 @@ impl Reports {
         all
     }
 
-    /// The proxy as a line of `status`.
+    /// Returns the proxy's line in `status`.
     pub fn proxy(&self) -> Option<ControllerStatus> {
         let ready = self.proxy_leader.as_ref()?.borrow().is_some();
-        let last_error = (!ready).then(|| "it knows no leader".to_owned());
+        let last_error = (!ready).then(|| "it has not found the leader".to_owned());
         Some(ControllerStatus { name: "proxy", ready, last_success: None, last_error })
     }
 }

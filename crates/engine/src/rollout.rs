@@ -1,4 +1,4 @@
-//! Brings the servers to what the document says, one after another.
+//! Updates the servers to match the document, one at a time.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -16,70 +16,70 @@ use vaultyard_model::port::keeper::{Keeper, Round, Waiting};
 use vaultyard_model::port::rollout::{Rollout, Standing};
 use vaultyard_plan::rollout::{self, Next, Wanted};
 
-/// How long what holds a rollout may last after it has replaced a server. Then something is wrong with
-/// what it brings, and it touches nothing any more until a person says so.
+/// How long a rollout may be held after it has replaced a server. After that the change is presumed faulty, and the
+/// rollout freezes until an operator resumes it.
 const PATIENCE: Duration = Duration::from_secs(300);
-/// Between two looks while there is nothing to do.
+/// The poll interval while idle.
 const CALM: Duration = Duration::from_secs(1);
-/// Between two looks while something holds it.
+/// The poll interval while the rollout is held.
 const BUSY: Duration = Duration::from_millis(25);
-/// Before something that failed is tried again.
+/// The retry delay.
 const AGAIN: Duration = Duration::from_secs(5);
-/// How many looks must end after a server was replaced until one of them has begun after it.
+/// The number of observations after a change that guarantees that one started after it.
 const LOOKS: u32 = 2;
 
-/// The keeper of what servers run.
+/// The rollout reconciler.
 pub struct Roller {
     port: Arc<dyn Rollout>,
     observed: watch::Receiver<Option<Observed>>,
-    /// When the last look ended that was seen here.
+    /// The time of the last observation seen here.
     looked: Duration,
-    /// How many looks are still to be let pass.
+    /// The number of observations still to skip.
     blind: u32,
-    /// When one led that can the last time, or a server was changed after that.
+    /// When there was last a capable leader, or a server was changed after that.
     led: Option<Duration>,
-    /// Where it begins, until it has.
+    /// The initial state, until the first round.
     begins: Begins,
-    /// What it is in the middle of.
+    /// The rollout in progress.
     way: Option<Way>,
-    /// Why it could not go on the last time.
+    /// The last error.
     failed: Option<String>,
 }
 
-/// Where a keeper begins.
+/// The initial state of a [`Roller`].
 enum Begins {
-    /// With what is to be done.
+    /// No rollout is in progress.
     Anew,
-    /// In the middle of what another one has begun.
+    /// A previous instance started a rollout.
     Within,
-    /// With what another one does not touch any more, for this reason.
+    /// A previous instance froze a rollout, for this reason.
     Frozen(String),
 }
 
-/// A rollout that has begun.
+/// A rollout in progress.
 struct Way {
     towards: Standing,
-    /// Since when something holds it.
+    /// When the current hold started.
     held: Option<Duration>,
-    /// Why it touches nothing any more.
+    /// Why it is frozen.
     frozen: Option<String>,
 }
 
 impl Roller {
-    /// A keeper for the servers behind `port`.
+    /// Creates the reconciler for the servers behind `port`.
     pub fn new(port: Arc<dyn Rollout>, observed: watch::Receiver<Option<Observed>>) -> Self {
         let (looked, blind) = (Duration::ZERO, 0);
         let (led, begins) = (None, Begins::Anew);
         Self { port, observed, looked, blind, led, begins, way: None, failed: None }
     }
 
-    /// One that goes on with what was begun: what it has brought must still become as it should be.
+    /// Resumes a rollout in progress. The servers that it already changed must still become healthy.
     #[must_use]
     pub fn resuming(self) -> Self {
         Self { begins: Begins::Within, ..self }
     }
 
-    /// One that touches nothing, for the reason that another one had, until a person says so.
+    /// Takes over a frozen rollout, which stays frozen until an operator resumes it.
     #[must_use]
     pub fn frozen(self, why: String) -> Self {
         Self { begins: Begins::Frozen(why), ..self }
@@ -102,12 +102,12 @@ impl Roller {
         if left.is_nothing() && self.way.is_none() {
             return Ok(Round { did: None, waiting: None, next: CALM });
         }
-        // A person who asks once more, and a server that is stale anew, begin from the start.
+        // A new `apply` or a newly stale server starts a new rollout.
         self.way.take_if(|way| way.is_other(&standing));
         let frozen = self.why_frozen();
         let Some(seen) = seen else {
             return Ok(
-                frozen.map_or_else(|| left.waits("the servers are being checked"), stays_frozen)
+                frozen.map_or_else(|| left.waits("checking the servers"), stays_frozen)
             );
         };
         let wanted = Wanted {
@@ -126,7 +126,7 @@ impl Roller {
                 return Ok(Round { did: None, waiting: None, next: CALM });
             }
             if let Some(server) = rollout::heir(&seen, wanted) {
-                info!(%server, "the server is replaced in a frozen rollout: nobody else could lead");
+                info!(%server, "replacing the server despite the frozen rollout: no other can become leader");
                 let replaced = self.port.replace(server, false, &standing.version).await;
                 self.look_anew();
                 replaced?;
@@ -135,46 +135,46 @@ impl Roller {
         }
         let next = rollout::next(&seen, wanted);
         if !matches!(next, Next::Held(_) | Next::Done) {
-            // Whatever holds it from now on does so for another while.
+            // A later hold gets its own timeout.
             self.way.iter_mut().for_each(|way| way.held = None);
         }
         match next {
             Next::Done => match rollout::settled(&seen, &standing.version) {
                 Ok(()) => {
-                    info!(version = %standing.version, "every server is as the document says");
+                    info!(version = %standing.version, "every server matches the document");
                     self.way = None;
                     Ok(Round { did: None, waiting: None, next: CALM })
                 }
                 Err(held) => Ok(self.held(&standing, left, &held.to_string(), &seen)),
             },
             Next::Snapshot => {
-                info!(version = %standing.version, "a snapshot is taken before servers change");
+                info!(version = %standing.version, "taking a snapshot before changing servers");
                 self.port.take_snapshot().await?;
-                Ok(left.did("take-snapshot", "the snapshot is taken"))
+                Ok(left.did("take-snapshot", "the snapshot was taken"))
             }
             Next::Replace { server, leads } => {
-                info!(%server, leads, version = %standing.version, "the server is replaced");
+                info!(%server, leads, version = %standing.version, "replacing the server");
                 let replaced = self.port.replace(server, leads, &standing.version).await;
                 self.changed(standing, replaced)?;
-                Ok(left.did("replace", &format!("{server} restarts")))
+                Ok(left.did("replace", &format!("{server} is restarting")))
             }
             Next::Add { server } => {
-                info!(%server, "the server is added");
+                info!(%server, "adding the server");
                 let added = self.port.add(&server).await;
                 self.changed(standing, added)?;
-                Ok(left.did("add", &format!("{server} starts")))
+                Ok(left.did("add", &format!("{server} is starting")))
             }
             Next::Remove { server } => {
-                info!(%server, "the server is removed for good");
+                info!(%server, "removing the server permanently");
                 let removed = self.port.remove(server).await;
                 self.changed(standing, removed)?;
-                Ok(left.did("remove", &format!("{server} is gone")))
+                Ok(left.did("remove", &format!("{server} was removed")))
             }
             Next::Held(held) => Ok(self.held(&standing, left, &held.to_string(), &seen)),
         }
     }
 
-    /// A server was changed, or it was tried to: looks that have ended meanwhile tell of before.
+    /// Records an attempt to change a server. Observations that finished during it are stale.
     fn changed(&mut self, towards: Standing, how: Result<(), HostError>) -> Result<(), HostError> {
         self.look_anew();
         how?;
@@ -182,13 +182,13 @@ impl Roller {
         Ok(())
     }
 
-    /// Lets looks pass that have begun before now.
+    /// Skips observations that started before now.
     fn look_anew(&mut self) {
         self.look();
         (self.blind, self.led) = (LOOKS, None);
     }
 
-    /// For how long none has led that can.
+    /// Returns how long there has been no capable leader.
     fn leaderless(&mut self, seen: &Observed, standing: &Standing) -> Duration {
         let is_led = seen.leader().is_some_and(|leader| !standing.unfit.contains(leader));
         let since = self.led.filter(|_| !is_led).unwrap_or(seen.uptime);
@@ -196,7 +196,7 @@ impl Roller {
         seen.uptime.saturating_sub(since)
     }
 
-    /// Why nothing more is touched.
+    /// Returns why the rollout is frozen, if it is.
     fn why_frozen(&self) -> Option<String> {
         match &self.begins {
             Begins::Frozen(why) => Some(why.clone()),
@@ -204,7 +204,7 @@ impl Roller {
         }
     }
 
-    /// Waits for what holds it, and not for ever once a server has been replaced, by whomever.
+    /// Waits for a hold to clear. The wait times out once any instance has replaced a server.
     fn held(&mut self, standing: &Standing, left: Left, why: &str, seen: &Observed) -> Round {
         let begun = !standing.stale.is_empty() && standing.stale.len() < seen.servers.len();
         if self.way.is_none() && begun {
@@ -216,7 +216,7 @@ impl Roller {
         }
     }
 
-    /// What was seen last, if that look has begun after the last replacement.
+    /// Returns the latest observation, if it started after the last change.
     fn look(&mut self) -> Option<Observed> {
         let seen = self.observed.borrow_and_update().clone()?;
         if seen.uptime > self.looked {
@@ -232,20 +232,20 @@ impl Way {
         Self { towards, held: None, frozen: None }
     }
 
-    /// Whether this is on the way to something else than `standing` is.
+    /// Returns whether `standing` describes a different rollout.
     fn is_other(&self, standing: &Standing) -> bool {
         let known = |server| self.towards.stale.contains_key(server);
         self.towards.generation != standing.generation || !standing.stale.keys().all(known)
     }
 
-    /// Notes what holds it; says why it is frozen when that has lasted too long.
+    /// Records a hold. Freezes the rollout and returns the reason if the hold has timed out.
     fn hold(&mut self, reason: &str, now: Duration) -> Option<String> {
         let since = *self.held.get_or_insert(now);
         if now.saturating_sub(since) >= PATIENCE {
             let lasted = Short(PATIENCE);
             let frozen = format!(
-                "the rollout is frozen, no more servers are changed: after {lasted}, {reason}; \
-                 `vaultyard apply` goes on with it"
+                "the rollout is frozen and changes no more servers: after {lasted}, {reason}; \
+                 run `vaultyard apply` to resume it"
             );
             warn!("{frozen}");
             self.frozen = Some(frozen);
@@ -262,13 +262,13 @@ impl Keeper for Roller {
                 self.failed = None;
                 return round;
             }
-            Err(error) => format!("the rollout cannot go on: {error}"),
+            Err(error) => format!("cannot continue the rollout: {error}"),
         };
         if self.failed.as_ref() != Some(&failed) {
             warn!("{failed}");
         }
         self.failed = Some(failed.clone());
-        // What is frozen stays so, whatever else fails.
+        // A frozen rollout stays frozen despite other errors.
         let waiting = match self.why_frozen() {
             Some(why) => Waiting { reason: why, stuck: true },
             None => Waiting { reason: failed, stuck: false },
@@ -277,7 +277,7 @@ impl Keeper for Roller {
     }
 }
 
-/// The servers that are what the document says, and unsealed.
+/// Returns the unsealed servers that match the document.
 fn well<'a>(
     seen: &'a Observed,
     standing: &'a Standing,
@@ -292,21 +292,21 @@ fn stays_frozen(why: String) -> Round {
     Round { did: None, waiting: Some(Waiting { reason: why, stuck: true }), next: CALM }
 }
 
-/// How many servers are still to be changed.
+/// The numbers of servers that remain to be changed.
 #[derive(Clone, Copy)]
 struct Left {
-    /// Are to be replaced.
+    /// Servers to replace.
     stale: usize,
-    /// Are to come.
+    /// Servers to add.
     missing: usize,
-    /// Are to go.
+    /// Servers to remove.
     unwanted: usize,
 }
 
 impl Left {
     fn of(standing: &Standing, seen: Option<&Observed>) -> Self {
         let stale = standing.stale.len();
-        // Until they were seen, nobody knows which stand.
+        // The current servers are unknown until they are observed.
         let Some(seen) = seen else { return Self { stale, missing: 0, unwanted: 0 } };
         let not_wanted = |server: &&ServerName| !standing.servers.contains(*server);
         let members = seen.peers.iter().flatten().map(|peer| &peer.server);

@@ -8,8 +8,8 @@ use vaultyard_plan::shutdown::Stop;
 
 use crate::supervisor::Supervised;
 
-/// Stops the servers one after another, in `order` (see `vaultyard_plan::shutdown`); each has
-/// ended before the next is asked to. `before` is told of each server before it is stopped.
+/// Stops the servers in `order` (see `vaultyard_plan::shutdown`), waiting for each to exit. Calls `before` for each
+/// server before stopping it.
 pub async fn stop_all(
     servers: &BTreeMap<ServerName, Supervised>,
     order: &[Stop],

@@ -1,4 +1,4 @@
-//! One server's process: start it, wait for its end, start it again.
+//! Supervises one server's process: starts it, and restarts it when it exits.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,29 +17,28 @@ use vaultyard_model::usage::Usage;
 use vaultyard_plan::restart;
 use vaultyard_plan::shortfall::ExitText;
 
-/// How long a server that was asked to end may take. After a step-down it sleeps for up to 10 s
-/// before it ends; one that hangs never ends by itself.
+/// The grace period before SIGKILL. A server sleeps for up to 10 s after stepping down, and a hung one never exits.
 const GRACE: Duration = Duration::from_secs(30);
-/// How often the audit file's size is looked at.
+/// The interval between checks of the audit file's size.
 const AUDIT_CHECK: Duration = Duration::from_secs(30);
-/// How often it is looked whether a disk that was full has room again.
+/// The interval between checks for free space on a full disk.
 const ROOM_CHECK: Duration = Duration::from_secs(1);
 
-/// For so long a process gets no SIGHUP: before it has a handler for it, the signal ends it. What it
-/// would load it has just read.
+/// The age below which a process gets no SIGHUP. The signal would kill it before its handler is installed, and it has
+/// just read its files anyway.
 const YOUNG: Duration = Duration::from_secs(2);
 
-/// What a supervisor can be told. Each is answered when it is done.
+/// A command to a supervisor. Each is acknowledged when it is done.
 enum Command {
-    /// End the process, for this reason, and start it again at once.
+    /// Restart the process immediately, for this reason.
     Restart(Signal, String),
-    /// The same, if the process with this id is still the one that runs.
+    /// Restart it only if it still has this process id.
     RestartProcess(u32, Signal, String),
-    /// End the process, remove the data, start again.
+    /// Stop the process, remove its data and start it again.
     Wipe,
     /// Send SIGHUP, unless the process is too young for it.
     Reload,
-    /// End the process, and end the supervisor.
+    /// Stop the process and the supervisor.
     Stop(Signal),
 }
 
@@ -63,11 +62,11 @@ pub struct Supervisor {
     commands: mpsc::Receiver<(Command, Reply)>,
     process: watch::Sender<ProcessSeen>,
     last_end: watch::Sender<Option<LastEnd>>,
-    /// How often the process ended in a row, without having been asked to.
+    /// The number of consecutive unexpected exits.
     times: u32,
 }
 
-/// A supervisor for one server, and its handle. Nothing is started before the loop runs.
+/// Creates a supervisor for one server, and its handle. Nothing is started until the loop runs.
 pub fn supervise(
     server: ServerName,
     launcher: Arc<dyn Launcher>,
@@ -95,18 +94,18 @@ pub fn supervise(
     (handle, supervisor)
 }
 
-/// How one life of a process came to its end.
+/// The reason why a process exited.
 enum End {
-    /// By itself.
+    /// It exited unexpectedly.
     Died(Exit),
-    /// Because it was asked to, and it is wanted again.
+    /// It was stopped for a restart.
     Asked,
-    /// Because it was asked to, for good.
+    /// It was stopped permanently.
     Stopped,
 }
 
 impl Supervisor {
-    /// Keeps the server running until it is told to stop or every handle is gone.
+    /// Keeps the server running until it is stopped or every handle is dropped.
     pub async fn run(mut self) {
         loop {
             let end = match self.launcher.launch(&self.server).await {
@@ -128,7 +127,7 @@ impl Supervisor {
         }
     }
 
-    /// One life: from the start of the process to its end.
+    /// Supervises one process from its start to its exit.
     async fn live(&mut self, running: &dyn Running) -> End {
         let (pid, since) = (running.pid(), running.since());
         info!(server = %self.server, pid, "server started");
@@ -153,7 +152,7 @@ impl Supervisor {
         }
     }
 
-    /// Does what was told to a living server; the end it came to by that, if it did.
+    /// Executes a command on a running server. Returns the reason if the process exited as a result.
     async fn obey(
         &self,
         told: Option<(Command, Reply)>,
@@ -184,25 +183,24 @@ impl Supervisor {
                 (Ok(()), Some(End::Stopped))
             }
         };
-        // Whoever asked may have gone; what was asked is done all the same.
+        // The caller may have stopped waiting.
         answer.send(result).ok();
         end
     }
 
-    /// Ends a process that is started again. Until then nothing runs, and nothing that was said of
-    /// this one is said of the next.
+    /// Stops a process for a restart, and clears its state so that none of it is attributed to the next.
     async fn end(&self, running: &dyn Running, signal: Signal) {
         end(running, signal).await;
         self.process.send_replace(ProcessSeen::NotStarted);
     }
 
-    /// Waits until a server that died may be started again. False when it was told to stop.
+    /// Waits out the restart delay. Returns `false` if a stop was requested.
     async fn rest(&mut self, exit: Exit) -> bool {
         let wait = restart::delay(&exit, self.times);
         let room = exit.no_space.then(|| self.room()).flatten();
         let at = self.clock.now();
         let again = at.checked_add(wait).unwrap_or(at);
-        warn!(server = %self.server, times = self.times, again_in = ?wait, "server ended: {}",
+        warn!(server = %self.server, times = self.times, again_in = ?wait, "server exited: {}",
             ExitText(&exit));
         self.note_end(exit.clone());
         self.process.send_replace(ProcessSeen::Ended { exit, at, again, times: self.times });
@@ -220,7 +218,7 @@ impl Supervisor {
                 told = self.commands.recv() => {
                     let Some((command, answer)) = told else { return false };
                     let (result, go_on) = match command {
-                        Command::Reload => (Err(self.error("reload", "its process has ended")), None),
+                        Command::Reload => (Err(self.error("reload", "its process has exited")), None),
                         Command::Restart(..) => (Ok(()), Some(true)),
                         Command::RestartProcess(..) => (Ok(()), None),
                         Command::Wipe => {
@@ -237,12 +235,12 @@ impl Supervisor {
         }
     }
 
-    /// What is free on its disk, in bytes.
+    /// Returns the free space on the server's disk, in bytes.
     fn room(&self) -> Option<u64> {
         self.launcher.free_bytes(&self.server).ok()
     }
 
-    /// What `status` and `why` tell of it when it runs again.
+    /// Records an exit, which `status` and `why` report after the restart.
     fn note_end(&self, exit: Exit) {
         self.last_end.send_replace(Some(LastEnd { exit, at: self.clock.now() }));
     }
@@ -258,16 +256,16 @@ impl Supervisor {
     }
 }
 
-/// Ends a process; with SIGKILL when it does not end by itself in time.
+/// Signals a process, and sends SIGKILL if it does not exit in time.
 async fn end(running: &dyn Running, signal: Signal) {
     let kind = match signal {
         Signal::Terminate => SignalKind::Terminate,
         Signal::Kill => SignalKind::Kill,
     };
-    // The only error is that it has ended already, which is what is wanted.
+    // This fails only if it has already exited.
     running.signal(kind).ok();
     if tokio::time::timeout(GRACE, running.wait()).await.is_err() {
-        warn!(pid = running.pid(), "server did not end within {GRACE:?}; killing it");
+        warn!(pid = running.pid(), "server did not exit within {GRACE:?}; killing it");
         running.signal(SignalKind::Kill).ok();
         running.wait().await;
     }
@@ -278,20 +276,20 @@ fn not_launched(error: &HostError) -> Exit {
 }
 
 impl Supervised {
-    /// Which server.
+    /// Returns the server's name.
     pub fn server(&self) -> &ServerName {
         &self.server
     }
 
-    /// The life of its process, as it changes.
+    /// Subscribes to the state of its process.
     pub fn watch_process(&self) -> watch::Receiver<ProcessSeen> {
         self.process.clone()
     }
 
-    /// Ends the process for good, with this signal; returns when it has ended.
+    /// Stops the process permanently with this signal, and waits for it to exit.
     ///
     /// # Errors
-    /// [`HostError`] when the supervisor is gone.
+    /// [`HostError`] if the supervisor has exited.
     pub async fn stop(&self, signal: Signal) -> Result<(), HostError> {
         self.tell(Command::Stop(signal), "stop").await
     }
@@ -299,7 +297,7 @@ impl Supervised {
     async fn tell(&self, command: Command, what: &str) -> Result<(), HostError> {
         let gone = || HostError {
             what: format!("{what} {}", self.server),
-            why: "its supervisor has ended".to_owned(),
+            why: "its supervisor has exited".to_owned(),
         };
         let (answer, done) = oneshot::channel();
         self.commands.send((command, answer)).await.map_err(|_| gone())?;

@@ -1,4 +1,4 @@
-//! Observes all servers, ends what only looks alive, and publishes the status.
+//! Observes all servers, restarts those that only appear healthy, and publishes the status.
 
 mod looks;
 
@@ -28,22 +28,22 @@ use crate::reports::Reports;
 pub use looks::{Asked, Looks};
 use looks::{answers, glance, look};
 
-/// Between two rounds while all is well: names and status follow the truth within a second. Each unsealer
-/// looks at all servers, so that nine of them have 81 looks to answer for in this time.
+/// The poll interval while healthy, which keeps DNS and status current within a second. Each unsealer polls all
+/// servers, so nine servers answer 81 polls per interval.
 const CALM: Duration = Duration::from_secs(1);
-/// Between two glances at the servers whose processes are here, in such a pause.
+/// The interval between quick health checks of local servers during that pause.
 const GLANCE: Duration = Duration::from_millis(250);
-/// The longest pause between two rounds while not all is well.
+/// The longest poll interval while unhealthy.
 const TROUBLED: Duration = Duration::from_millis(250);
-/// Between two rounds while something changes. What does not change any more is looked at ever more rarely,
-/// since each look costs the servers, of which it is not yet well, three answers.
+/// The poll interval while something is changing. It backs off when nothing changes, because each poll costs an
+/// already unhealthy cluster three responses.
 const BUSY: Duration = Duration::from_millis(25);
-/// So many looks are taken in the time for which nothing has changed.
+/// The backoff divisor: the interval is the time since the last change divided by this.
 const LOOKS: u32 = 20;
 
 /// Everything the watcher needs; [`run`](Self::run) it on a task.
 pub struct Watcher {
-    /// What is wanted now.
+    /// The desired state.
     pub cluster: watch::Receiver<Cluster>,
     /// `local` or `kubernetes`.
     pub target: &'static str,
@@ -53,23 +53,23 @@ pub struct Watcher {
     pub sites: Vec<Site>,
     /// The servers.
     pub servers: BTreeMap<ServerName, Watched>,
-    /// What is known of the past already.
+    /// The initial history.
     pub history: History,
-    /// What the other loops report.
+    /// The other loops' reports.
     pub keeper_reports: Reports,
-    /// Whether who copies the disk has both the keys and what opens them.
+    /// Whether a copy of the disk contains both the keys and their key-encryption key.
     pub key_beside_data: bool,
-    /// Whether nobody waits for the first `Ready` any more.
+    /// Whether the wait for the first `Ready` has timed out.
     pub overdue: watch::Receiver<bool>,
-    /// What the prober found.
+    /// The prober's latest result.
     pub probed: watch::Receiver<Probed>,
-    /// Who cannot wait for the next round.
+    /// Requests for an immediate observation.
     pub asked: Asked,
     /// Where each round's observation is published.
     pub observed: watch::Sender<Option<Observed>>,
     /// Where the status is published.
     pub status: watch::Sender<Option<Status>>,
-    /// The time.
+    /// The clock.
     pub clock: Arc<dyn Clock>,
     /// When the first watcher of this cluster began: [`Observed::uptime`] counts from there.
     pub began: Instant,
@@ -79,19 +79,19 @@ pub struct Watcher {
 pub struct Watched {
     /// Its API, without a token.
     pub api: Arc<dyn Server>,
-    /// What holds its process; `None` when that is on another machine.
+    /// The host of its process; `None` if that is on another machine.
     pub host: Option<Arc<dyn Host>>,
 }
 
 impl Watcher {
-    /// Watches for ever.
+    /// Watches forever.
     pub async fn run(mut self) {
         let began = self.began;
         let (mut history, mut reached) = (std::mem::take(&mut self.history), Reached::default());
         let mut mending: Option<JoinHandle<()>> = None;
         let (mut shape, mut since) = (Vec::new(), Instant::now());
         loop {
-            // A look that has begun already tells nobody what is so now.
+            // Answer only the requests made before this observation starts.
             let asked = self.asked.taken();
             let mut seen = self.observe(&history, began).await;
             reached.note(&mut seen);
@@ -127,7 +127,7 @@ impl Watcher {
         }
     }
 
-    /// One look at everything.
+    /// Observes all servers once.
     async fn observe(&self, history: &History, began: Instant) -> Observed {
         let looks = self
             .servers
@@ -154,14 +154,14 @@ impl Watcher {
         seen
     }
 
-    /// Ends one process, beside the rounds: it may take as long as its grace.
+    /// Restarts one process in a separate task, since that can take the whole grace period.
     fn mend(&self, remedy: life::Remedy) -> Option<JoinHandle<()>> {
         let Watched { api, host } = self.servers.get(&remedy.server)?;
         let (api, host) = (api.clone(), host.clone()?);
         Some(tokio::spawn(async move {
             let life::Remedy { server, pid, signal, why } = remedy;
             if matches!(why, Ailment::Silent(_)) && answers(api.as_ref()).await {
-                tracing::warn!(%server, "it answers, but late: the machine may be overloaded");
+                tracing::warn!(%server, "the server responds, but slowly: the machine may be overloaded");
                 return;
             }
             if let Err(error) = host.restart_process(pid, signal, &why.to_string()).await {
@@ -192,7 +192,7 @@ impl Watcher {
     }
 }
 
-/// Returns when a server whose process is here is not as it was `seen`.
+/// Waits until a local server differs from `seen`.
 async fn changes(servers: &BTreeMap<ServerName, Watched>, seen: &Observed) {
     loop {
         sleep(GLANCE).await;
@@ -206,12 +206,12 @@ async fn changes(servers: &BTreeMap<ServerName, Watched>, seen: &Observed) {
     }
 }
 
-/// When the next round is due.
+/// Returns the delay until the next round.
 fn pace(settled: bool, unchanged: Duration) -> Duration {
     if settled { CALM } else { (unchanged / LOOKS).clamp(BUSY, TROUBLED) }
 }
 
-/// What changes only when something happens to a server.
+/// Returns each server's process id and state, for detecting changes.
 fn shape_of(seen: &Observed) -> Vec<(Option<u32>, Option<State>)> {
     seen.servers.values().map(|server| (server.pid(), server.state())).collect()
 }

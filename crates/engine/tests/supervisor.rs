@@ -1,6 +1,6 @@
-//! The supervisor on a launcher whose processes live and die as the test says.
+//! Tests of the supervisor with a fake launcher whose processes the test controls.
 
-#![allow(clippy::unwrap_used, reason = "a test ends where its scene cannot be set")]
+#![allow(clippy::unwrap_used, reason = "a failed setup should fail the test")]
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,7 +13,7 @@ use vaultyard_model::port::launcher::SignalKind;
 use vaultyard_testkit::fake_launcher::{Asked, FakeLauncher, exit_by_signal};
 use vaultyard_testkit::fixed::FixedClock;
 
-/// A supervised server on a paused clock: waits of any length end at once, in order.
+/// Starts a supervised server on a paused clock, so that all waits complete instantly and in order.
 fn start() -> (Arc<FakeLauncher>, Supervised) {
     let launcher = Arc::new(FakeLauncher::default());
     let name = ClusterName::new("vault").unwrap().server(1);
@@ -147,6 +147,6 @@ async fn a_stopped_server_stays_stopped() {
     handle.stop(Signal::Terminate).await.unwrap();
     until(&handle, |seen| *seen == ProcessSeen::Stopped).await;
     let error = handle.restart(Signal::Kill, "a test").await.unwrap_err();
-    assert_eq!(error.to_string(), "restart vault-1: its supervisor has ended");
+    assert_eq!(error.to_string(), "restart vault-1: its supervisor has exited");
     assert_eq!(launcher.asked().len(), 2);
 }

@@ -1,4 +1,4 @@
-//! Rollouts as a keeper carries them out, on servers that are replaced as soon as somebody asks for it.
+//! Tests of the rollout reconciler on fake servers that are replaced instantly.
 
 use vaultyard_model::observed::Probe;
 use vaultyard_model::port::rollout::Stale;
@@ -7,7 +7,7 @@ use vaultyard_testkit::sample;
 
 use super::*;
 
-/// A rollout of all three servers, and what is seen meanwhile.
+/// A rollout of three servers, and its observations.
 struct Scene {
     port: Arc<FakeRollout>,
     roller: Roller,
@@ -33,14 +33,14 @@ impl Scene {
         Self { port, roller, seen: sample::observed(3), publish }
     }
 
-    /// One round after another look, so much later.
+    /// Runs one round after a new observation, `later` than the last.
     async fn round(&mut self, later: Duration) -> Round {
         self.seen.uptime += later;
         self.publish.send_replace(Some(self.seen.clone()));
         self.roller.round(Timestamp::UNIX_EPOCH).await
     }
 
-    /// Rounds until there is nothing to do.
+    /// Runs rounds until there is nothing to do.
     async fn rounds(&mut self) {
         for _ in 0..20 {
             if self.round(Duration::from_secs(1)).await.waiting.is_none() {
@@ -77,7 +77,7 @@ async fn another_number_of_servers_is_come_to_one_at_a_time() {
     assert_eq!(scene.port.asked().last(), Some(&Asked::Remove(name(5))));
 }
 
-/// Who takes over a keeper's work in the middle does not call it done.
+/// An instance that resumes a rollout does not report it as done early.
 #[tokio::test]
 async fn who_resumes_waits_for_what_was_brought() {
     let cluster = sample::cluster(3);
@@ -104,7 +104,7 @@ async fn what_was_seen_before_a_server_was_replaced_does_not_count_after_it() {
     assert_eq!(scene.port.asked().len(), 2);
 }
 
-/// The watcher goes on while a server is replaced.
+/// The watcher keeps running while a server is replaced.
 #[tokio::test]
 async fn looks_that_end_while_a_server_is_replaced_do_not_count_either() {
     let mut scene = Scene::new(Stale::Configuration);
@@ -224,7 +224,7 @@ async fn where_nobody_is_left_who_can_lead_one_more_server_is_changed_and_then_w
         scene.round(Duration::from_secs(1)).await;
     }
     assert_eq!(scene.port.asked().len(), 1, "the new one may be elected");
-    // Also where nothing else is touched any more.
+    // This also applies to a frozen rollout.
     let why = "the rollout is frozen".to_owned();
     scene.roller = Roller::new(scene.port.clone(), scene.publish.subscribe()).frozen(why);
     for _ in 0..=61 {

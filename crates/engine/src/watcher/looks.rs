@@ -1,4 +1,4 @@
-//! Single looks at servers, and who asks for one.
+//! Single observations of servers, and requests for them.
 
 use std::time::Duration;
 
@@ -9,37 +9,37 @@ use vaultyard_model::port::server::{CallError, Server};
 
 use super::Watched;
 
-/// How long one server may take for each answer. Above it has none in this round.
+/// The timeout for each response in a round.
 const DEADLINE: Duration = Duration::from_millis(500);
-/// How often a server that seems to be silent is asked with patience before it is ended: on a
-/// machine that is short of time, a server that works is slow.
+/// The number of slow retries before an unresponsive server is restarted. On an overloaded machine, a healthy server
+/// is slow.
 const LAST_ASKED: u32 = 2;
-/// So many may wait for a look at the same time.
+/// The capacity of the request queue.
 const WAITING: usize = 16;
 
-/// Asks the watcher for a look that begins now.
+/// A handle that requests a fresh observation from the watcher.
 #[derive(Debug, Clone)]
 pub struct Looks(mpsc::Sender<oneshot::Sender<Observed>>);
 
-/// Who has asked for one.
+/// The watcher's end of the request queue.
 #[derive(Debug)]
 pub struct Asked {
     asks: mpsc::Receiver<oneshot::Sender<Observed>>,
     waiting: Vec<oneshot::Sender<Observed>>,
 }
 
-/// Who is answered with the look that is taken.
+/// The requests that the current observation will answer.
 pub(super) struct Waiting(Vec<oneshot::Sender<Observed>>);
 
 impl Looks {
-    /// Both ends.
+    /// Creates both ends of the queue.
     #[must_use]
     pub fn new() -> (Self, Asked) {
         let (ask, asks) = mpsc::channel(WAITING);
         (Self(ask), Asked { asks, waiting: Vec::new() })
     }
 
-    /// What is seen by a look that begins after the question; `None` when nobody watches any more.
+    /// Returns an observation that started after this call, or `None` if the watcher has stopped.
     pub async fn fresh(&self) -> Option<Observed> {
         let (answer, answered) = oneshot::channel();
         self.0.send(answer).await.ok()?;
@@ -48,7 +48,7 @@ impl Looks {
 }
 
 impl Asked {
-    /// Returns when somebody asks.
+    /// Waits for a request.
     pub(super) async fn wait(&mut self) {
         match self.asks.recv().await {
             Some(ask) => self.waiting.push(ask),
@@ -56,7 +56,7 @@ impl Asked {
         }
     }
 
-    /// Everybody who has asked until now.
+    /// Takes all pending requests.
     pub(super) fn taken(&mut self) -> Waiting {
         while let Ok(ask) = self.asks.try_recv() {
             self.waiting.push(ask);
@@ -68,13 +68,13 @@ impl Asked {
 impl Waiting {
     pub(super) fn answer(self, seen: &Observed) {
         for ask in self.0 {
-            // Who asked may have lost patience.
+            // The caller may have timed out.
             let _ = ask.send(seen.clone());
         }
     }
 }
 
-/// One look at one server.
+/// Observes one server.
 pub(super) async fn look(watched: &Watched) -> ServerSeen {
     let seen = at_most_health(watched).await;
     let unsealed = seen.health.as_ref().is_ok_and(|health| health.state.is_unsealed());
@@ -85,8 +85,7 @@ pub(super) async fn look(watched: &Watched) -> ServerSeen {
     ServerSeen { raft, usage: watched.host.as_ref().and_then(|host| host.usage()), ..seen }
 }
 
-/// Whether a server is still as it was `seen`, by what costs it least. One whose process is on another
-/// machine is not asked.
+/// Checks cheaply whether a server still matches `seen`. Servers on other machines are not polled.
 pub(super) async fn glance(watched: &Watched, seen: &ServerSeen) -> bool {
     if watched.host.is_none() {
         return true;
@@ -95,7 +94,7 @@ pub(super) async fn glance(watched: &Watched, seen: &ServerSeen) -> bool {
     (&now.process, &now.health) == (&seen.process, &seen.health)
 }
 
-/// What its host tells of a server, and its health when it runs.
+/// Returns the host's view of a server, and its health if it is running.
 async fn at_most_health(watched: &Watched) -> ServerSeen {
     let host = watched.host.as_deref();
     let process = host.map_or(ProcessSeen::Elsewhere, |host| host.process());
@@ -106,13 +105,13 @@ async fn at_most_health(watched: &Watched) -> ServerSeen {
         false => Err("is not running".to_owned()),
         true => match timeout(DEADLINE, watched.api.health()).await {
             Ok(answer) => answer.map_err(|error| error.to_string()),
-            Err(_) => Err(format!("did not answer within {DEADLINE:?}")),
+            Err(_) => Err(format!("did not respond within {DEADLINE:?}")),
         },
     };
     ServerSeen { process, health, raft: None, reached: true, last_end, free_bytes, usage: None }
 }
 
-/// Whether a server gives any answer, also an error, when it is given the time.
+/// Returns whether a server responds at all, even with an error, given the full timeout.
 pub(super) async fn answers(api: &dyn Server) -> bool {
     for _ in 0..LAST_ASKED {
         match api.health().await {
@@ -139,22 +138,22 @@ pub(crate) mod tests {
     use super::*;
     use crate::supervisor::supervise;
 
-    /// A server that answers one question when it may, and leaves every other open for ever.
+    /// A fake server that answers health requests when permitted, and never answers any other.
     pub(in crate::watcher) struct Says {
         answer: Result<State, CallError>,
-        /// How often it was asked; the patch of the version that it tells.
+        /// The number of requests, which it reports as its patch version.
         pub(in crate::watcher) asked: AtomicU32,
-        /// How many answers it may give.
+        /// The permits for responses.
         pub(in crate::watcher) may: Semaphore,
     }
 
     impl Says {
-        /// This, whenever it is asked.
+        /// Always returns this answer.
         fn always(answer: Result<State, CallError>) -> Self {
             Self { may: Semaphore::new(Semaphore::MAX_PERMITS), ..Self::held(answer) }
         }
 
-        /// This, when it is let.
+        /// Returns this answer once a permit is added.
         pub(in crate::watcher) fn held(answer: Result<State, CallError>) -> Self {
             Self { answer, asked: AtomicU32::new(0), may: Semaphore::new(0) }
         }
