@@ -1,4 +1,4 @@
-//! Addresses: free before anything starts, and free ones for throw-away clusters.
+//! Checks that addresses are free before anything starts, and finds free ones for temporary clusters.
 
 mod holder;
 
@@ -12,31 +12,31 @@ use vaultyard_model::{Cluster, Layout};
 
 pub use holder::{Holder, Transport};
 
-/// An address that something of the cluster needs and cannot have.
+/// An address that the cluster needs but cannot bind.
 #[derive(Debug, thiserror::Error)]
 pub enum Unavailable {
-    /// Somebody has it.
+    /// It is in use.
     #[error("{address} ({transport}), needed for {purpose}, is in use{}", shown(holder.as_ref()))]
     InUse {
         /// The address.
         address: SocketAddr,
         /// TCP or UDP.
         transport: Transport,
-        /// What needs it.
+        /// The component that needs it.
         purpose: String,
-        /// Who has it, when that can be seen.
+        /// The process that holds it, if that is visible.
         holder: Option<Holder>,
     },
-    /// The machine does not have it, or does not give it to us.
-    #[error("{address} ({transport}), needed for {purpose}, cannot be had")]
+    /// The machine does not have it, or binding it is not permitted.
+    #[error("cannot bind {address} ({transport}), needed for {purpose}")]
     Refused {
         /// The address.
         address: SocketAddr,
         /// TCP or UDP.
         transport: Transport,
-        /// What needs it.
+        /// The component that needs it.
         purpose: String,
-        /// What the operating system said.
+        /// The OS error.
         source: io::Error,
     },
 }
@@ -47,12 +47,12 @@ fn shown(holder: Option<&Holder>) -> String {
         .unwrap_or_default()
 }
 
-/// Tries every address of the layout and gives back all that cannot be had.
+/// Tries to bind every address of the layout, and returns the unavailable ones.
 pub fn check(layout: &Layout) -> Vec<Unavailable> {
     check_but(layout, &BTreeSet::new())
 }
 
-/// The same, but for addresses that are `ours` already.
+/// Like [`check`], but skips the addresses that are already `ours`.
 pub fn check_but(layout: &Layout, ours: &BTreeSet<SocketAddr>) -> Vec<Unavailable> {
     let mut unavailable = Vec::new();
     for (address, purpose) in layout.listeners() {
@@ -67,8 +67,7 @@ pub fn check_but(layout: &Layout, ours: &BTreeSet<SocketAddr>) -> Vec<Unavailabl
     unavailable
 }
 
-/// Tries the addresses of one server, for each start of it: a server whose cluster port is taken
-/// would run on without it.
+/// Checks one server's addresses before each start: a server whose cluster port is taken would run without it.
 pub fn check_place(place: &ServerPlace) -> Vec<Unavailable> {
     let api = try_one(place.api, Transport::Tcp, &format!("the API of {}", place.name));
     let purpose = format!("the cluster port of {}", place.name);
@@ -93,23 +92,22 @@ fn try_one(address: SocketAddr, transport: Transport, purpose: &str) -> Option<U
 /// Why no block of addresses was found.
 #[derive(Debug, thiserror::Error)]
 pub enum NoBlock {
-    /// There is no randomness to choose with.
+    /// The random source failed.
     #[error("cannot choose addresses at random: {0}")]
     Random(String),
     /// The layout does not fit.
     #[error(transparent)]
     Layout(#[from] LayoutError),
-    /// All that were tried were taken; the last one says why.
-    #[error("found no free block of loopback addresses in {TRIES} tries")]
+    /// Every block that was tried was in use. Holds the last error.
+    #[error("cannot find a free block of loopback addresses after {TRIES} attempts")]
     Taken(#[source] Unavailable),
 }
 
-/// How many blocks are tried. One is nearly always enough: there are half a million.
+/// The number of blocks to try. There are half a million, so one is nearly always enough.
 const TRIES: usize = 32;
 
-/// A first address for a throw-away cluster, at random in 127.32.0.0 to 127.254.255.255, with
-/// every address that the cluster needs free behind it. Nothing keeps it free: whoever starts
-/// servers there soon has it.
+/// Returns the first address of a random free block for a temporary cluster, between 127.32.0.0 and 127.254.255.255.
+/// The block is not reserved, so servers should be started soon.
 ///
 /// # Errors
 /// [`NoBlock`]
@@ -127,7 +125,7 @@ pub fn free_block(cluster: &Cluster, random: &dyn Random) -> Result<Ipv4Addr, No
     // `TRIES` is not 0, so there was a last one.
     match last {
         Some(taken) => Err(NoBlock::Taken(taken)),
-        None => Err(NoBlock::Random("no try was made".to_owned())),
+        None => Err(NoBlock::Random("no attempt was made".to_owned())),
     }
 }
 

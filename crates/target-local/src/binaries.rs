@@ -1,4 +1,4 @@
-//! The server's program: found, or fetched.
+//! Finds or fetches the server binary.
 
 pub mod fetch;
 pub mod find;
@@ -11,10 +11,10 @@ use std::path::Path;
 
 use aws_lc_rs::digest::{Context, SHA256};
 
-/// The name, beside a fetched program, of the file that holds its SHA-256.
+/// The file next to a fetched binary that holds its SHA-256.
 const CHECKSUM_FILE: &str = "sha256";
 
-/// The SHA-256 of a file, in lower-case hexadecimal.
+/// Returns the SHA-256 of a file in lower-case hexadecimal.
 fn sha256(path: &Path) -> io::Result<String> {
     let mut file = std::fs::File::open(path)?;
     let mut context = Context::new(&SHA256);

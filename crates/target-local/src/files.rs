@@ -1,4 +1,4 @@
-//! Folders that go, and the ends of files.
+//! File helpers: removing directories and reading the end of a file.
 
 use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom};
@@ -6,12 +6,12 @@ use std::path::Path;
 
 use vaultyard_durable::absent;
 
-/// Removes a folder with all that is in it; nothing happens when there is none.
+/// Removes a directory recursively, if it exists.
 pub(crate) fn remove_folder(path: &Path) -> io::Result<()> {
     absent(std::fs::remove_dir_all(path)).map(|_| ())
 }
 
-/// The end of a file as text: what follows the first `from` bytes, at most `most` of it.
+/// Returns up to `most` bytes from the end of a file as text, skipping the first `from` bytes.
 pub(crate) fn tail(path: &Path, from: u64, most: u64) -> io::Result<String> {
     let mut file = File::open(path)?;
     let length = file.metadata()?.len();

@@ -26,43 +26,43 @@ use crate::release::{Record, Release, ReleaseError};
 use crate::server_files::{self, ServerFilesError};
 use crate::state::paths::{Paths, ServerFolder};
 
-/// The servers of one cluster as processes of this machine. Certificates must be in the servers'
-/// folders before a launch; configuration and data folder are made by it.
+/// Launches a cluster's servers as local processes. Certificates must be in a server's directory before its launch,
+/// which creates the configuration and the data directory.
 ///
-/// A server is started as it was the last time, until it is told to be [`renewed`](Self::renew); but for what it would
-/// take over while it runs.
+/// A server restarts with its previous release until it is [`renewed`](Self::renew). Only reloadable settings change
+/// before that.
 pub struct LocalLauncher {
     declared: Mutex<Declared>,
-    /// Servers that are started next as something else than they were.
+    /// The servers whose next start uses a new release.
     renewed: Mutex<BTreeMap<ServerName, Release>>,
-    /// Servers that run already: each is what its next launch gives.
+    /// Inherited processes. Each is returned by its server's next launch.
     inherited: Mutex<BTreeMap<ServerName, Process>>,
-    /// Servers of which it is noted already that they ran as what they are.
+    /// The servers already recorded as having run their current release.
     noted: Mutex<BTreeSet<ServerName>>,
-    /// Held by whoever writes a server's record, from when it is read.
+    /// Held from reading a server's record until writing it.
     records: Arc<Mutex<()>>,
     paths: Paths,
     spawner: Spawner,
     audit: Limit,
-    /// The header in which servers take clients' certificates from the proxy.
+    /// The header in which the proxy forwards client certificates to servers.
     certificates: Option<String>,
     clock: Arc<dyn Clock>,
 }
 
-/// Servers that were last started otherwise than is declared: in what, and as which version.
+/// The servers that differ from the document, each with the kind of difference and its running version.
 pub type OtherThanDeclared = BTreeMap<ServerName, (Stale, Version)>;
 
-/// What the document says of servers.
+/// The declared state of the servers.
 struct Declared {
     cluster: Cluster,
-    /// Of the cluster's version.
+    /// The binary of the declared version.
     program: PathBuf,
-    /// Where those are that stand.
+    /// The addresses of the current servers.
     layout: Layout,
 }
 
 impl LocalLauncher {
-    /// `program` is the server's, of the cluster's version.
+    /// Creates a launcher. `program` is the server binary of the cluster's version.
     pub fn new(
         cluster: Cluster,
         layout: Layout,
@@ -88,42 +88,40 @@ impl LocalLauncher {
         }
     }
 
-    /// Goes on with servers that run already.
+    /// Adopts servers that are already running.
     pub fn inherit(&self, servers: impl IntoIterator<Item = (ServerName, Process)>) {
         lock(&self.inherited).extend(servers);
     }
 
-    /// Has this program take the place of the one that runs now, while the servers go on. Returns only why it
-    /// cannot be.
+    /// Replaces this process with `command` (`exec`) while the servers keep running. Returns only on error.
     pub async fn give_way(&self, command: std::process::Command) -> std::io::Error {
         self.spawner.give_way(command).await
     }
 
-    /// Has servers take the certificates of clients from the proxy, in the header of this name.
+    /// Makes servers accept client certificates from the proxy in this header.
     #[must_use]
     pub fn with_certificates_in(self, header: String) -> Self {
         Self { certificates: Some(header), ..self }
     }
 
-    /// Rotates audit files by another limit.
+    /// Sets the limit at which audit files are rotated.
     pub fn with_audit_limit(self, audit: Limit) -> Self {
         Self { audit, ..self }
     }
 
-    /// From now on this is what the document says; `program` is of its version. No server is touched.
+    /// Updates the declared cluster and the binary of its version. Running servers are not affected.
     pub fn declare(&self, cluster: Cluster, program: PathBuf) {
         let mut declared = lock(&self.declared);
         *declared = Declared { cluster, program, layout: declared.layout.clone() };
         lock(&self.renewed).clear();
     }
 
-    /// From now on these servers stand. None is touched.
+    /// Updates the set of servers. Running servers are not affected.
     pub fn stand(&self, layout: Layout) {
         lock(&self.declared).layout = layout;
     }
 
-    /// The version that is declared, and the servers that were last started otherwise than is declared, each
-    /// with what it was started as.
+    /// Returns the declared version, and the servers that were last started with a different release.
     ///
     /// # Errors
     /// [`ReleaseError`]
@@ -139,7 +137,7 @@ impl LocalLauncher {
         Ok((declared.cluster.servers.version.clone(), all))
     }
 
-    /// The next start of this server is as is declared now, if that is of this version still.
+    /// Makes the server's next start use the declared release. Returns `false` if `version` is not the declared one.
     pub fn renew(&self, server: &ServerName, version: &Version) -> bool {
         let declared = lock(&self.declared);
         let place = declared.layout.place(server);
@@ -151,8 +149,7 @@ impl LocalLauncher {
         true
     }
 
-    /// What is declared for this server, as far as it takes that over without a new start; written where it reads it, if
-    /// it was last told otherwise.
+    /// Writes and returns the server's configuration if its reloadable settings have changed.
     ///
     /// # Errors
     /// [`HostError`]; the call can be repeated.
@@ -170,7 +167,7 @@ impl LocalLauncher {
             let Some(kept) = Record::read(&folder.release())? else { return Ok(None) };
             let told = kept.release.configuration;
             let anew = told_anew(&told, &declared.configuration);
-            // What lies there may be what it was not told, and the document says again what it was.
+            // The file may hold a change that was never reloaded and that the document has since reverted.
             let text = anew.clone().unwrap_or(told);
             let written = server_files::write_configuration(&folder, &text)?;
             Ok::<_, Unprepared>((written || anew.is_some()).then_some(text))
@@ -178,7 +175,7 @@ impl LocalLauncher {
         blocking(write).await.map_err(|why| not_configured(server, why))
     }
 
-    /// Notes that this server was told to take this configuration over.
+    /// Records that this server was signalled to reload this configuration.
     ///
     /// # Errors
     /// [`HostError`]; the call can be repeated.
@@ -188,7 +185,7 @@ impl LocalLauncher {
             let _alone = lock(&self.records);
             let Some(kept) = Record::read(&path)? else { return Ok(()) };
             let release = Release { configuration, ..kept.release.clone() };
-            // It may have been started as something else meanwhile.
+            // It may have been restarted with another release meanwhile.
             match kept.release.takes_no_restart(&release) {
                 true => Record { release, ..kept }.keep(&path),
                 false => Ok(()),
@@ -197,7 +194,7 @@ impl LocalLauncher {
         note().map_err(|error: ReleaseError| not_configured(server, chain(&error)))
     }
 
-    /// Notes that this server was seen unsealed as what it is.
+    /// Records that this server was seen unsealed with its current release.
     ///
     /// # Errors
     /// [`ReleaseError`]
@@ -214,8 +211,8 @@ impl LocalLauncher {
         Ok(())
     }
 
-    /// What the server is to be started as now, after what it was. A program of another version than the
-    /// declared one is asked whether it still is what it was.
+    /// Returns the release to start the server with. If that is not the declared version, checks that its binary
+    /// still reports the recorded version.
     async fn release(
         &self,
         place: &ServerPlace,
@@ -287,7 +284,7 @@ impl Launcher for LocalLauncher {
         let failed = |why| HostError { what: format!("start {server}"), why };
         let place = lock(&self.declared).layout.place(server).cloned();
         let place =
-            place.ok_or_else(|| failed("the cluster has no server of that name".to_owned()))?;
+            place.ok_or_else(|| failed("the cluster has no server with that name".to_owned()))?;
         let folder = self.paths.server(server);
         let record = self.release(&place, &folder).await.map_err(|error| failed(chain(&error)))?;
         let release = record.release.clone();
@@ -315,12 +312,12 @@ impl Launcher for LocalLauncher {
 
     fn free_bytes(&self, server: &ServerName) -> Result<u64, HostError> {
         let (folder, data) = (self.paths.server(server), self.paths.server(server).data());
-        // The data may lie on a disk of its own. Before its first start a server has no folder; the
-        // disk is that of the state directory.
+        // The data may be on its own disk. Before its first start a server has no directory, so use the state
+        // directory's disk.
         let places = [data.as_path(), folder.path(), self.paths.root()];
         let path = places.into_iter().find(|path| path.exists()).unwrap_or(self.paths.root());
         let disk = rustix::fs::statvfs(path).map_err(|error| HostError {
-            what: format!("ask for the free space at {}", path.display()),
+            what: format!("check the free space at {}", path.display()),
             why: error.to_string(),
         })?;
         Ok(disk.f_bavail.saturating_mul(disk.f_frsize))
@@ -363,14 +360,13 @@ fn not_configured(server: &ServerName, why: String) -> HostError {
     HostError { what: format!("configure {server}"), why }
 }
 
-/// What is in it stays whole if a thread that held it has panicked.
+/// Locks a mutex, ignoring poisoning: the guarded values stay consistent after a panic.
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Looks for all that would make the start fail, or succeed and the server not, and writes the
-/// configuration. A large audit file is set aside here, where nobody has to be told: a server that
-/// is told while it starts is ended by the signal.
+/// Checks for anything that would make the start or the server fail, and writes the configuration. Also rotates a large
+/// audit file, because that needs no signal here: SIGHUP would kill a starting server.
 async fn prepare(
     folder: ServerFolder,
     place: ServerPlace,
@@ -386,7 +382,7 @@ async fn prepare(
         }
         growing::set_aside(&folder.audit(), limit)?;
         let _alone = lock(&records);
-        // A server that is killed between the two is started again as the first of them says.
+        // After a crash between these two writes, the server restarts from the record.
         record.keep(&folder.release())?;
         server_files::write_configuration(&folder, &record.release.configuration)?;
         Ok::<_, Unprepared>(())
@@ -394,24 +390,24 @@ async fn prepare(
     .await
 }
 
-/// Why a server cannot be started as things are.
+/// The reason why a server cannot be started.
 #[derive(Debug, thiserror::Error)]
 enum Unprepared {
     #[error(transparent)]
     Files(#[from] ServerFilesError),
     #[error(transparent)]
     Address(#[from] Unavailable),
-    #[error("its audit file cannot be set aside")]
+    #[error("cannot rotate its audit file")]
     Audit(#[from] std::io::Error),
     #[error(transparent)]
     Release(#[from] ReleaseError),
     #[error(
-        "its program was changed; put the old one back: a server changes its version only in a rollout"
+        "its binary was changed, but a server changes version only in a rollout; restore the old binary"
     )]
     Program(#[from] Unfit),
 }
 
-/// Runs file work where it may take its time; an error comes back as one line.
+/// Runs file I/O on the blocking thread pool, and returns any error as one line.
 async fn blocking<T, E, F>(work: F) -> Result<T, String>
 where
     T: Send + 'static,

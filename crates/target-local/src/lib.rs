@@ -1,5 +1,5 @@
-//! The outside world of one machine: a folder for everything, addresses, the server's program,
-//! and its processes. Linux only: servers are ended with their supervisor by the kernel.
+//! The local target: the state directory, addresses, the server binary and its processes. Linux only, because it relies
+//! on the kernel to kill servers when their supervisor exits.
 //!
 //! Nothing here decides when a server is started or stopped; the engine does, through
 //! [`Launcher`](vaultyard_model::port::launcher::Launcher).

@@ -1,4 +1,4 @@
-//! A lock that ends with its holder, however that one ends.
+//! A file lock that is released whenever its holder exits.
 
 use std::fs::{File, OpenOptions, TryLockError};
 use std::io::{self, Read, Seek, Write};
@@ -7,22 +7,22 @@ use std::path::{Path, PathBuf};
 
 use vaultyard_durable as durable;
 
-/// The right to change what lies beside the lock file; given back when dropped. The kernel keeps
-/// it with the open file, so that a killed holder leaves nothing behind.
+/// An exclusive lock on the directory of the lock file, released on drop. The kernel ties it to the open file, so a
+/// killed holder leaves no stale lock.
 #[derive(Debug)]
 pub struct Lock {
     _file: File,
 }
 
-/// Why the lock was not given.
+/// A failure to take the lock.
 #[derive(Debug, thiserror::Error)]
 pub enum LockError {
-    /// Another process has it.
+    /// Another process holds it.
     #[error("{} is held by {}", path.display(), shown(*pid))]
     Held {
         /// The lock file.
         path: PathBuf,
-        /// The holder, when it has already written down who it is.
+        /// The holder, if it has written its process id yet.
         pid: Option<u32>,
     },
     /// The lock file cannot be used.
@@ -30,7 +30,7 @@ pub enum LockError {
     Unusable {
         /// The lock file.
         path: PathBuf,
-        /// What the operating system said.
+        /// The OS error.
         source: io::Error,
     },
 }
@@ -40,7 +40,7 @@ fn shown(pid: Option<u32>) -> String {
 }
 
 impl Lock {
-    /// Takes the lock at `path` without waiting, and writes down our process id in it.
+    /// Takes the lock at `path` without waiting, and writes this process's id to it.
     ///
     /// # Errors
     /// [`LockError`]
@@ -93,7 +93,7 @@ mod tests {
         let Err(LockError::Held { pid, .. }) = Lock::take(&path) else { panic!("not held") };
         assert_eq!(pid, Some(std::process::id()));
         drop(first);
-        // A child that another test is just starting has this one's open files for a moment.
+        // A child that another test is spawning briefly holds copies of the open files.
         let until = Instant::now() + Duration::from_secs(10);
         while Lock::take(&path).is_err() {
             assert!(Instant::now() < until, "the lock is not given back");

@@ -1,4 +1,4 @@
-//! One server process: started, signalled, waited for.
+//! Starts, signals and waits for one server process.
 
 mod die_with_parent;
 pub mod identity;
@@ -37,15 +37,15 @@ use inherited::Inherited;
 use leftover::Leftover;
 use spawner::Spawner;
 
-/// A log that is longer than this when a server starts is set aside.
+/// The size above which a log is rotated when its server starts.
 const LOG: Limit = Limit { bytes: 16 << 20, keep: 3 };
-/// How much of the log's end is read for the reason of an end.
+/// The bytes of log that are searched for an exit reason.
 const LOG_TAIL: u64 = 64 << 10;
 
-/// How much of the log's end is read for the last election.
+/// The bytes of log that are searched for the last election.
 const ELECTION_TAIL: u64 = 4 << 20;
 
-/// When the server's log last says that it won an election; `None` when its end does not say so.
+/// Returns when the server last won an election, if the end of its log shows that.
 pub fn election_won(folder: &ServerFolder) -> Option<Timestamp> {
     let log = files::tail(&folder.log(), 0, ELECTION_TAIL).ok()?;
     server_log::election_won(&log)
@@ -56,17 +56,16 @@ pub fn last_error(folder: &ServerFolder) -> Option<String> {
     server_log::last_error(&files::tail(&folder.log(), 0, LOG_TAIL).ok()?)
 }
 
-/// A server that was started. It is killed when this is dropped, and by the kernel when this
-/// program ends, however it does.
+/// A running server. It is killed on drop, and by the kernel when this process exits for any reason.
 #[derive(Debug)]
 pub struct Process {
     server: ServerName,
     folder: ServerFolder,
     pid: u32,
     since: Timestamp,
-    /// Holds on to this very process: a signal through it reaches no other.
+    /// A pidfd, so that a signal cannot reach a process that reused the id.
     handle: OwnedFd,
-    /// Where in the log this process began.
+    /// The log offset at which this process started.
     log_from: u64,
     child: Offspring,
     exit: OnceCell<Exit>,
@@ -81,12 +80,12 @@ enum Offspring {
         /// Keeps the spawning thread alive, and with it the process.
         _spawner: Spawner,
     },
-    /// Started by who ran before in this process.
+    /// Started by a previous binary in this process.
     Inherited(Inherited),
 }
 
 impl Offspring {
-    /// Returns when it has ended, and says how. To be asked once.
+    /// Waits for the child to exit. Call this only once.
     async fn wait(&self) -> io::Result<ExitStatus> {
         match self {
             Self::Own { child, .. } => child.lock().await.wait().await,
@@ -95,7 +94,7 @@ impl Offspring {
     }
 }
 
-/// What is written down beside a server while it runs.
+/// The record in a server's directory while it runs.
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct Record {
@@ -113,36 +112,36 @@ pub enum StartError {
     Log {
         /// The log.
         path: PathBuf,
-        /// What the operating system said.
+        /// The OS error.
         source: io::Error,
     },
-    /// The program cannot be executed.
+    /// The binary cannot be executed.
     #[error("cannot execute {}", program.display())]
     Execute {
-        /// The program.
+        /// The binary.
         program: PathBuf,
-        /// What the operating system said.
+        /// The OS error.
         source: io::Error,
     },
-    /// It runs, but cannot be watched; one that was only just started was killed again.
+    /// The process cannot be watched. If it was just started, it has been killed.
     #[error("cannot watch process {pid}")]
     Watch {
         /// Its process id.
         pid: u32,
-        /// What the operating system said.
+        /// The OS error.
         source: io::Error,
     },
 }
 
-/// What a server is started with, in its own folder.
+/// The arguments of a server, which runs in its own directory.
 const ARGUMENTS: [&str; 2] = ["server", "-config=server.json"];
 
 impl Process {
-    /// Starts the program of `release` with the configuration in the folder: working directory there, no environment
-    /// but its own and what the spawner gives (a server prints the names of what it finds in it), output to its log.
+    /// Starts the binary of `release` in the server's directory, with output to its log. Its environment holds only
+    /// the release's and the spawner's variables, because a server prints their names.
     ///
     /// # Errors
-    /// [`StartError`]; nothing runs then.
+    /// [`StartError`]; no process is left running.
     pub async fn start(
         spawner: &Spawner,
         release: &Release,
@@ -181,10 +180,10 @@ impl Process {
         })
     }
 
-    /// Goes on with a server that who ran before in this process has started.
+    /// Adopts a server that a previous binary in this process started.
     ///
     /// # Errors
-    /// [`StartError::Watch`]; it goes on without anybody who looks after it.
+    /// [`StartError::Watch`]; the server then keeps running unsupervised.
     pub fn inherit(
         server: &ServerName,
         folder: &ServerFolder,
@@ -215,14 +214,14 @@ impl Process {
         if let Err(error) = leftover::end_plugins(&self.folder).await {
             tracing::warn!(%error, "a plugin of {} may still run", self.server);
         }
-        // A record that stays names a process that has ended, which is found out.
+        // A leftover record is harmless: it is recognised as stale.
         let _ = durable::remove(&self.folder.process());
         match status {
             Ok(status) => explain(status, &self.last_words()),
             Err(error) => Exit {
                 code: None,
                 signal: None,
-                reason: Some(format!("how it ended could not be seen: {error}")),
+                reason: Some(format!("cannot get its exit status: {error}")),
                 no_space: false,
             },
         }
@@ -235,8 +234,8 @@ impl Process {
     }
 }
 
-/// A server that ended well has nothing to explain; one that was killed did not choose to end, so
-/// what it said last is not why.
+/// Takes the exit reason from the log only if the server failed without a signal. A killed server's log does not
+/// explain its exit.
 fn explain(status: ExitStatus, words: &LastWords) -> Exit {
     let failed = !status.success();
     Exit {
@@ -247,7 +246,7 @@ fn explain(status: ExitStatus, words: &LastWords) -> Exit {
     }
 }
 
-/// Opens the log to append, a long one set aside before, and says where it begins.
+/// Opens the log for appending, rotating it if it is large. Returns the file and its length.
 fn open_log(path: &Path) -> io::Result<(File, u64)> {
     growing::set_aside(path, LOG)?;
     let log = OpenOptions::new().append(true).create(true).mode(durable::PRIVATE).open(path)?;
@@ -255,22 +254,22 @@ fn open_log(path: &Path) -> io::Result<(File, u64)> {
     Ok((log, length))
 }
 
-/// Takes hold of a child that nobody has waited for yet.
+/// Opens a pidfd for a child that has not been reaped.
 fn watch(pid: u32) -> io::Result<OwnedFd> {
     let raw = i32::try_from(pid).ok().and_then(Pid::from_raw).ok_or(io::ErrorKind::NotFound)?;
     Ok(pidfd_open(raw, PidfdFlags::empty())?)
 }
 
-/// Writes down which process it is. A full disk is no reason not to start a server: the record
-/// matters only when the kernel fails to end the server with this program, and when another one takes its place.
+/// Records the process's identity. Errors such as a full disk do not prevent the start: the record matters only for a
+/// handover, or if the kernel fails to kill the server with this process.
 fn record(pid: u32, since: Timestamp, log_from: u64, folder: &ServerFolder) {
-    // A process that has ended already has no identity, and needs none.
+    // A process that has already exited needs no record.
     let Ok(identity) = Identity::of(pid) else { return };
     let written = serde_json::to_vec(&Record { identity, since, log_from })
         .map_err(io::Error::from)
         .and_then(|record| durable::replace(&folder.process(), &record, durable::PRIVATE));
     if let Err(error) = written {
-        tracing::warn!(%error, path = %folder.process().display(), "cannot write");
+        tracing::warn!(%error, path = %folder.process().display(), "cannot write the process record");
     }
 }
 
@@ -297,7 +296,7 @@ impl Running for Process {
         pidfd_send_signal(&self.handle, number).map_err(|error| HostError {
             what: format!("send {name} to {} (process {})", self.server, self.pid),
             why: match error {
-                rustix::io::Errno::SRCH => "it has ended".to_owned(),
+                rustix::io::Errno::SRCH => "it has exited".to_owned(),
                 other => other.to_string(),
             },
         })

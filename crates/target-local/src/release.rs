@@ -1,5 +1,5 @@
-//! What a server was last started as, and told since. It stays with the server's files, so that whoever starts it again
-//! starts the same: another version, and a configuration that takes a new start, come with a rollout, never by accident.
+//! Records the release that a server was last started with, and later reloads. The record is stored with the server's
+//! files, so that a restart uses the same release. Only a rollout changes the version or non-reloadable settings.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -11,34 +11,34 @@ use vaultyard_model::Version;
 use vaultyard_model::port::rollout::Stale;
 use vaultyard_render::server_configuration::{plugin_files, takes_no_restart};
 
-/// A program and its configuration.
+/// A binary and its configuration.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Release {
-    /// The version of the program.
+    /// The version of the binary.
     pub version: Version,
-    /// Where it lies.
+    /// The path of the binary.
     pub program: PathBuf,
     /// Its configuration: JSON.
     pub configuration: String,
-    /// What it finds in its environment, by name.
+    /// Its environment variables.
     pub environment: BTreeMap<String, String>,
 }
 
 /// Why a record cannot be read or written.
 #[derive(Debug, thiserror::Error)]
 pub enum ReleaseError {
-    /// The operating system refuses.
+    /// A file system operation failed.
     #[error("cannot use {}", path.display())]
     Unusable {
         /// The file.
         path: PathBuf,
-        /// What the operating system said.
+        /// The OS error.
         source: io::Error,
     },
-    /// It cannot be understood.
+    /// The record cannot be parsed.
     #[error(
-        "{} is damaged: {why}; put it back from a copy, or remove it while every server runs the version \
-         that the document says",
+        "{} is damaged: {why}; restore it from a backup, or remove it while every server runs the version \
+         in the document",
         path.display()
     )]
     Damaged {
@@ -49,14 +49,14 @@ pub enum ReleaseError {
     },
 }
 
-/// What a server was last started as, with what of its configuration it was told to take over since.
+/// The release that a server was last started with, including configuration reloaded since.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Record {
-    /// What.
+    /// The release.
     pub release: Release,
-    /// Whether it was seen unsealed as that.
+    /// Whether the server was seen unsealed with this release.
     pub ran: bool,
-    /// The version that it ran before, when that was another one.
+    /// The previous version, if it differed.
     pub before: Option<Version>,
 }
 
@@ -73,7 +73,7 @@ struct Written {
 }
 
 impl Record {
-    /// What lies at this path; `None` when nothing does.
+    /// Reads the record at this path, if there is one.
     ///
     /// # Errors
     /// [`ReleaseError`]
@@ -91,7 +91,7 @@ impl Record {
         Ok(Some(Self { release, ran, before }))
     }
 
-    /// The record of a server that is started as `release` now, and was started as `self` before.
+    /// Returns the record of a server that starts with `release`, given its previous record.
     pub fn started_as(before: Option<Self>, release: Release) -> Self {
         let Some(earlier) = before else { return Self { release, ran: false, before: None } };
         let same_version = earlier.release.version == release.version;
@@ -105,7 +105,7 @@ impl Record {
         }
     }
 
-    /// Keeps it at this path, unless it lies there already: a full disk keeps no server from starting again.
+    /// Writes the record unless it is unchanged, so that a full disk does not prevent a restart.
     ///
     /// # Errors
     /// [`ReleaseError::Unusable`]
@@ -124,9 +124,8 @@ impl Record {
             .map_err(|source| unusable(path, source))
     }
 
-    /// In what a server that was started as this must be started anew to be as `declared`; `None` when it need not. Where
-    /// its program lies is no such thing. A version that never unsealed it has written nothing: to go back to the one
-    /// before is no change of version.
+    /// Returns why the server needs a restart to match `declared`, if it does. The binary's path does not count. A
+    /// version that was never unsealed has written nothing, so returning to the previous one is not a version change.
     pub fn stale(&self, declared: &Release) -> Option<Stale> {
         if self.release.takes_no_restart(declared) {
             return None;
@@ -140,12 +139,12 @@ impl Record {
 }
 
 impl Release {
-    /// The files of its plugins.
+    /// Returns the files of its plugins.
     pub fn plugins(&self) -> Vec<String> {
         plugin_files(&self.configuration)
     }
 
-    /// Whether a server that runs as this need not be started anew to be the other one.
+    /// Returns whether a server can move from this release to `other` without a restart.
     pub(crate) fn takes_no_restart(&self, other: &Self) -> bool {
         (&self.version, &self.environment) == (&other.version, &other.environment)
             && takes_no_restart(&self.configuration, &other.configuration)
@@ -184,7 +183,7 @@ mod tests {
         assert_eq!(Record::read(&path).unwrap().as_ref(), Some(&record));
         std::fs::write(&path, "{").unwrap();
         let damaged = Record::read(&path).unwrap_err().to_string();
-        assert!(damaged.contains("put it back from a copy"), "{damaged}");
+        assert!(damaged.contains("restore it from a backup"), "{damaged}");
         record.keep(&path).unwrap();
         assert_eq!(Record::read(&path).unwrap(), Some(record));
     }

@@ -1,4 +1,4 @@
-//! The files of one server: written before it starts, checked before it starts.
+//! Writes and checks a server's files before it starts.
 
 use std::fs::OpenOptions;
 use std::io;
@@ -11,67 +11,66 @@ use vaultyard_model::{Secret, ServerName};
 use crate::files;
 use crate::state::paths::ServerFolder;
 
-/// For certificates, which are no secret. The folder is the owner's alone all the same.
+/// The mode of certificates, which are not secret. The directory is private regardless.
 const PUBLIC: u32 = 0o644;
 
-/// What a server serves, and whom it believes.
+/// A server's certificate and key, and the CA that it trusts.
 pub struct Certificates<'a> {
-    /// PEM: the leaf, then the authority that signed it.
+    /// PEM: the leaf, then its issuer.
     pub certificate: &'a str,
     /// PEM.
     pub key: &'a Secret,
-    /// PEM: the authority of the servers' certificates.
+    /// PEM: the CA of the servers' certificates.
     pub authority: &'a str,
 }
 
-/// Why a server's files do not let it start.
+/// A problem with a server's files that prevents its start.
 #[derive(Debug, thiserror::Error)]
 pub enum ServerFilesError {
-    /// The operating system refuses.
+    /// A file system operation failed.
     #[error("cannot use {}", path.display())]
     Unusable {
-        /// The file or folder.
+        /// The file or directory.
         path: PathBuf,
-        /// What the operating system said.
+        /// The OS error.
         source: io::Error,
     },
-    /// Audit lines could not be written. A server that finds this out itself may be initialised
-    /// and lose its keys.
+    /// The audit file is not writable. If the server discovered this itself, it could be initialised and lose its keys.
     #[error("cannot open the audit file {} for writing", path.display())]
     Audit {
         /// The audit file.
         path: PathBuf,
-        /// What the operating system said.
+        /// The OS error.
         source: io::Error,
     },
-    /// A certificate or key is not there.
+    /// A certificate or key is missing.
     #[error("{} is missing", path.display())]
     Missing {
         /// The file.
         path: PathBuf,
     },
-    /// The data is that of another server. It would run, unseal, and never take part.
+    /// The data belongs to another server. This one would run and unseal, but never take part in the cluster.
     #[error(
-        "the data in {} belongs to {found}, not to {wanted}; move it away (the server then joins \
-         anew) or put the right data back",
+        "the data in {} belongs to {found}, not to {wanted}; move it away so that the server \
+         rejoins, or restore the right data",
         path.display()
     )]
     OtherNode {
-        /// The data folder.
+        /// The data directory.
         path: PathBuf,
-        /// Whose it is, as far as is known.
+        /// Its owner, if known.
         found: String,
-        /// Whose it should be.
+        /// The expected owner.
         wanted: ServerName,
     },
-    /// A part of the data is gone. The server would look like a new one.
+    /// Part of the data is missing. The server would appear to be new.
     #[error(
-        "the data in {} is incomplete: raft/ is there and vault.db is not; put it back, or move \
-         the whole folder away (the server then joins anew)",
+        "the data in {} is incomplete: raft/ exists but vault.db does not; restore it, or move \
+         the whole directory away so that the server rejoins",
         path.display()
     )]
     Incomplete {
-        /// The data folder.
+        /// The data directory.
         path: PathBuf,
     },
 }
@@ -82,7 +81,7 @@ impl ServerFilesError {
     }
 }
 
-/// Makes the server's folder and those below it.
+/// Creates the server's directory and its subdirectories.
 ///
 /// # Errors
 /// [`ServerFilesError::Unusable`]
@@ -93,8 +92,8 @@ pub fn make_folders(folder: &ServerFolder) -> Result<(), ServerFilesError> {
     Ok(())
 }
 
-/// Writes the configuration as a whole: a server takes half a file for a short one. Whether it did not lie there already;
-/// then a full disk keeps no server from starting again.
+/// Writes the configuration atomically, since a server would accept a truncated file. Skips an unchanged file, so that
+/// a full disk does not prevent a restart. Returns whether it wrote.
 ///
 /// # Errors
 /// [`ServerFilesError::Unusable`]
@@ -107,8 +106,7 @@ pub fn write_configuration(folder: &ServerFolder, json: &str) -> Result<bool, Se
     Ok(true)
 }
 
-/// Writes certificate, key and authority. All are in place when this returns; only then may the
-/// server be told to load them.
+/// Writes the certificate, key and CA. Signal the server to load them only after this returns.
 ///
 /// # Errors
 /// [`ServerFilesError::Unusable`]
@@ -122,7 +120,7 @@ pub fn write_certificates(
     put(folder.certificate(), certificates.certificate.as_bytes(), PUBLIC)
 }
 
-/// Writes the authority (PEM) of the servers' certificates.
+/// Writes the CA (PEM) of the servers' certificates.
 ///
 /// # Errors
 /// [`ServerFilesError::Unusable`]
@@ -130,8 +128,7 @@ pub fn write_authority(folder: &ServerFolder, authority: &str) -> Result<(), Ser
     keep(folder.authority(), authority.as_bytes(), PUBLIC)
 }
 
-/// A file that is already there as it should be is left alone, so that a full disk keeps no server
-/// from starting again.
+/// Writes a file unless it is unchanged, so that a full disk does not prevent a restart.
 fn keep(path: PathBuf, bytes: &[u8], mode: u32) -> Result<(), ServerFilesError> {
     durable::keep(&path, bytes, mode).map_err(ServerFilesError::unusable(path))
 }
@@ -140,8 +137,7 @@ fn put(path: PathBuf, bytes: &[u8], mode: u32) -> Result<(), ServerFilesError> {
     durable::replace(&path, bytes, mode).map_err(ServerFilesError::unusable(path))
 }
 
-/// Looks for what a server does not report by itself, or only when it is too late, and makes its
-/// data its own.
+/// Checks for problems that a server reports too late or not at all, and marks its data as its own.
 ///
 /// # Errors
 /// [`ServerFilesError`]
@@ -157,13 +153,13 @@ pub fn check(folder: &ServerFolder, server: &ServerName) -> Result<(), ServerFil
         .mode(durable::PRIVATE)
         .open(folder.audit())
         .map_err(|source| ServerFilesError::Audit { path: folder.audit(), source })?;
-    // A removal that was interrupted.
+    // Finish an interrupted removal.
     files::remove_folder(&folder.removed_data())
         .map_err(ServerFilesError::unusable(folder.removed_data()))?;
     own_data(folder, server)
 }
 
-/// New data is marked with the server's name; data that is there must bear that mark.
+/// Marks new data with the server's name, and requires that mark on existing data.
 fn own_data(folder: &ServerFolder, server: &ServerName) -> Result<(), ServerFilesError> {
     let path = folder.data();
     durable::make_private_folder(&path).map_err(ServerFilesError::unusable(path.clone()))?;
@@ -185,8 +181,7 @@ fn own_data(folder: &ServerFolder, server: &ServerName) -> Result<(), ServerFile
     }
 }
 
-/// Removes the server's raft data and nothing else. It is moved away first, so that the server
-/// never sees a half of it.
+/// Removes only the server's raft data. It is renamed first, so that the server never sees partial data.
 ///
 /// # Errors
 /// [`ServerFilesError::Unusable`]; the call can be repeated.
@@ -201,10 +196,10 @@ pub fn remove_data(folder: &ServerFolder) -> Result<(), ServerFilesError> {
     clear().map_err(ServerFilesError::unusable(removed.clone()))
 }
 
-/// Gives a server the raft data of another folder on the same disk, in place of what it has.
+/// Replaces a server's raft data with that of another directory on the same file system.
 ///
 /// # Errors
-/// [`ServerFilesError::Unusable`]; the call can be repeated as long as the other folder has the data.
+/// [`ServerFilesError::Unusable`]; the call can be repeated while `from` still has the data.
 pub fn take_data(from: &ServerFolder, to: &ServerFolder) -> Result<(), ServerFilesError> {
     remove_data(to)?;
     let folder = to.path();

@@ -1,5 +1,5 @@
-//! Asks the server's program whether it can read the settings of a document, by the way that its own tests go: it
-//! reads them, makes all of a server but what listens, and ends.
+//! Validates a document's settings with the server binary's `-test-verify-only` mode, which parses them, builds
+//! everything except the listeners, and exits.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -13,46 +13,46 @@ use vaultyard_model::{Software, Value};
 use vaultyard_render::server_configuration::configuration_to_try;
 use vaultyard_render::server_log::reason_of_end;
 
-/// How long a program may take; it needs some tenths of a second.
+/// The timeout for one run, which normally takes a fraction of a second.
 const PATIENCE: Duration = Duration::from_secs(20);
 
 /// Settings by name, as `spec.servers.configuration` holds them.
 type Settings = BTreeMap<String, Value>;
 
-/// A server that only reads its settings.
+/// A server run that only validates its settings.
 #[derive(Debug, Clone)]
 pub struct Trial<'a> {
-    /// Which software.
+    /// The software.
     pub software: Software,
-    /// Its program.
+    /// The binary.
     pub program: &'a Path,
-    /// What it finds in its environment.
+    /// Its environment variables.
     pub environment: &'a BTreeMap<String, String>,
-    /// From where relative paths count.
+    /// The base directory for relative paths.
     pub works_in: &'a Path,
-    /// An empty folder, which whoever made it removes.
+    /// An empty directory, which the caller removes.
     pub scratch: &'a Path,
 }
 
-/// What a server refuses.
+/// A rejected setting.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Refused {
-    /// The setting; `None` when it is no single one.
+    /// The setting; `None` if no single one is at fault.
     pub setting: Option<String>,
-    /// The server's own words.
+    /// The server's error message.
     pub why: String,
 }
 
 impl Trial<'_> {
-    /// The settings that the server refuses, each with its reason.
+    /// Returns the settings that the server rejects, each with its error.
     ///
     /// # Errors
-    /// What keeps the program from being asked.
+    /// Fails if the binary cannot be run.
     pub async fn refused(&self, settings: &Settings) -> io::Result<Vec<Refused>> {
         refused(settings, async |settings| self.ask(settings).await).await
     }
 
-    /// Why the server cannot start with these settings.
+    /// Returns the server's error for these settings, if any.
     async fn ask(&self, settings: &Settings) -> io::Result<Option<String>> {
         let file = self.scratch.join("server.json");
         let data = self.scratch.join("data");
@@ -73,7 +73,7 @@ impl Trial<'_> {
     }
 }
 
-/// What a program that has ended says of its settings. One that was killed says nothing of them.
+/// Extracts the settings error from a finished run. A killed run has none.
 fn why(Output { status, stdout, stderr }: &Output, file: &Path) -> Option<String> {
     if status.success() || status.code().is_none() {
         return None;
@@ -84,8 +84,8 @@ fn why(Output { status, stdout, stderr }: &Output, file: &Path) -> Option<String
     Some(reason.replace(&where_it_read, ""))
 }
 
-/// Finds the settings at fault: a server names the first value that it cannot read, and not whose it is. So a setting is
-/// at fault when the server says something else without it.
+/// Finds the settings at fault. A server reports only the first bad value and not its name, so a setting is at fault if
+/// removing it changes the error.
 async fn refused(
     settings: &Settings,
     ask: impl AsyncFn(&Settings) -> io::Result<Option<String>>,
@@ -97,7 +97,7 @@ async fn refused(
     }
     while let Some(why) = ask(&rest).await? {
         if all.is_empty() && ask(&Settings::new()).await?.is_some() {
-            // It is not the settings that it cannot start with.
+            // The server fails even without settings, so they are not the cause.
             return Ok(all);
         }
         let mut found = None;
@@ -123,7 +123,7 @@ async fn refused(
 mod tests {
     use super::*;
 
-    /// What a server refuses that reads its settings one after another.
+    /// Returns the rejections of a fake server that reads its settings in order.
     async fn refused_of(settings: &[(&str, i64)], says: fn(&Settings) -> Option<String>) -> String {
         let settings =
             settings.iter().map(|(key, value)| ((*key).to_owned(), Value::Integer(*value)));

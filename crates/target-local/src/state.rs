@@ -1,4 +1,4 @@
-//! The state directory: everything that one cluster keeps on one machine.
+//! The state directory, which holds all files of one local cluster.
 
 pub mod paths;
 mod record;
@@ -23,14 +23,14 @@ use record::{Network, Record, Standing};
 /// The longest path of a unix socket, in bytes: `sun_path` of unix(7) without the final zero.
 const LONGEST_SOCKET_PATH: usize = 107;
 
-/// Of nine servers, the most there can be.
+/// The highest ordinal. A cluster has at most nine servers.
 const LAST_ORDINAL: u8 = 8;
 
-/// What may lie in a folder that is no state directory yet: what a killed first start, a file system
-/// and a program fetched in advance leave there.
+/// The entries allowed in a directory that is not yet a state directory. They come from an advance fetch, a killed
+/// first start and the file system.
 const HARMLESS: [&str; 3] = ["binaries", "lock", "lost+found"];
 
-/// A state directory that was found to be ours.
+/// A validated state directory.
 #[derive(Debug, Clone)]
 pub struct StateDirectory {
     paths: Paths,
@@ -38,58 +38,58 @@ pub struct StateDirectory {
     created: Timestamp,
 }
 
-/// Why a folder cannot serve as state directory. Nothing in it was changed.
+/// The reason why a directory cannot be used as the state directory. It is left unchanged.
 #[derive(Debug, thiserror::Error)]
 pub enum StateError {
-    /// It is not there.
-    #[error("there is no state directory at {}; `vaultyard up` makes one", path.display())]
+    /// It does not exist.
+    #[error("there is no state directory at {}; run `vaultyard up` to create one", path.display())]
     Missing {
-        /// The folder.
+        /// The directory.
         path: PathBuf,
     },
-    /// The operating system refuses.
+    /// A file system operation failed.
     #[error("cannot use {} in the state directory", path.display())]
     Unusable {
-        /// The file or folder.
+        /// The file or directory.
         path: PathBuf,
-        /// What the operating system said.
+        /// The OS error.
         source: io::Error,
     },
-    /// The path is not UTF-8, so it cannot stand in a server's configuration.
+    /// The path is not UTF-8, so it cannot appear in a server's configuration.
     #[error("the path {} is not UTF-8; choose another --state", path.display())]
     NotUtf8 {
-        /// The folder.
+        /// The directory.
         path: PathBuf,
     },
-    /// Sockets in it would have paths that the system does not take.
+    /// Socket paths in it would be too long.
     #[error(
-        "the path {} would be {length} bytes long, and a socket's may have {LONGEST_SOCKET_PATH}; \
+        "the socket path {} would be {length} bytes long, but the limit is {LONGEST_SOCKET_PATH}; \
          choose a --state that is {} bytes shorter",
         path.display(),
         length - LONGEST_SOCKET_PATH
     )]
     PathTooLong {
-        /// The longest socket.
+        /// The longest socket path.
         path: PathBuf,
-        /// How many bytes its path has.
+        /// Its length in bytes.
         length: usize,
     },
-    /// There is something else in it.
+    /// It contains unrelated files.
     #[error(
-        "{} is not a state directory and is not empty ({found:?} lies in it); choose another \
-         --state, or an empty folder",
+        "{} is not a state directory and is not empty (it contains {found:?}); set --state to a \
+         state directory or an empty directory",
         path.display()
     )]
     Foreign {
-        /// The folder.
+        /// The directory.
         path: PathBuf,
-        /// One of the things in it.
+        /// One of its entries.
         found: String,
     },
-    /// A Vaultyard of the future made it.
+    /// A newer Vaultyard created it.
     #[error(
-        "{} was written by Vaultyard {vaultyard} in format {format}, and this one knows formats \
-         up to {known}; use that version or a newer one",
+        "{} was written by Vaultyard {vaultyard} in format {format}, but this version supports \
+         formats up to {known}; use that version or a newer one",
         path.display()
     )]
     Newer {
@@ -97,15 +97,15 @@ pub enum StateError {
         path: PathBuf,
         /// Its format.
         format: u64,
-        /// The newest format that we know.
+        /// The newest supported format.
         known: u64,
-        /// Who wrote it.
+        /// The version that wrote it.
         vaultyard: String,
     },
-    /// A file of ours cannot be understood.
+    /// A state file cannot be parsed.
     #[error(
-        "{} is damaged: {why}; put it back from a copy. The servers' data and the keys beside it \
-         are untouched",
+        "{} is damaged: {why}; restore it from a backup. The servers' data and the keys are not \
+         affected",
         path.display()
     )]
     Damaged {
@@ -121,29 +121,29 @@ pub enum StateError {
         path.display()
     )]
     OtherCluster {
-        /// The folder.
+        /// The directory.
         path: PathBuf,
-        /// Whose it is.
+        /// The cluster that it holds.
         found: String,
-        /// Who asked.
+        /// The requested cluster.
         wanted: String,
     },
-    /// Another Vaultyard works on it.
+    /// Another Vaultyard is using it.
     #[error("the state directory {} is in use", path.display())]
     InUse {
-        /// The folder.
+        /// The directory.
         path: PathBuf,
-        /// Who has the lock.
+        /// The lock error, which names the holder.
         source: LockError,
     },
 }
 
 impl StateDirectory {
-    /// Opens the folder for the one who changes things in it, and makes it where there is none.
-    /// The lock must be kept as long as that goes on. `vaultyard` is our own version.
+    /// Opens and locks the directory for writing, creating it if needed. Hold the lock while making changes.
+    /// `vaultyard` is this binary's version.
     ///
     /// # Errors
-    /// [`StateError`]; a folder that was there before is then as it was.
+    /// [`StateError`]; an existing directory is left unchanged.
     pub fn take(
         folder: &Path,
         cluster: &ClusterName,
@@ -169,7 +169,7 @@ impl StateDirectory {
                 return Err(StateError::InUse { path: root, source });
             }
         };
-        // Read again: now nobody else writes it.
+        // Read it again under the lock.
         let record = match Record::read(&paths.record())? {
             Some(record) => record,
             None => Record::create(&paths.record(), cluster, vaultyard, now)?,
@@ -178,7 +178,7 @@ impl StateDirectory {
         Ok((Self { paths, cluster: record.cluster, created: record.created }, lock))
     }
 
-    /// Opens the folder for somebody who only reads.
+    /// Opens the directory for reading.
     ///
     /// # Errors
     /// [`StateError`]
@@ -201,17 +201,17 @@ impl StateDirectory {
         refuse_other(&self.cluster, wanted, self.paths.root())
     }
 
-    /// What lies where.
+    /// Returns the paths in the directory.
     pub fn paths(&self) -> &Paths {
         &self.paths
     }
 
-    /// Whose state this is.
+    /// Returns the cluster's name.
     pub fn cluster(&self) -> &ClusterName {
         &self.cluster
     }
 
-    /// When it was made.
+    /// Returns the creation time.
     pub fn created(&self) -> Timestamp {
         self.created
     }
@@ -223,7 +223,7 @@ impl StateDirectory {
         sum.as_ref().iter().take(8).map(|byte| format!("{byte:02x}")).collect()
     }
 
-    /// The first loopback address of the cluster, once one was chosen.
+    /// Returns the cluster's first loopback address, if one was chosen.
     ///
     /// # Errors
     /// [`StateError`]
@@ -231,7 +231,7 @@ impl StateDirectory {
         Network::read(&self.paths.network())
     }
 
-    /// Keeps the first loopback address for the next start.
+    /// Stores the first loopback address for the next start.
     ///
     /// # Errors
     /// [`StateError`]
@@ -239,7 +239,7 @@ impl StateDirectory {
         Network::write(&self.paths.network(), first)
     }
 
-    /// How many servers stand, the first so many by ordinal; `None` while that was never noted.
+    /// Returns the recorded number of servers, if any. They have the lowest ordinals.
     ///
     /// # Errors
     /// [`StateError`]
@@ -247,7 +247,7 @@ impl StateDirectory {
         Standing::read(&self.paths.standing())
     }
 
-    /// Notes how many servers stand from now on.
+    /// Records the number of servers.
     ///
     /// # Errors
     /// [`StateError`]
@@ -255,14 +255,13 @@ impl StateDirectory {
         Standing::write(&self.paths.standing(), servers)
     }
 
-    /// The servers of which something lies here though only the first `standing` do stand: a removal that was
-    /// interrupted.
+    /// Returns the servers beyond the first `standing` that still have files after an interrupted removal.
     pub fn fallen(&self, standing: u8) -> Vec<ServerName> {
         let beyond = (standing..=LAST_ORDINAL).map(|ordinal| self.cluster.server(ordinal));
         beyond.filter(|server| self.paths.server(server).path().exists()).collect()
     }
 
-    /// Removes all that lies here of one server, whose process has ended.
+    /// Deletes all files of a stopped server.
     ///
     /// # Errors
     /// [`StateError`]
@@ -271,7 +270,7 @@ impl StateDirectory {
         files::remove_folder(&path).map_err(|source| StateError::Unusable { path, source })
     }
 
-    /// The document that was last brought up.
+    /// Returns the last applied document.
     ///
     /// # Errors
     /// [`StateError`]
@@ -279,7 +278,7 @@ impl StateDirectory {
         read_text(self.paths.document())
     }
 
-    /// The document that was brought up before that one, when it was another.
+    /// Returns the previous document, if there was a different one.
     ///
     /// # Errors
     /// [`StateError`]
@@ -287,7 +286,7 @@ impl StateDirectory {
         read_text(self.paths.former_document())
     }
 
-    /// Keeps the document that is brought up, and the one before it when that is another.
+    /// Stores the applied document, and keeps the current one as the previous if they differ.
     ///
     /// # Errors
     /// [`StateError`]
@@ -302,7 +301,7 @@ impl StateDirectory {
         keep(self.paths.document(), text)
     }
 
-    /// The last change of the servers' version, once there was one.
+    /// Returns the last version change, if any.
     ///
     /// # Errors
     /// [`StateError`]
@@ -310,7 +309,7 @@ impl StateDirectory {
         record::read_change(&self.paths.version_change())
     }
 
-    /// Keeps it.
+    /// Stores a version change.
     ///
     /// # Errors
     /// [`StateError`]
@@ -318,10 +317,9 @@ impl StateDirectory {
         record::write_change(change, &self.paths.version_change())
     }
 
-    /// Destroys the cluster: removes all that Vaultyard keeps here and its keys in `keys_elsewhere`,
-    /// the document's own key store, and the folder itself when nothing else lies in it. Data goes
-    /// before the keys that open it, and what says that the folder is ours goes last, so that an
-    /// interrupted removal can be repeated.
+    /// Destroys the cluster. Removes all of Vaultyard's files, its keys in `keys_elsewhere` (the document's own key
+    /// store), and the directory itself if it is then empty. Data is removed before its keys and `state.json` last, so
+    /// that an interrupted removal can be repeated.
     ///
     /// # Errors
     /// [`StateError`] for the first thing that cannot be removed.
@@ -365,7 +363,7 @@ impl StateDirectory {
         }
         drop(lock);
         match std::fs::remove_dir(paths.root()) {
-            // Something of somebody else, a link to a folder, or a file system's root.
+            // The directory holds unrelated files, is a symlink, or is a mount point.
             Err(error)
                 if matches!(
                     error.kind(),
@@ -381,7 +379,7 @@ impl StateDirectory {
     }
 }
 
-/// The files that are written as a whole: first beside their place, then moved into it.
+/// The files that are written atomically, through a temporary file.
 const WRITTEN_WHOLE: [&str; 7] = [
     "state.json",
     "cluster.yaml",
@@ -392,18 +390,18 @@ const WRITTEN_WHOLE: [&str; 7] = [
     "version-change.json",
 ];
 
-/// Whether a killed Vaultyard left this file.
+/// Returns whether this is a temporary file left by a killed Vaultyard.
 fn is_half_written(name: &str) -> bool {
     WRITTEN_WHOLE.iter().any(|whole| durable::is_temporary_of(whole, name))
 }
 
-/// Whether a file in a key store is ours.
+/// Returns whether a file in a key store is Vaultyard's.
 fn is_key_object(name: &str) -> bool {
     let ours = |prefix: &&str| name.starts_with(prefix) || durable::is_temporary_of(prefix, name);
     ["intent-", "keys-", "rekey-", "rekeyed-", "probe-"].iter().any(ours)
 }
 
-/// Removes the files of `folder` whose names are `ours`; a folder that is gone has none.
+/// Removes the files in `folder` whose names match `ours`. A missing directory is not an error.
 fn remove_where(folder: &Path, ours: fn(&str) -> bool) -> Result<(), StateError> {
     let unusable = |path: &Path, source| StateError::Unusable { path: path.to_owned(), source };
     let entries = match std::fs::read_dir(folder) {
@@ -421,7 +419,7 @@ fn remove_where(folder: &Path, ours: fn(&str) -> bool) -> Result<(), StateError>
     Ok(())
 }
 
-/// A relative folder is taken from the working directory, and keeps its meaning when that changes.
+/// Makes the path absolute, so that it does not depend on the working directory.
 fn paths_of(folder: &Path) -> Result<Paths, StateError> {
     let absolute = std::path::absolute(folder)
         .map_err(|source| StateError::Unusable { path: folder.to_owned(), source })?;

@@ -1,4 +1,4 @@
-//! Which process holds an address: what `/proc` tells, as far as we may look.
+//! Finds the process that holds an address, using the readable parts of `/proc`.
 
 use std::fmt;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
@@ -26,11 +26,11 @@ impl fmt::Display for Transport {
 pub struct Holder {
     /// Its process id.
     pub pid: u32,
-    /// Its name, at most 15 characters of it.
+    /// Its name, truncated to 15 characters.
     pub program: String,
 }
 
-/// Finds the holder; `None` also when it belongs to another user, whose files we may not see.
+/// Finds the holder. Returns `None` if there is none, or it belongs to another user.
 pub(super) fn find(address: SocketAddr, transport: Transport) -> Option<Holder> {
     let tables = match transport {
         Transport::Tcp => ["/proc/net/tcp", "/proc/net/tcp6"],
@@ -46,7 +46,7 @@ pub(super) fn find(address: SocketAddr, transport: Transport) -> Option<Holder> 
     owner(&format!("socket:[{inode}]"))
 }
 
-/// The process that has the socket among its open files.
+/// Returns the process that has the socket open.
 fn owner(socket: &str) -> Option<Holder> {
     let processes = std::fs::read_dir("/proc").ok()?.flatten();
     let mut ids = processes.filter_map(|entry| entry.file_name().to_str()?.parse::<u32>().ok());
@@ -60,8 +60,8 @@ fn owner(socket: &str) -> Option<Holder> {
     })
 }
 
-/// The local address and the inode in a line of `/proc/net/tcp` and its kin (proc_pid_net(5)), for
-/// a socket that keeps others from the address.
+/// Parses the local address and inode from a line of `/proc/net/tcp` or a similar table (proc_pid_net(5)), if the
+/// socket blocks the address.
 fn parse(line: &str, transport: Transport) -> Option<(SocketAddr, &str)> {
     let mut fields = line.split_ascii_whitespace();
     let local = fields.nth(1)?;
@@ -75,7 +75,7 @@ fn parse(line: &str, transport: Transport) -> Option<(SocketAddr, &str)> {
     Some((SocketAddr::new(address(ip)?, u16::from_str_radix(port, 16).ok()?), inode))
 }
 
-/// Four bytes at a time, each in the order of the machine.
+/// Parses an address written as 32-bit words in native byte order.
 fn address(hex: &str) -> Option<IpAddr> {
     let word = |at: usize| {
         let word = u32::from_str_radix(hex.get(at..at + 8)?, 16).ok()?;

@@ -1,4 +1,4 @@
-//! Looks for the server's program, and asks each candidate which version it is.
+//! Searches for the server binary, and checks the version of each candidate.
 
 use std::ffi::OsStr;
 use std::io;
@@ -10,93 +10,93 @@ use std::time::Duration;
 use tokio::process::Command;
 use vaultyard_model::{Software, Version};
 
-/// How long a program may take to say its version.
+/// The timeout for a binary to print its version.
 const PATIENCE: Duration = Duration::from_secs(20);
 
-/// What is looked for, and where.
+/// The parameters of a search.
 #[derive(Debug, Clone, Copy)]
 pub struct Wanted<'a> {
-    /// Which software.
+    /// The software.
     pub software: Software,
-    /// Which version, exactly.
+    /// The exact version.
     pub version: &'a Version,
-    /// `spec.servers.binary`: when there is one, it must be it.
+    /// `spec.servers.binary`. If set, it is the only candidate.
     pub named: Option<&'a Path>,
-    /// The folder of fetched programs.
+    /// The directory of fetched binaries.
     pub binaries: &'a Path,
     /// The value of `PATH`.
     pub search_path: Option<&'a OsStr>,
 }
 
-/// What was found.
+/// The result of a search.
 #[derive(Debug)]
 pub enum Found {
-    /// The program.
+    /// The binary was found.
     Program {
         /// Its path.
         path: PathBuf,
         /// How it was found.
         origin: Origin,
     },
-    /// None; these were looked at.
+    /// No binary matched.
     Nothing {
-        /// Programs that are not the one.
+        /// The candidates that did not match.
         passed_over: Vec<Unfit>,
     },
 }
 
-/// Where a program comes from.
+/// The source of a binary.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Origin {
     /// The document names it.
     Named,
     /// It was fetched.
     Fetched,
-    /// It lies on `PATH`.
+    /// It is on `PATH`.
     SearchPath,
 }
 
-/// Why a program is not the one.
+/// The reason why a candidate does not match.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Unfit {
-    /// It is not there, or not executable.
-    #[error("{} cannot be executed: {why}", path.display())]
+    /// It is missing or not executable.
+    #[error("cannot execute {}: {why}", path.display())]
     NotExecutable {
-        /// The program.
+        /// The binary.
         path: PathBuf,
-        /// What the operating system said.
+        /// The OS error.
         why: String,
     },
-    /// It does not say which version it is.
-    #[error("{} is no {wanted}: asked for its version it said {said:?}", path.display())]
+    /// It does not print a recognisable version.
+    #[error("{} is not {wanted}: its `version` command printed {said:?}", path.display())]
     Silent {
-        /// The program.
+        /// The binary.
         path: PathBuf,
-        /// Which software it should be.
+        /// The expected software.
         wanted: Software,
-        /// What it said, at most one line.
+        /// The first line of its output.
         said: String,
     },
-    /// It is something else.
+    /// It is other software or another version.
     #[error("{} is {found_software} {found_version}, not {software} {version}", path.display())]
     Other {
-        /// The program.
+        /// The binary.
         path: PathBuf,
-        /// What it is.
+        /// The software that it reports.
         found_software: Software,
-        /// Which version of it.
+        /// The version that it reports.
         found_version: Version,
-        /// What it should be.
+        /// The expected software.
         software: Software,
-        /// Which version of it.
+        /// The expected version.
         version: Version,
     },
 }
 
-/// Looks in this order: the document's program, the fetched one, `PATH`.
+/// Searches in this order: the document's binary, the fetched one, `PATH`.
 ///
 /// # Errors
-/// [`Unfit`] when the document names a program that is not the one.
+/// [`Unfit`] if the document specifies a binary that does not match.
 pub async fn find(wanted: &Wanted<'_>) -> Result<Found, Unfit> {
     if let Some(path) = wanted.named {
         ask(path, wanted).await?;
@@ -121,12 +121,12 @@ pub async fn find(wanted: &Wanted<'_>) -> Result<Found, Unfit> {
     Ok(Found::Nothing { passed_over })
 }
 
-/// Where a fetched program lies.
+/// Returns the path of a fetched binary.
 pub(super) fn fetched(binaries: &Path, software: Software, version: &Version) -> PathBuf {
     binaries.join(version.to_string()).join(software.program())
 }
 
-/// Whether somebody may execute the file.
+/// Returns whether the file has any execute permission.
 pub fn is_executable(path: &Path) -> bool {
     path.metadata().is_ok_and(|file| file.is_file() && file.permissions().mode() & 0o111 != 0)
 }
@@ -135,7 +135,7 @@ async fn ask(path: &Path, wanted: &Wanted<'_>) -> Result<(), Unfit> {
     let not_executable = |why: String| Unfit::NotExecutable { path: path.to_owned(), why };
     let output = tokio::time::timeout(PATIENCE, version_output(path))
         .await
-        .map_err(|_| not_executable(format!("no answer within {} s", PATIENCE.as_secs())))?
+        .map_err(|_| not_executable(format!("timed out after {} s", PATIENCE.as_secs())))?
         .map_err(|error| not_executable(error.to_string()))?;
     let said = String::from_utf8_lossy(&output.stdout);
     match parse(&said) {
@@ -161,8 +161,8 @@ async fn ask(path: &Path, wanted: &Wanted<'_>) -> Result<(), Unfit> {
     }
 }
 
-/// A program that has just been written can be busy for a moment: a child that is being started
-/// elsewhere in this program holds a copy of the writer's descriptor.
+/// Runs `version`, retrying while the file is busy. That happens just after it is written, if a child that another
+/// thread is spawning holds a copy of the writer's descriptor.
 async fn version_output(path: &Path) -> io::Result<Output> {
     loop {
         let output = Command::new(path)
@@ -189,7 +189,7 @@ fn parse(said: &str) -> Option<(Software, Version)> {
         "Vault" => Software::Vault,
         _ => return None,
     };
-    // Vault goes on after a comma when it does not know its commit.
+    // Vault prints a comma after the version if it does not know its commit.
     Some((software, Version::new(words.next()?.trim_end_matches(',')).ok()?))
 }
 
@@ -216,7 +216,7 @@ mod tests {
         assert_eq!(parse(""), None);
     }
 
-    /// A program on `PATH` that prints this when it is asked anything.
+    /// Writes a fake `bao` that always prints `says`.
     fn program(folder: &Path, says: &str) {
         let path = folder.join("bao");
         std::fs::write(&path, format!("#!/bin/sh\necho '{says}'\n")).unwrap();
@@ -266,7 +266,7 @@ mod tests {
         program(folder.path(), "hello");
         let other = search(folder.path(), "", Some(&named)).await.unwrap_err().to_string();
         assert!(
-            other.ends_with(r#"is no openbao: asked for its version it said "hello""#),
+            other.ends_with(r#"is not openbao: its `version` command printed "hello""#),
             "{other}"
         );
         program(folder.path(), "OpenBao v2.7.2 (x)");

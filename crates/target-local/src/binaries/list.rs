@@ -1,4 +1,4 @@
-//! What can be fetched and what was.
+//! Lists the fetchable and the installed versions.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -11,32 +11,32 @@ use super::find::fetched;
 use super::known::versions;
 use super::{CHECKSUM_FILE, sha256};
 
-/// A version that can be fetched, or was.
+/// A version that is fetchable or installed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Listed {
-    /// Which software.
+    /// The software.
     pub software: Software,
-    /// Which version.
+    /// The version.
     pub version: Version,
     /// Whether it can be fetched.
     pub known: bool,
-    /// Where it is.
+    /// The binary, if it is installed.
     pub present: Option<Present>,
 }
 
-/// A program that was fetched.
+/// A fetched binary.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Present {
     /// Its path.
     pub path: PathBuf,
-    /// Whether it is as it was fetched.
+    /// Whether it still matches its checksum.
     pub intact: bool,
 }
 
-/// Lists all versions, newest first. Reads every program once to compare checksums.
+/// Lists all versions, newest first. Reads every binary once to verify its checksum.
 ///
 /// # Errors
-/// The file system's.
+/// Fails on a file system error.
 pub fn list(binaries: &Path, architecture: &str) -> io::Result<Vec<Listed>> {
     let mut listed = Vec::new();
     for software in [Software::OpenBao, Software::Vault] {

@@ -1,4 +1,4 @@
-//! The one place with `unsafe`: what a child does between fork and exec.
+//! The only `unsafe` code: what a child does between fork and exec.
 
 use std::io;
 
@@ -7,13 +7,13 @@ use rustix::io::Errno;
 use rustix::process::{Signal, getpid, getppid, set_parent_process_death_signal, umask};
 use tokio::process::Command;
 
-/// Has the kernel kill the child when the *thread* that spawns it ends (prctl(2),
-/// `PR_SET_PDEATHSIG`), and gives it a umask under which nobody else reads what it writes.
+/// Makes the kernel kill the child when the *thread* that spawns it exits (prctl(2), `PR_SET_PDEATHSIG`), and sets a
+/// umask that keeps its files private.
 pub(super) fn die_with_parent(command: &mut Command) {
     let parent = getpid();
     let in_child = move || {
         set_parent_process_death_signal(Some(Signal::KILL))?;
-        // A parent that ended before the call above will never be reported by the kernel.
+        // The kernel never reports a parent that exited before the call above.
         if getppid() != Some(parent) {
             return Err(io::Error::from(Errno::SRCH));
         }

@@ -1,4 +1,4 @@
-//! Which process it is: a process id alone is given to somebody else sooner or later.
+//! Identifies a process uniquely, since process ids are reused.
 
 use std::io;
 use std::path::Path;
@@ -6,25 +6,25 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-/// How often it is looked whether a process has ended.
+/// The interval between checks for a process's exit.
 const LOOK_EVERY: Duration = Duration::from_millis(20);
 
-/// One process among all that ever ran on this machine.
+/// An identity that is unique among all processes that ever ran on this machine.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Identity {
     /// The process id.
     pub pid: u32,
-    /// When it started, in clock ticks since the machine did (proc_pid_stat(5), `starttime`).
+    /// The start time in clock ticks since boot (proc_pid_stat(5), `starttime`).
     start: u64,
-    /// Which start of the machine (random(4), `boot_id`).
+    /// The boot id (random(4), `boot_id`).
     boot: String,
 }
 
 impl Identity {
-    /// Of the process that has this id now and has not ended.
+    /// Returns the identity of the live process with this id.
     ///
     /// # Errors
-    /// The file system's; `NotFound` when there is no such process.
+    /// Fails on a file system error, or with `NotFound` if there is no such process.
     pub fn of(pid: u32) -> io::Result<Self> {
         let stat = std::fs::read_to_string(format!("/proc/{pid}/stat"))?;
         let start = living_start(&stat).ok_or(io::ErrorKind::NotFound)?;
@@ -32,15 +32,14 @@ impl Identity {
         Ok(Self { pid, start, boot })
     }
 
-    /// Returns when this process has ended. It is nobody's child here, so that all that can be done
-    /// is to look again and again.
+    /// Waits for the process to exit. It is not a child, so this polls.
     pub(super) async fn ended(&self) {
         while Self::of(self.pid).is_ok_and(|now| now == *self) {
             tokio::time::sleep(LOOK_EVERY).await;
         }
     }
 
-    /// Whether this very process runs, with `folder` as its working directory.
+    /// Returns whether this exact process is running with `folder` as its working directory.
     pub(super) fn runs_in(&self, folder: &Path) -> bool {
         let same = || {
             let at = std::fs::canonicalize(format!("/proc/{}/cwd", self.pid))?;
@@ -50,8 +49,8 @@ impl Identity {
     }
 }
 
-/// The start time in a line of `/proc/PID/stat`; `None` for a process that has ended and waits for
-/// its parent to notice. The program's name stands in brackets and may hold anything.
+/// Returns the start time in a line of `/proc/PID/stat`, or `None` for a zombie. The process name is in parentheses and
+/// may contain anything.
 fn living_start(stat: &str) -> Option<u64> {
     let (_, behind_name) = stat.rsplit_once(')')?;
     let mut fields = behind_name.split_ascii_whitespace();

@@ -1,5 +1,5 @@
-//! Servers of the program that ran before in this very process: it had another one take its place (execve(2)) while
-//! they went on. They are still our children, so the kernel ends them with us and tells us how they end.
+//! Servers started by a previous binary in this process, before an execve(2). They are still its children, so the
+//! kernel kills them with it and reports their exit status.
 
 use std::io;
 use std::os::fd::OwnedFd;
@@ -16,24 +16,24 @@ use tokio::sync::watch;
 use super::leftover::{Leftover, leftovers};
 use crate::Paths;
 
-/// A child that another program has started; killed when this is dropped.
+/// A child that a previous binary started. It is killed on drop.
 #[derive(Debug)]
 pub(super) struct Inherited {
     handle: OwnedFd,
     ended: watch::Receiver<Option<ExitStatus>>,
 }
 
-/// The servers of this state directory that this process has started, although nobody supervises them.
+/// Returns this state directory's unsupervised servers that are children of this process.
 ///
 /// # Errors
-/// The file system's.
+/// Fails on a file system error.
 pub fn inherited(paths: &Paths) -> io::Result<Vec<Leftover>> {
     let mut all = leftovers(paths)?;
     all.retain(|leftover| is_child(leftover.identity.pid));
     Ok(all)
 }
 
-/// Whether it is a child of this process. It is not waited for by this question.
+/// Returns whether `pid` is a child of this process, without reaping it.
 fn is_child(pid: u32) -> bool {
     let look = WaitIdOptions::EXITED | WaitIdOptions::NOHANG | WaitIdOptions::NOWAIT;
     raw(pid).is_some_and(|pid| waitid(WaitId::Pid(pid), look).is_ok())
@@ -44,7 +44,7 @@ fn raw(pid: u32) -> Option<Pid> {
 }
 
 impl Inherited {
-    /// Takes hold of a child, and waits for its end in a thread: tokio waits for none that it has not started.
+    /// Adopts a child and waits for it on a thread: tokio waits only for children that it spawned.
     pub(super) fn of(pid: u32) -> io::Result<Self> {
         let pid = raw(pid).ok_or(io::ErrorKind::NotFound)?;
         let handle = pidfd_open(pid, PidfdFlags::empty())?;
@@ -56,23 +56,23 @@ impl Inherited {
         Ok(Self { handle, ended })
     }
 
-    /// Returns when it has ended, and says how.
+    /// Waits for the child to exit.
     pub(super) async fn wait(&self) -> io::Result<ExitStatus> {
         let mut ended = self.ended.clone();
         let status = ended.wait_for(Option::is_some).await;
         let status = status.ok().and_then(|status| *status);
-        status.ok_or_else(|| io::Error::other("somebody else has waited for it"))
+        status.ok_or_else(|| io::Error::other("the process was already reaped"))
     }
 }
 
 impl Drop for Inherited {
     fn drop(&mut self) {
-        // The only error is that it has ended.
+        // This fails only if it has already exited.
         pidfd_send_signal(&self.handle, Signal::KILL).ok();
     }
 }
 
-/// The same in the words of the standard library, which knows the encoding of wait(2) alone.
+/// Converts to [`ExitStatus`], which understands only the wait(2) encoding.
 fn exit_status(status: &WaitIdStatus) -> ExitStatus {
     let code = status.exit_status().map(|code| (code & 0xff) << 8);
     ExitStatus::from_raw(code.or_else(|| status.terminating_signal()).unwrap_or_default())
@@ -85,7 +85,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    #[expect(clippy::zombie_processes, reason = "what is tested waits for them")]
+    #[expect(clippy::zombie_processes, reason = "the code under test reaps them")]
     async fn how_a_child_ends_is_told_although_another_program_has_started_it() {
         for (script, expected) in [("exit 3", (Some(3), None)), ("kill -TERM $$", (None, Some(15)))]
         {

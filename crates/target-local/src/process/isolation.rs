@@ -1,5 +1,5 @@
-//! Keeps processes from the network, by Landlock (landlock(7)). Unlike a network namespace it needs no privileges, and clients still
-//! come in. It knows ports and no addresses.
+//! Restricts outbound connections with Landlock (landlock(7)). Unlike a network namespace it needs no privileges and
+//! still lets clients connect. It filters by port, not by address.
 
 use std::io;
 
@@ -8,18 +8,18 @@ use landlock::{AccessNet, NetPort, Ruleset, RulesetAttr, RulesetCreatedAttr, Rul
 /// The one port that is opened for UDP too.
 pub const DNS: u16 = 53;
 
-/// How much this kernel can close.
+/// The protocols that this kernel can block.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Closed {
     /// Since Linux 7.2.
     TcpAndUdp,
     /// Since Linux 6.7.
     Tcp,
-    /// Before that, or where Landlock is switched off.
+    /// On older kernels, or if Landlock is disabled.
     Nothing,
 }
 
-/// The calling thread, and all that it starts from now on, can connect to these ports alone.
+/// Restricts the calling thread and its future children to connecting to these ports.
 pub(super) fn isolate(open: &[u16]) -> io::Result<Closed> {
     let restrict = || {
         let both = AccessNet::ConnectTcp | AccessNet::ConnectSendUdp;

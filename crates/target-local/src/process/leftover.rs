@@ -1,5 +1,5 @@
-//! Servers that outlived a killed Vaultyard. The kernel ends them with it; this is for the cases
-//! where it does not (a program with file capabilities or another user's identity).
+//! Servers that outlived a killed Vaultyard. The kernel normally kills them with it, but not if the binary has file
+//! capabilities or runs as another user.
 
 use std::ffi::OsStr;
 use std::io;
@@ -14,21 +14,20 @@ use super::identity::Identity;
 use crate::Paths;
 use crate::state::paths::ServerFolder;
 
-/// A server of this state directory that runs, although nobody supervises it.
+/// An unsupervised running server of this state directory.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Leftover {
     /// Its process.
     pub identity: Identity,
-    /// Its folder.
+    /// Its directory.
     pub folder: PathBuf,
 }
 
-/// Finds them by the records beside the servers, and among all processes those whose
-/// record was not written any more; also those of servers that are not declared any more. Only
-/// for the holder of the state directory's lock.
+/// Finds leftover servers by their process records, and by scanning all processes for those without one. Includes
+/// servers that are not declared. The caller must hold the state directory's lock.
 ///
 /// # Errors
-/// The file system's. A record that cannot be read names no process and is passed over.
+/// Fails on a file system error. Records that cannot be parsed are skipped.
 pub fn leftovers(paths: &Paths) -> io::Result<Vec<Leftover>> {
     let entries = match std::fs::read_dir(paths.servers()) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
@@ -51,27 +50,27 @@ pub fn leftovers(paths: &Paths) -> io::Result<Vec<Leftover>> {
     Ok(found)
 }
 
-/// Ends the plugins of a server that runs no more. One that is killed leaves them running, with all credentials that they hold.
+/// Kills the plugins of an exited server. A killed server leaves them running with all their credentials.
 ///
 /// # Errors
-/// The kernel's.
+/// Fails on an OS error.
 pub async fn end_plugins(server: &ServerFolder) -> io::Result<()> {
     let Some(plugins) = server.plugins() else { return Ok(()) };
     let is_there = |program: &&[u8]| Path::new(OsStr::from_bytes(program)).starts_with(&plugins);
     for identity in started(|words| words.first().is_some_and(is_there))? {
-        // Those of other servers run in other folders, and are left alone.
+        // Other servers' plugins run in other directories and are left alone.
         Leftover { identity, folder: server.path().to_owned() }.end().await?;
     }
     Ok(())
 }
 
-/// Every process of this machine that was started with such a command line.
+/// Returns every process whose command line matches.
 fn started(with: impl Fn(&[&[u8]]) -> bool) -> io::Result<Vec<Identity>> {
     let mut all = Vec::new();
     for entry in std::fs::read_dir("/proc")? {
         let name = entry?.file_name();
         let Some(pid) = name.to_str().and_then(|name| name.parse().ok()) else { continue };
-        // A process that ends meanwhile is none.
+        // Skip processes that exit during the scan.
         let Ok(command) = std::fs::read(format!("/proc/{pid}/cmdline")) else { continue };
         let arguments: Vec<&[u8]> = command.split(|byte| *byte == 0).collect();
         if with(&arguments) {
@@ -82,13 +81,11 @@ fn started(with: impl Fn(&[&[u8]]) -> bool) -> io::Result<Vec<Identity>> {
 }
 
 impl Leftover {
-    /// Ends it by SIGKILL, as the kernel should have when its supervisor was killed. Returns when it
-    /// has ended. SIGTERM would be no kinder: there is no proxy left whose requests could end, and
-    /// a server that gets it in the middle of joining can never join again, while one that is
-    /// killed can.
+    /// Sends SIGKILL, as the kernel should have, and waits for the exit. SIGTERM would not help: there is no proxy left
+    /// with requests to finish, and a server that gets it while joining can never join again, whereas a killed one can.
     ///
     /// # Errors
-    /// The kernel's, when the process may not be signalled.
+    /// Fails if the process may not be signalled.
     pub async fn end(self) -> io::Result<()> {
         let Some(pid) = i32::try_from(self.identity.pid).ok().and_then(Pid::from_raw) else {
             return Ok(());
@@ -97,7 +94,7 @@ impl Leftover {
             Err(error) if error == rustix::io::Errno::SRCH => return Ok(()),
             opened => opened?,
         };
-        // The descriptor holds on to whoever has the id now. Is it still the one we looked for?
+        // The descriptor refers to the process that has the id now, so check its identity again.
         if !self.identity.runs_in(&self.folder) {
             return Ok(());
         }

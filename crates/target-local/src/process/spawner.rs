@@ -1,8 +1,8 @@
 //! The thread that spawns servers.
 //!
-//! The kernel sends the parent-death signal when the spawning *thread* ends, not the process. A
-//! runtime's threads come and go; this one lives until the last [`Spawner`] and the last process
-//! that came from it are dropped, or is the first of this program, which lives as long as that.
+//! The kernel sends the parent-death signal when the spawning *thread* exits, not the process, and runtime threads are
+//! short-lived. This thread lives until the last [`Spawner`] and the last of its processes are dropped, or it is the
+//! main thread.
 
 use std::ffi::OsString;
 use std::io;
@@ -17,11 +17,11 @@ use tokio::sync::oneshot;
 use super::die_with_parent::die_with_parent;
 use super::isolation::{Closed, isolate};
 
-/// Spawns processes that do not outlive this program. Clones share the thread.
+/// Spawns processes that do not outlive this one. Clones share the thread.
 #[derive(Debug, Clone)]
 pub struct Spawner {
     requests: mpsc::Sender<Request>,
-    /// A thread that spawns in the place of the other one, and can never open the network again.
+    /// A thread with irreversible network restrictions that spawns instead of the regular one.
     isolated: Option<mpsc::Sender<Request>>,
     environment: Arc<[(OsString, OsString)]>,
     outlived: bool,
@@ -38,15 +38,15 @@ impl Spawner {
     /// Starts the thread.
     ///
     /// # Errors
-    /// The operating system's, when it gives no thread.
+    /// Fails if the thread cannot be created.
     pub fn start() -> io::Result<Self> {
         let (requests, received) = mpsc::channel();
         thread::Builder::new().name("spawner".to_owned()).spawn(move || serve(&received))?;
         Ok(Self::of(requests))
     }
 
-    /// Does `work` in another thread, and has the calling one spawn for it as long as that takes. Only what the first
-    /// thread of a program has spawned outlives that it [gives way](Self::give_way) again and again.
+    /// Runs `work` on another thread while the calling thread spawns for it. Only children of the main thread survive
+    /// repeated [handovers](Self::give_way).
     ///
     /// # Errors
     /// As [`start`](Self::start).
@@ -69,7 +69,7 @@ impl Spawner {
         Self { requests, isolated: None, environment: Arc::default(), outlived: false }
     }
 
-    /// Every process finds these in its environment, unless it is given others of the same name.
+    /// Sets default environment variables for every spawned process.
     #[must_use]
     pub fn with_environment(
         self,
@@ -78,11 +78,11 @@ impl Spawner {
         Self { environment: environment.into_iter().collect(), ..self }
     }
 
-    /// Its processes can connect to these ports alone, as far as the kernel can see to that. They end when this program
-    /// [gives way](Self::give_way).
+    /// Restricts spawned processes to connecting to these ports, as far as the kernel supports it. They do not survive
+    /// a [handover](Self::give_way).
     ///
     /// # Errors
-    /// As [`start`](Self::start), or when the kernel refuses what it offers.
+    /// As [`start`](Self::start), or if the kernel rejects the restrictions.
     pub async fn isolated(self, open: Vec<u16>) -> io::Result<(Self, Closed)> {
         let ((requests, received), (answer, answered)) = (mpsc::channel(), oneshot::channel());
         thread::Builder::new().name("isolated".to_owned()).spawn(move || {
@@ -93,19 +93,18 @@ impl Spawner {
         Ok((Self { isolated: Some(requests), ..self }, closed))
     }
 
-    /// Its processes live on when this program is killed: what a test of the next start needs.
+    /// Lets spawned processes survive when this one is killed, for testing the next start.
     #[cfg(feature = "fault-injection")]
     #[must_use]
     pub fn for_survivors(self) -> Self {
         Self { outlived: true, ..self }
     }
 
-    /// Spawns a process that is killed when it is dropped, and that the kernel kills when this
-    /// program ends, however it does. It has a process group of
-    /// its own, so that a terminal's Ctrl-C reaches Vaultyard alone.
+    /// Spawns a process that is killed on drop, and by the kernel when this process exits for any reason. It gets its
+    /// own process group, so that Ctrl-C in a terminal reaches only Vaultyard.
     ///
     /// # Errors
-    /// The operating system's, when the program cannot be executed.
+    /// Fails if the binary cannot be executed.
     pub async fn spawn(&self, mut command: Command) -> io::Result<Child> {
         command.process_group(0).kill_on_drop(true);
         for (name, value) in self.environment.iter() {
@@ -122,9 +121,9 @@ impl Spawner {
         answered.await.map_err(|_| gone())?
     }
 
-    /// Has `command` take the place of this program in the same process. All that was spawned goes on, and is
-    /// [`inherited`](super::inherited): execve(2) ends every thread but the one that calls it, which becomes the first of
-    /// the next program, and which the kernel holds for the parent. Returns only why it cannot be.
+    /// Replaces this process with `command`. Spawned processes keep running and are [`inherited`](super::inherited):
+    /// execve(2) stops every thread except the caller, which is their parent and becomes the new main thread. Returns
+    /// only on error.
     pub async fn give_way(&self, command: std::process::Command) -> io::Error {
         let (answer, answered) = oneshot::channel();
         if self.requests.send(Request::GiveWay { command, answer }).is_err() {
@@ -140,7 +139,7 @@ fn serve(received: &mpsc::Receiver<Request>) {
             Request::Spawn { mut command, runtime, answer } => {
                 let _entered = runtime.enter();
                 let spawned = command.spawn();
-                // When whoever asked is gone, the process is dropped here, and killed by that.
+                // If the caller has stopped waiting, the process is dropped here, which kills it.
                 drop(answer.send(spawned));
             }
             Request::GiveWay { mut command, answer } => drop(answer.send(command.exec())),
@@ -149,16 +148,16 @@ fn serve(received: &mpsc::Receiver<Request>) {
     }
 }
 
-/// Ends the loop above when it is dropped, also by a panic.
+/// Stops the `serve` loop on drop, including during a panic.
 struct End(mpsc::Sender<Request>);
 
 impl Drop for End {
     fn drop(&mut self) {
-        // The only error is that it has ended.
+        // This fails only if the loop has already stopped.
         self.0.send(Request::End).ok();
     }
 }
 
 fn gone() -> io::Error {
-    io::Error::other("the thread that spawns processes has ended")
+    io::Error::other("the thread that spawns processes has exited")
 }

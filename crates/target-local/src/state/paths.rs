@@ -1,34 +1,34 @@
-//! What lies where in a state directory.
+//! The layout of a state directory.
 
 use std::path::{Path, PathBuf};
 
 use vaultyard_model::ServerName;
 use vaultyard_render::server_configuration::AUDIT_FILE;
 
-/// The file by which a pipeline protects a state directory. It holds the end of the last maintenance.
+/// The file with which a pipeline protects a state directory. It holds the end time of the last maintenance.
 pub const PROTECTED: &str = "protected";
 
 /// The paths of one state directory. All are absolute and UTF-8.
 ///
 /// ```text
-/// state.json           what this folder is: format, cluster, when and by what it was made
-/// lock                 held by the one `up`; holds its process id
+/// state.json           format, cluster name, creation time and Vaultyard version
+/// lock                 held by the running `up`; contains its process id
 /// network.json         the first loopback address
-/// cluster.yaml         the last document
-/// control.sock         where the running `up` is asked
+/// cluster.yaml         the last applied document
+/// control.sock         the control socket of the running `up`
 /// vaultyard.log
-/// binaries/VERSION/    programs that were fetched
-/// declared-plugins     a link to binaries/plugins, from the first plugin on
-/// protected            says that a pipeline protects it
-/// pki/                 the private certificate authority
+/// binaries/VERSION/    fetched binaries
+/// declared-plugins     a link to binaries/plugins, created with the first plugin
+/// protected            present if a pipeline protects the cluster
+/// pki/                 the private CA
 /// keys/                the encrypted unseal shares
-/// key-encryption/      the key that encrypts them, in a folder of its own
+/// key-encryption/      their key-encryption key, in its own directory
 /// snapshots/           snapshots of the data, encrypted
-/// recovery/            a server that is given a snapshot while no other has data
-/// standing.json        how many servers stand
+/// recovery/            the temporary server that restores a snapshot after data loss
+/// standing.json        the current number of servers
 /// last-unsealed.json   when and where the keys last unsealed a server
-/// root-tokens.json     root tokens that were made from the shares and may live
-/// version-change.json  the last change of version, and the snapshot from before it
+/// root-tokens.json     root tokens that were generated from the shares and may still be valid
+/// version-change.json  the last version change, and the snapshot from before it
 /// servers/NAME/        see ServerFolder
 /// ```
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -51,12 +51,12 @@ impl Paths {
         Path::new(&self.root)
     }
 
-    /// What this folder is.
+    /// The record that identifies the state directory.
     pub fn record(&self) -> PathBuf {
         self.at("state.json")
     }
 
-    /// The lock of the one who may change things here.
+    /// The lock file.
     pub fn lock(&self) -> PathBuf {
         self.at("lock")
     }
@@ -66,22 +66,22 @@ impl Paths {
         self.at("network.json")
     }
 
-    /// How many servers stand.
+    /// The current number of servers.
     pub fn standing(&self) -> PathBuf {
         self.at("standing.json")
     }
 
-    /// The last document that was brought up.
+    /// The last applied document.
     pub fn document(&self) -> PathBuf {
         self.at("cluster.yaml")
     }
 
-    /// The one before that, when it was another.
+    /// The previous document.
     pub fn former_document(&self) -> PathBuf {
         self.at("former-cluster.yaml")
     }
 
-    /// Where the running Vaultyard is asked.
+    /// The control socket of the running Vaultyard.
     pub fn control_socket(&self) -> PathBuf {
         self.at("control.sock")
     }
@@ -91,17 +91,17 @@ impl Paths {
         self.at("vaultyard.log")
     }
 
-    /// The temporary server by which lost data is brought back from a snapshot.
+    /// The temporary server that recovers lost data from a snapshot.
     pub fn recovery(&self) -> PathBuf {
         self.at("recovery")
     }
 
-    /// The fetched programs, a folder a version.
+    /// The fetched binaries, one directory per version.
     pub fn binaries(&self) -> PathBuf {
         self.at("binaries")
     }
 
-    /// The link to the folder of plugins, which other clusters may share.
+    /// The link to the plugin directory, which other clusters may share.
     pub fn plugins(&self) -> PathBuf {
         self.at("declared-plugins")
     }
@@ -116,7 +116,7 @@ impl Paths {
         self.at("keys")
     }
 
-    /// The folder of the key-encryption key.
+    /// The directory of the key-encryption key.
     pub fn key_encryption(&self) -> PathBuf {
         self.at("key-encryption")
     }
@@ -131,27 +131,27 @@ impl Paths {
         self.at("last-unsealed.json")
     }
 
-    /// Which root tokens were made from the shares and may live.
+    /// The root tokens that were generated from the shares and may still be valid.
     pub fn root_tokens(&self) -> PathBuf {
         self.at("root-tokens.json")
     }
 
-    /// The last change of the servers' version.
+    /// The last version change.
     pub fn version_change(&self) -> PathBuf {
         self.at("version-change.json")
     }
 
-    /// The folder of all servers' folders.
+    /// The parent of all server directories.
     pub fn servers(&self) -> PathBuf {
         self.at("servers")
     }
 
-    /// The folder of one server.
+    /// The directory of one server.
     pub fn server(&self, server: &ServerName) -> ServerFolder {
         self.server_called(server.as_str())
     }
 
-    /// The folders of all servers that have one.
+    /// All existing server directories.
     pub fn server_folders(&self) -> Vec<ServerFolder> {
         let entries = std::fs::read_dir(self.servers()).into_iter().flatten().flatten();
         entries.map(|entry| self.server_called(&entry.file_name().to_string_lossy())).collect()
@@ -162,17 +162,17 @@ impl Paths {
     }
 }
 
-/// The folder of one server, which is also its working directory.
+/// The directory of one server, which is also its working directory.
 ///
 /// ```text
 /// server.json                  its configuration
-/// tls.crt tls.key ca.pem       what it serves, and whom it believes
-/// data/                        raft storage, and our note of whose it is
+/// tls.crt tls.key ca.pem       its certificate, key and trusted CA
+/// data/                        raft storage, and a marker of its owner
 /// audit.log server.log         with .1, .2 and .3
 /// admin.sock                   its socket for administration
 /// unsealer/                    the unsealer's records; survive a wipe of the data
-/// process.json                 the process that runs
-/// release.json                 program and configuration that it was last started with
+/// process.json                 the running process
+/// release.json                 the binary and configuration that it was last started with
 /// ```
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ServerFolder {
@@ -189,7 +189,7 @@ impl ServerFolder {
         PathBuf::from(self.text(name))
     }
 
-    /// The folder itself.
+    /// The directory itself.
     pub fn path(&self) -> &Path {
         Path::new(&self.path)
     }
@@ -199,7 +199,7 @@ impl ServerFolder {
         self.at("server.json")
     }
 
-    /// The certificate of its API, the authority's behind it.
+    /// The certificate of its API, followed by the issuer's.
     pub fn certificate(&self) -> PathBuf {
         self.at("tls.crt")
     }
@@ -209,7 +209,7 @@ impl ServerFolder {
         self.at("tls.key")
     }
 
-    /// The authority of the servers' certificates.
+    /// The CA of the servers' certificates.
     pub fn authority(&self) -> PathBuf {
         self.at("ca.pem")
     }
@@ -219,12 +219,12 @@ impl ServerFolder {
         self.at("data")
     }
 
-    /// Where its raft storage is put to be removed.
+    /// The path to which its raft storage is moved for removal.
     pub fn removed_data(&self) -> PathBuf {
         self.at("data.removed")
     }
 
-    /// Our note, within the data, of whose data it is.
+    /// The marker in the data that names its owner.
     pub fn data_owner(&self) -> PathBuf {
         self.at("data/.vaultyard-node")
     }
@@ -234,7 +234,7 @@ impl ServerFolder {
         self.at(AUDIT_FILE)
     }
 
-    /// What it prints.
+    /// Its standard output and standard error.
     pub fn log(&self) -> PathBuf {
         self.at("server.log")
     }
@@ -249,17 +249,17 @@ impl ServerFolder {
         self.at("unsealer")
     }
 
-    /// The process that runs, for the next Vaultyard should this one be killed.
+    /// The record of its process, for the next Vaultyard if this one is killed.
     pub fn process(&self) -> PathBuf {
         self.at("process.json")
     }
 
-    /// What it was last started as.
+    /// The release that it was last started with.
     pub fn release(&self) -> PathBuf {
         self.at("release.json")
     }
 
-    /// Where its plugins really are, if the cluster has ever had one: a server runs none behind a link.
+    /// The resolved plugin directory, if the cluster has ever had a plugin. A server runs no plugin behind a symlink.
     pub fn plugins(&self) -> Option<PathBuf> {
         self.plugins.canonicalize().ok()
     }

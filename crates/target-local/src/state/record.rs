@@ -14,13 +14,13 @@ use super::StateError;
 /// The format that this Vaultyard writes, and the newest that it reads.
 const FORMAT: u64 = 1;
 
-/// What says that a folder is a state directory, and whose.
+/// The record that marks a state directory and names its cluster.
 pub(super) struct Record {
     pub(super) cluster: ClusterName,
     pub(super) created: Timestamp,
 }
 
-/// All that is sure of a format that we do not know.
+/// The fields that every format has.
 #[derive(Deserialize)]
 struct Header {
     format: u64,
@@ -37,7 +37,7 @@ struct Written {
 }
 
 impl Record {
-    /// `None` when there is no record.
+    /// Reads the record, if there is one.
     pub(super) fn read(path: &Path) -> Result<Option<Self>, StateError> {
         let Some(header) = parse::<Header>(path)? else { return Ok(None) };
         if header.format > FORMAT {
@@ -56,7 +56,7 @@ impl Record {
             created: written
                 .created
                 .parse()
-                .map_err(|error| damaged(format!("`created` is no time: {error}")))?,
+                .map_err(|error| damaged(format!("`created` is not a timestamp: {error}")))?,
         }))
     }
 
@@ -93,7 +93,7 @@ impl Network {
     }
 }
 
-/// How many servers stand.
+/// The current number of servers.
 #[derive(Serialize, Deserialize)]
 pub(super) struct Standing {
     servers: u8,
@@ -106,7 +106,7 @@ impl Standing {
             true => Ok(Some(servers)),
             false => Err(StateError::Damaged {
                 path: path.to_owned(),
-                why: format!("`servers` is {servers}, and 1 to 9 can stand"),
+                why: format!("`servers` is {servers}, but must be between 1 and 9"),
             }),
         }
     }
@@ -118,7 +118,7 @@ impl Standing {
     const POSSIBLE: std::ops::RangeInclusive<u8> = 1..=9;
 }
 
-/// The change of version that is under way, or was the last.
+/// The current or last version change.
 #[derive(Serialize, Deserialize)]
 struct WrittenChange {
     from: Vec<String>,

@@ -1,4 +1,4 @@
-//! Three servers on the configuration that is rendered for them.
+//! Tests of three servers with their rendered configuration.
 
 use std::time::{Duration, Instant};
 
@@ -17,7 +17,7 @@ async fn start(yard: &Yard, ordinal: u8, unseal: &str) -> Box<dyn Running> {
     running
 }
 
-/// Whether all three vote.
+/// Returns whether all three servers are voters.
 async fn all_vote(leader: &ServerFolder, token: &str) -> bool {
     let (_, answer) = ask(leader, "GET sys/storage/raft/configuration", token, "").await;
     let servers = answer["data"]["config"]["servers"].as_array().cloned().unwrap_or_default();
@@ -56,7 +56,7 @@ async fn leadership_passes_from_server_to_server_under_the_declared_audit() {
         if let Some(folder) = active {
             break folder;
         }
-        assert!(Instant::now() < deadline, "nobody leads");
+        assert!(Instant::now() < deadline, "no leader was elected");
         tokio::time::sleep(Duration::from_millis(50)).await;
     };
     assert_eq!(ask(active, "GET auth/token/lookup-self", &token, "").await.0, 200);

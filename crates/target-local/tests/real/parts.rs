@@ -1,4 +1,4 @@
-//! The real parts, and a cluster's folder to use them in.
+//! Test fixtures: the real binaries, and a state directory to run them in.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -29,7 +29,7 @@ pub(crate) fn part(name: &str) -> PathBuf {
     path
 }
 
-/// The program of OpenBao 2.7.2.
+/// Returns the OpenBao 2.7.2 binary.
 pub(crate) fn bao() -> PathBuf {
     match std::env::var_os("VAULTYARD_TEST_BAO") {
         Some(path) => PathBuf::from(path),
@@ -119,7 +119,7 @@ impl Yard {
     }
 }
 
-/// Waits until something holds, at most half a minute.
+/// Waits up to 30 s for a condition.
 pub(crate) async fn until(what: &str, mut holds: impl FnMut() -> bool) {
     let deadline = Instant::now() + Duration::from_secs(30);
     while !holds() {
@@ -128,8 +128,8 @@ pub(crate) async fn until(what: &str, mut holds: impl FnMut() -> bool) {
     }
 }
 
-/// Says one thing, such as `PUT sys/init`, over a server's socket for administration. Gives back
-/// the status and what the answer holds; status 0 when there was no answer.
+/// Sends one request, such as `PUT sys/init`, to a server's admin socket. Returns the status and the body, or status 0
+/// if there was no response.
 pub(crate) async fn ask(folder: &ServerFolder, what: &str, token: &str, body: &str) -> (u16, Json) {
     let (method, path) = what.split_once(' ').unwrap();
     let length = body.len();
@@ -151,7 +151,7 @@ pub(crate) async fn ask(folder: &ServerFolder, what: &str, token: &str, body: &s
     (status.unwrap_or_default(), serde_json::from_str(body).unwrap_or_default())
 }
 
-/// Initialises a server with one share, as soon as it answers. Gives back the body of its unseal call, and the root token.
+/// Initialises a server with one share once it responds. Returns the body of its unseal request, and the root token.
 pub(crate) async fn initialise(folder: &ServerFolder) -> (String, String) {
     answers(folder, "GET sys/health", "", 501).await;
     let one = r#"{"secret_shares":1,"secret_threshold":1}"#;
@@ -161,7 +161,7 @@ pub(crate) async fn initialise(folder: &ServerFolder) -> (String, String) {
     (format!(r#"{{"key":{}}}"#, keys["keys"][0]), token)
 }
 
-/// Asks again and again until a server gives this status.
+/// Repeats a request until the server returns this status.
 pub(crate) async fn answers(folder: &ServerFolder, what: &str, body: &str, wanted: u16) {
     let deadline = Instant::now() + Duration::from_secs(60);
     loop {

@@ -1,4 +1,4 @@
-//! A real server under the launcher: start, end, and every way to fail that is known.
+//! Tests of the launcher with a real server: start, exit, and every known failure.
 
 use std::net::TcpListener;
 use std::os::unix::fs::{FileTypeExt, PermissionsExt};
@@ -16,7 +16,7 @@ use vaultyard_target_local::process::leftover::leftovers;
 
 use crate::parts::{Yard, answers, ask, bao, initialise, until};
 
-/// How a server ends that cannot start.
+/// Returns the exit of a server that cannot start.
 async fn failed_start(yard: &Yard) -> Exit {
     let running = yard.launch().await;
     tokio::time::timeout(Duration::from_secs(30), running.wait()).await.unwrap()
@@ -48,7 +48,7 @@ async fn a_server_starts_serves_and_ends_when_it_is_asked_to() {
     let (first, second) = tokio::join!(running.wait(), running.wait());
     let ended = Exit { code: Some(0), signal: None, reason: None, no_space: false };
     assert_eq!((&first, &second), (&ended, &ended));
-    assert!(running.signal(SignalKind::Kill).unwrap_err().to_string().contains("has ended"));
+    assert!(running.signal(SignalKind::Kill).unwrap_err().to_string().contains("has exited"));
     assert!(!folder.process().exists());
     assert_eq!(yard.launcher().election_won(&yard.server()), None);
 }
@@ -189,7 +189,7 @@ async fn a_running_server_is_to_be_told_what_it_takes_over_until_it_was() {
 
     declare("max_lease_ttl", "24h");
     assert_eq!(launcher.standing().unwrap().1.len(), 1);
-    // The level is that of before again; what takes a new start waits for that.
+    // The log level reverts now; settings that need a restart wait for one.
     let text = launcher.reconfigure(&server).await.unwrap().unwrap();
     assert!(text.contains(r#""log_level": "info""#) && !text.contains("max_lease_ttl"), "{text}");
     running.signal(SignalKind::Kill).unwrap();
@@ -210,11 +210,10 @@ async fn a_large_audit_file_is_set_aside_before_the_start() {
     running.wait().await;
 }
 
-/// Says to a copy of this program that it is the one that is killed.
+/// The variable that makes a copy of this test binary act as the supervisor to kill.
 const DOOMED: &str = "VAULTYARD_TEST_DOOMED";
 
-/// Not a test of its own: the program that the next test kills. Without its variable it has
-/// nothing to do.
+/// Not a real test: the process that the next test kills. It does nothing without its variable.
 #[tokio::test]
 async fn doomed_supervisor() {
     if std::env::var_os(DOOMED).is_none() {
@@ -229,7 +228,7 @@ async fn doomed_supervisor() {
 
 #[tokio::test]
 async fn no_server_outlives_a_supervisor_that_is_killed() {
-    // The killed one cleans nothing up; what it leaves goes with this folder.
+    // The killed process cannot clean up, so its files go in this directory.
     let folder = tempfile::tempdir().unwrap();
     let mut supervisor = tokio::process::Command::new(std::env::current_exe().unwrap())
         .args(["--exact", "servers::doomed_supervisor", "--nocapture"])
