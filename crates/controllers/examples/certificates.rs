@@ -1,7 +1,7 @@
-//! Certificates of a private certificate authority in Secrets, for measuring how long they take.
+//! Measures how long it takes to issue certificates from a private CA and store them in Secrets.
 //!
-//! `certificates NAMESPACE COUNT` keeps so many Secrets there, each with one certificate, as the certificates controller does, and
-//! prints the seconds.
+//! `certificates NAMESPACE COUNT` writes COUNT Secrets with one certificate each, as the certificates controller does,
+//! and prints the elapsed seconds.
 
 use std::collections::BTreeMap;
 use std::error::Error;
@@ -19,7 +19,7 @@ use vaultyard_target_kubernetes::kind::SECRET;
 use vaultyard_target_kubernetes::secret_map::SecretMap;
 use vaultyard_target_kubernetes::{Api, Reference};
 
-/// How many are written at once.
+/// The number of concurrent writes.
 const AT_ONCE: usize = 16;
 const LIFETIME: Duration = Duration::from_secs(90 * 24 * 3_600);
 

@@ -1,5 +1,5 @@
-//! `vaultyard controller certificates`: the cluster's certificate authority, and every certificate
-//! from it, as Secrets; and its root, which everybody may read.
+//! `vaultyard controller certificates`: stores the cluster's CA and the certificates it issues in Secrets, and
+//! publishes the root certificate.
 
 mod needed;
 
@@ -36,16 +36,16 @@ use super::{instance, proxy, standing, trust};
 use crate::error::ControllerError;
 use crate::public::PublicKeepers;
 
-/// Who owns what this controller writes.
+/// The field manager of this controller.
 pub(crate) const MANAGER: &str = "vaultyard-certificates-controller";
-/// The longest time between two looks at the clock: timers stand still while a machine sleeps.
+/// The longest interval between clock checks. Timers do not advance while a machine is suspended.
 const LOOK_AT_LEAST: Duration = Duration::from_secs(600);
-/// The entry of whom the holder of certificates believes.
+/// The Secret entry with the roots that the certificate holder trusts.
 const ROOT: &str = "ca.crt";
-/// The entry of whom the servers believe about identities.
+/// The Secret entry with the CAs that servers trust for client certificates.
 const CLIENTS: &str = "clients.crt";
 
-/// Keeps the certificates until it is told to stop.
+/// Reconciles the certificates until a stop signal arrives.
 pub async fn run() -> Result<(), Failure> {
     leader_election::run(&CERTIFICATES, |context| async move {
         match work(&context).await {
@@ -68,15 +68,14 @@ async fn work(context: &Context) -> Result<std::convert::Infallible, Failure> {
         .map(|object| Box::pin(vaultyard_target_kubernetes::watch::watch(api.clone(), object)))
         .collect();
     let mut now = declared::next(&mut document, None).await?;
-    // Certificates end whatever becomes of the VaultCluster, and servers of a document that is not
-    // followed any more still show theirs.
+    // Certificates expire even if the VaultCluster is rejected or deleted, and the running servers still use them.
     let mut followed = Followed::default();
     let mut public = PublicKeepers::default();
     loop {
         followed.look(api, names, now.as_ref()).await?;
         let (next, refusal) = match (&followed.document, &followed.refused) {
             (Some(document), _) => {
-                // One that is still to leave needs its certificate until then.
+                // A server that is about to be removed needs its certificate until then.
                 let servers = standing::largest(now.as_ref(), &document.cluster);
                 let cluster = document.cluster.standing(servers);
                 let asked = asked(now.as_ref());
@@ -103,7 +102,7 @@ async fn work(context: &Context) -> Result<std::convert::Infallible, Failure> {
     }
 }
 
-/// Which step of a rotation is asked for, if any.
+/// Returns the requested CA rotation step, if any.
 fn asked(object: Option<&Value>) -> Option<Asked> {
     object?["metadata"]["annotations"][AUTHORITY].as_str()?.parse().ok()
 }
@@ -142,16 +141,16 @@ impl Secrets {
     }
 }
 
-/// What the Secret of the CA holds.
+/// The contents of the CA's Secret.
 struct Opened {
     authority: Authority,
     /// The id of the cluster instance.
     instance: String,
-    /// Why the step of a rotation that was asked for is not done. Certificates are still renewed.
+    /// Why the requested rotation step was refused. Certificates are still renewed.
     refusal: Option<String>,
 }
 
-/// Returns why this step was refused, if that is what the controller's Lease says.
+/// Returns why this step was refused, if the error on the controller's Lease is about it.
 pub fn refusal_in<'a>(hindrance: &'a str, step: &Asked) -> Option<&'a str> {
     hindrance.strip_prefix(&refused(step))
 }
@@ -167,7 +166,7 @@ struct Keeper {
 }
 
 impl Keeper {
-    /// Brings everything up to date; when the next certificate is due.
+    /// Updates all certificates and returns when the next one is due for renewal.
     async fn keep(
         &self,
         cluster: &Cluster,
@@ -202,7 +201,7 @@ impl Keeper {
         Ok(next)
     }
 
-    /// The authority; a new one only where nobody believes an older one, or somebody has asked for it.
+    /// Loads the CA. Creates a new one only if no earlier CA is still trusted, or if a rotation is requested.
     async fn authority(
         &self,
         cluster: &Cluster,
@@ -218,7 +217,7 @@ impl Keeper {
         {
             return Err(lost(secret.object(), &believed));
         }
-        // Its files matter only where it is read.
+        // The files of a user-provided CA are required only when they are read.
         let given = || {
             let cluster = cluster.with_provider_files_in(Path::new(PROVIDER_FOLDER));
             identities::given_authority(&cluster, now)
@@ -252,13 +251,13 @@ impl Keeper {
         let authority = Authority::open(&mut entries, &cluster.name, &*self.random, now);
         let authority = authority.map_err(failed)?;
         if entries.changed() {
-            info!("made or changed the certificate authority in {}", secret.object());
+            info!("created or updated the CA in {}", secret.object());
             write(secret, kept.as_ref(), entries).await?;
         }
         Ok(Opened { authority, instance, refusal })
     }
 
-    /// Where an authority is known by that was there before; nowhere in a new cluster.
+    /// Returns an object that still holds the root of an earlier CA. A new cluster has none.
     async fn believed(&self, names: &Names) -> Result<Option<Reference>, Failure> {
         let Secrets { servers, proxy, identities, .. } = &self.secrets;
         for (secret, entry) in [(servers, ROOT), (proxy, ROOT), (identities, CLIENTS)] {

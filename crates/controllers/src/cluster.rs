@@ -1,5 +1,4 @@
-//! `vaultyard controller cluster`: the objects of a cluster as its `VaultCluster` declares them, and
-//! its status.
+//! `vaultyard controller cluster`: reconciles the objects that a `VaultCluster` declares, and writes its status.
 
 mod apply;
 mod build_status;
@@ -29,10 +28,10 @@ use super::declared::{self, Changes, Followed};
 use super::leader_election::{self, Context};
 use super::{pod, protection, standing};
 
-/// Who owns what this controller writes.
+/// The field manager of this controller.
 pub const MANAGER: &str = "vaultyard-cluster-controller";
 
-/// Keeps the cluster until it is told to stop.
+/// Reconciles the cluster until a stop signal arrives.
 pub async fn run() -> Result<(), Failure> {
     leader_election::run(&CLUSTER, |context| async move {
         match work(&context).await {
@@ -74,22 +73,22 @@ async fn work(context: &Context) -> Result<Infallible, Failure> {
     }
 }
 
-/// Of which document, and how many stand and have a pod.
+/// The document's generation, the current number of servers, and the number of server pods.
 type Stands = (Value, u8, u8);
 
-/// The servers that stand.
+/// The current server counts.
 #[derive(Clone, Copy, Default)]
 struct Standing {
-    /// How many.
+    /// The current number of servers.
     servers: u8,
-    /// How many have a pod: one more while one comes.
+    /// The number of pods, which is one higher while a server is joining.
     runs: u8,
-    /// Whether these were other numbers a moment ago, by the same document.
+    /// Whether the counts have just changed within the same generation.
     resumes: bool,
 }
 
 impl Standing {
-    /// After generation and numbers were these.
+    /// Compares the current generation and counts with the previous ones.
     fn after(before: Option<&Stands>, now: Option<&Stands>) -> Self {
         let Some((generation, servers, runs)) = now else { return Self::default() };
         let resumes = before.is_some_and(|before| before.0 == *generation && Some(before) != now);
@@ -97,7 +96,7 @@ impl Standing {
     }
 }
 
-/// Keeps what is wanted, until it is dropped.
+/// Reconciles the desired state until the future is dropped.
 async fn keep(
     context: &Context,
     release: &Release,
@@ -108,11 +107,11 @@ async fn keep(
 ) -> Result<Infallible, Failure> {
     let Some(declared) = declared else {
         context.hindrance.set(None);
-        info!("there is no VaultCluster: nothing is changed until there is one");
+        info!("no VaultCluster exists: nothing is changed until one is created");
         return std::future::pending().await;
     };
     if let Some(why) = refused {
-        warn!("not followed: {why}");
+        warn!("the VaultCluster was rejected: {why}");
     }
     let Some(Document { cluster, text, .. }) = document else {
         let why = refused.clone().unwrap_or_default();

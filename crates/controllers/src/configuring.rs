@@ -1,4 +1,4 @@
-//! The configuration of the server in a pod, as the document says it that kubelet brings there.
+//! Updates the configuration of the server in a pod from the mounted document.
 
 use async_trait::async_trait;
 use vaultyard_model::chain;
@@ -8,7 +8,7 @@ use vaultyard_target_kubernetes::pod::{Paths, files};
 
 use super::pod::ServerPod;
 
-/// Of this pod.
+/// The configuration of this pod's server.
 pub(super) struct PodConfiguration {
     pub(crate) paths: Paths,
 }

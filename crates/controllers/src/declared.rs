@@ -1,4 +1,4 @@
-//! The document of a cluster, as its `VaultCluster` holds it.
+//! Reads a cluster's document from its `VaultCluster`.
 
 use std::pin::Pin;
 
@@ -27,45 +27,44 @@ use super::rollback::{self, ROLLBACK};
 use super::{standing, version_change};
 use crate::error::ControllerError;
 
-/// Who owns what a person applies.
+/// The field manager for objects that the user applies.
 pub const MANAGER: &str = "vaultyard";
 
-/// The annotation of a `VaultCluster` whose servers are to be at rest (`vaultyard down`).
+/// The `VaultCluster` annotation that stops the servers (`vaultyard down`).
 pub const STOPPED: &str = "vaultyard.dev/stopped";
 
-/// The annotation of a `VaultCluster` that tells when a person last let a frozen rollout go on.
+/// The `VaultCluster` annotation with the time at which a frozen rollout was last resumed.
 pub const RESUMED: &str = "vaultyard.dev/rollout-resumed";
 
-/// The annotation of a `VaultCluster` whose next change to a version is bound to no snapshot: the version, and when a
-/// person has said so, with a blank between.
+/// The `VaultCluster` annotation that skips the snapshot before the next version change. Its value is the version and
+/// the time of the request, separated by a space.
 const WITHOUT_SNAPSHOT: &str = "vaultyard.dev/without-snapshot";
 
-/// The annotation of a `VaultCluster` that allows deletions of DNS records: their hash.
+/// The `VaultCluster` annotation with the hash of the approved DNS record deletions.
 pub const DNS_APPROVED: &str = "vaultyard.dev/dns-approved";
 
-/// The annotation of a `VaultCluster` that is about to go: its name is taken out of the zone first.
+/// The `VaultCluster` annotation that announces its deletion, so that its DNS records are removed first.
 pub const LEAVES: &str = "vaultyard.dev/leaves";
 
-/// The annotation of a `VaultCluster` that asks for a step by which another certificate authority takes the place of the one
-/// that is there.
+/// The `VaultCluster` annotation that requests a CA rotation step.
 pub const AUTHORITY: &str = "vaultyard.dev/certificate-authority";
 
-/// The annotation of a `VaultCluster` with the document that was declared before the present one.
+/// The `VaultCluster` annotation with the previous document.
 const FORMER: &str = "vaultyard.dev/former-document";
 
-/// The status in a `VaultCluster`; `None` while nobody has written one.
+/// Returns the status of a `VaultCluster`, or `None` if none has been written.
 pub fn status(object: &Value) -> Option<api::Status> {
     serde_json::from_value(object["status"].clone()).ok()
 }
 
-/// Keeps what is declared now, before this document is declared in its place.
+/// Saves the current document before `next` replaces it.
 pub async fn keep_former(
     object: &ClusterObject,
     standing: &Value,
     names: &Names,
     next: &Document,
 ) -> Result<(), Failure> {
-    // One that this Vaultyard cannot read could not be declared again either.
+    // A document that this version cannot parse could not be reapplied either.
     let Ok(now) = read(standing, names) else { return Ok(()) };
     if now.cluster == next.cluster {
         return Ok(());
@@ -74,13 +73,13 @@ pub async fn keep_former(
     written.map(drop).map_err(failed)
 }
 
-/// The document that was declared before the present one, if there was one that this Vaultyard can read.
+/// Returns the previous document, if there is one that this version can parse.
 pub fn former(object: &Value) -> Option<Document> {
     let text = object["metadata"]["annotations"][FORMER].as_str()?;
-    document::parse("the document of before", text.to_owned(), Target::Kubernetes).ok()
+    document::parse("the previous document", text.to_owned(), Target::Kubernetes).ok()
 }
 
-/// Says whether a snapshot comes before the change to this version.
+/// Records whether to take a snapshot before the change to this version.
 pub async fn want_snapshot(
     object: &ClusterObject,
     standing: &Value,
@@ -96,8 +95,8 @@ pub async fn want_snapshot(
     written.map(drop).map_err(failed)
 }
 
-/// Whether a snapshot comes before the change to this version. What a person has said is over with another change
-/// since: it was about that one, or about none.
+/// Returns whether to take a snapshot before the change to this version. A request to skip it expires once another
+/// version change has started.
 pub(crate) fn wants_snapshot(object: &Value, version: &Version) -> bool {
     let said = || {
         let (of, at) =
@@ -111,20 +110,20 @@ pub(crate) fn wants_snapshot(object: &Value, version: &Version) -> bool {
     said().is_none()
 }
 
-/// Whether a person wants it at rest.
+/// Returns whether the user has stopped the cluster.
 pub fn is_stopped(object: &Value) -> bool {
     object["metadata"]["annotations"][STOPPED] == "true"
 }
 
-/// Reads it.
+/// Parses the document in a `VaultCluster`.
 pub fn read(object: &Value, names: &Names) -> Result<Document, Failure> {
     let title =
         format!("the VaultCluster {} in the namespace {}", names.cluster(), names.namespace());
     document::parse(&title, text(object), Target::Kubernetes)
 }
 
-/// The document in it, as the ConfigMap holds it: the same text from a person's file as from the API
-/// server, which sorts the keys. What Kubernetes has added to the object is left out.
+/// Returns the document as the ConfigMap stores it. Keys are sorted and fields added by Kubernetes are omitted, so the
+/// user's file and the API server's object give the same text.
 pub fn text(object: &Value) -> String {
     let mut document = json!({
         "apiVersion": API_VERSION,
@@ -136,14 +135,14 @@ pub fn text(object: &Value) -> String {
     format!("{document:#}\n")
 }
 
-/// The document among these objects, as the cluster controller writes it when it has read it from the `VaultCluster`.
+/// Returns the text of the `VaultCluster` among these objects, as the cluster controller would write it.
 pub fn text_of(installation: &[Object]) -> String {
     let declared = installation.iter().find(|object| object.kind == KIND);
     declared.map(|object| text(&object.body)).unwrap_or_default()
 }
 
-/// The document that a cluster controller has followed, as its ConfigMap holds it. One that this
-/// Vaultyard cannot read is as good as none: what it declares is not known.
+/// Returns the document that the cluster controller last accepted, from its ConfigMap. A document that this version
+/// cannot parse counts as none.
 pub async fn followed(api: &Api, names: &Names) -> Result<Option<Document>, ApiError> {
     let object = Reference::within(CONFIG_MAP, names.namespace(), &names.document());
     let Some(map) = api.get(&object).await? else { return Ok(None) };
@@ -152,21 +151,21 @@ pub async fn followed(api: &Api, names: &Names) -> Result<Option<Document>, ApiE
     Ok(read.inspect_err(|failure| warn!("{}", failure.message())).ok())
 }
 
-/// What a cluster is to be: what is declared, or what was before when that is refused or gone.
+/// The desired state: the declared document, or the previous one if that is rejected or deleted.
 #[derive(Default)]
 pub(crate) struct Followed {
-    /// The document that is followed; `None` before there is one.
+    /// The accepted document, if any.
     pub(crate) document: Option<Document>,
-    /// Why what is declared now is not followed.
+    /// Why the declared document was rejected.
     pub(crate) refused: Option<String>,
-    /// Who must approve another one.
+    /// The approvals that a new document requires.
     pub(crate) protection: Option<Protection>,
     /// The rollback for which new pods discard their data.
     pub(crate) rollback: Option<Restore>,
 }
 
 impl Followed {
-    /// After a look at what is declared.
+    /// Updates the desired state from the `VaultCluster`.
     pub(crate) async fn look(
         &mut self,
         api: &Api,
@@ -174,7 +173,7 @@ impl Followed {
         declared: Option<&Value>,
     ) -> Result<(), Failure> {
         if self.document.is_none() {
-            // A controller before this one may have followed an earlier document.
+            // A previous controller may have accepted an earlier document.
             self.protection = protection::kept(api, names).await?;
             self.document = followed(api, names).await.map_err(failed)?;
         }
@@ -207,7 +206,7 @@ impl Followed {
     }
 }
 
-/// Why a cluster that follows one document cannot follow another.
+/// Returns why the cluster cannot change from the accepted document to this one.
 fn cannot_follow(
     followed: Option<&Document>,
     document: &Document,
@@ -218,11 +217,10 @@ fn cannot_follow(
     (!faults.is_empty()).then(|| faults.join("; "))
 }
 
-/// What of the new document a cluster that follows the old one cannot become; `object` is its
-/// `VaultCluster`.
+/// Returns the changes from `old` to `new` that the cluster cannot make. `object` is its `VaultCluster`.
 pub fn unfollowed(old: &Cluster, new: &Cluster, object: Option<&Value>) -> Vec<Fault> {
     let mut faults = change::refuse(old, new);
-    // Documents say less of versions than what servers run.
+    // Check the upgrade path against the running versions instead of the old document.
     faults.retain(|fault| !fault.is_refused_passage());
     let wanted = &new.servers.version;
     let restores =
@@ -243,11 +241,11 @@ pub fn unfollowed(old: &Cluster, new: &Cluster, object: Option<&Value>) -> Vec<F
     faults
 }
 
-/// A `VaultCluster` as it changes.
+/// A stream of `VaultCluster` changes.
 pub(crate) type Changes = Pin<Box<dyn Stream<Item = Result<Option<Value>, ApiError>> + Send>>;
 
-/// The next `VaultCluster` that declares something else than `before`, or of which another number of servers
-/// stands. What else its status says changes all the time, and that is nothing to begin anew for.
+/// Waits until the `VaultCluster` differs from `before` in its spec, its request annotations or its server count.
+/// Other status changes are frequent and do not restart the reconcile loop.
 pub async fn next(changes: &mut Changes, before: Option<&Value>) -> Result<Option<Value>, Failure> {
     let identity = |object: &Value| {
         let metadata = &object["metadata"];
@@ -258,7 +256,7 @@ pub async fn next(changes: &mut Changes, before: Option<&Value>) -> Result<Optio
         (uid.clone(), generation.clone(), asked, is_stopped(object), standing::identity(object))
     };
     loop {
-        let ended = || failed(ControllerError::TaskEnded("the watch of the VaultCluster"));
+        let ended = || failed(ControllerError::TaskEnded("the VaultCluster watch"));
         let now = changes.next().await.ok_or_else(ended)?.map_err(failed)?;
         if before.is_none() || now.as_ref().map(identity) != before.map(identity) {
             return Ok(now);
@@ -332,7 +330,7 @@ mod tests {
             json!({"status": {"servers": servers}})
         };
         assert_eq!(refused(&old, &new, &run(&[Some("2.6.2"); 3])), "");
-        // It was declared and came to no server.
+        // The version was declared but never reached a server.
         assert_eq!(refused(&new, &old, &run(&[Some("2.6.2"); 3])), "");
         let unknown = refused(&new, &old, &run(&[Some("2.6.2"), None]));
         assert!(unknown.contains("2.6 cannot read data"), "{unknown}");

@@ -1,5 +1,4 @@
-//! Gives a server the certificates that are mounted into its pod, and proves by a handshake that it
-//! serves them.
+//! Delivers the mounted certificates to the pod's server, and verifies with a TLS handshake that it serves them.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -22,21 +21,21 @@ use vaultyard_target_kubernetes::pod::{Paths, PodHost, files};
 
 use super::mounted::Mounted;
 
-/// Between two looks while all is well. Kubelet itself brings a changed Secret only after a minute.
+/// The idle poll interval. Kubelet takes about a minute to update a mounted Secret anyway.
 const CALM: Duration = Duration::from_secs(5);
-/// Between two looks while something is not proven yet.
+/// The poll interval while a certificate is unverified.
 const BUSY: Duration = Duration::from_millis(200);
 
-/// The keeper of the certificates of one server's pod.
+/// The certificate reconciler of one server pod.
 pub(crate) struct DeliveryKeeper {
     pub(crate) server: ServerName,
     pub(crate) paths: Paths,
     pub(crate) host: PodHost,
-    /// Where the server shows its certificate, and for which name.
+    /// The address and TLS name at which the server presents its certificate.
     pub(crate) shown_at: (SocketAddr, TlsName<'static>),
     pub(crate) trust: Arc<ClientConfig>,
     pub(crate) loading: Loading,
-    /// What the unsealer itself shows.
+    /// The certificates that the unsealer presents.
     pub(crate) shows: Vec<Mounted>,
     pub(crate) served: watch::Sender<BTreeMap<ServerName, CertificateStatus>>,
 }

@@ -1,5 +1,5 @@
-//! The planned end of the leader: proxies hold their requests, and only when nothing is in flight any
-//! more is the server told to end.
+//! Drains the leader before a planned shutdown: the proxies hold new requests, and the server is stopped only when
+//! none is in flight.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -8,12 +8,12 @@ use std::time::Duration;
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, timeout};
 
-/// How long a question stays open while nothing happens.
+/// How long a long poll stays open without a change.
 const POLL: Duration = Duration::from_secs(10);
-/// A proxy that has not asked for so long is gone.
+/// A proxy that has not polled for this long counts as down.
 const GONE: Duration = Duration::from_secs(3);
 
-/// The proxies that a server's unsealer knows, and whether they are to hold.
+/// The proxies known to an unsealer, and whether they must hold requests.
 pub(crate) struct Draining {
     begun: watch::Sender<bool>,
     proxies: Mutex<BTreeMap<String, Proxy>>,
@@ -21,7 +21,7 @@ pub(crate) struct Draining {
 }
 
 struct Proxy {
-    /// Questions of it that are open.
+    /// The number of open polls.
     open: u32,
     last: Instant,
     holds: bool,
@@ -34,9 +34,9 @@ impl Default for Draining {
 }
 
 impl Draining {
-    /// A proxy's question whether it is to hold: answered when it is, or after a while.
+    /// Handles a proxy's long poll. Returns `true` when it must hold requests, or `false` after a timeout.
     ///
-    /// The first one of a proxy is answered at once, so that it learns that it is known.
+    /// A proxy's first poll returns immediately, to confirm that it is registered.
     pub(crate) async fn is_to_hold(&self, proxy: &str) -> bool {
         let open = self.enter(proxy);
         let within = if open.is_first { Duration::ZERO } else { POLL };
@@ -45,7 +45,7 @@ impl Draining {
         matches!(answered, Ok(Ok(_)))
     }
 
-    /// A proxy holds everything, and nothing of it is in flight at this server.
+    /// Records that a proxy is holding requests and has none in flight at this server.
     pub(crate) fn holds(&self, proxy: &str) {
         if let Some(proxy) = self.lock().get_mut(proxy) {
             proxy.holds = true;
@@ -53,7 +53,7 @@ impl Draining {
         self.changed.notify_waiters();
     }
 
-    /// Tells all proxies to hold, and waits until they do. Those that have not by then.
+    /// Signals all proxies to hold requests and waits for them. Returns those that did not confirm in time.
     pub(crate) async fn drain(&self, within: Duration) -> Vec<String> {
         self.begun.send_replace(true);
         let all_hold = async {
@@ -64,7 +64,7 @@ impl Draining {
                 if self.missing().is_empty() {
                     return;
                 }
-                // One that is gone is noticed by the clock alone.
+                // Only a timeout detects a proxy that is down.
                 timeout(GONE / 3, changed).await.ok();
             }
         };
@@ -72,7 +72,7 @@ impl Draining {
         self.missing()
     }
 
-    /// The proxies that are there and do not hold.
+    /// Returns the live proxies that are not holding requests.
     fn missing(&self) -> Vec<String> {
         let there = |proxy: &Proxy| proxy.open > 0 || proxy.last.elapsed() < GONE;
         let proxies = self.lock();
@@ -83,7 +83,7 @@ impl Draining {
     fn enter<'a>(&'a self, proxy: &str) -> Open<'a> {
         let mut proxies = self.lock();
         let now = Instant::now();
-        // Only those that ask are kept: the names of pods that are long gone would pile up.
+        // Drop proxies that have stopped polling, or the names of deleted pods would accumulate.
         proxies.retain(|_, proxy| proxy.open > 0 || proxy.last.elapsed() < GONE);
         let is_first = !proxies.contains_key(proxy);
         let known = proxies.entry(proxy.to_owned());
@@ -97,7 +97,7 @@ impl Draining {
     }
 }
 
-/// A question that is open; dropped when it is answered, or its asker is gone.
+/// A guard for an open poll, dropped when the poll returns or the proxy disconnects.
 struct Open<'a> {
     draining: &'a Draining,
     proxy: String,

@@ -1,4 +1,4 @@
-//! What can go wrong in a controller.
+//! Controller errors.
 
 use std::io;
 use std::path::PathBuf;
@@ -8,14 +8,14 @@ use vaultyard_model::{ClusterName, ServerName, Version};
 use vaultyard_runtime::failure::Failure;
 use vaultyard_target_kubernetes::Reference;
 
-/// What a controller was to do, and what went wrong there.
+/// An error in a controller.
 #[derive(Debug, thiserror::Error)]
 pub enum ControllerError {
-    /// It does not run in a pod of ours.
+    /// The process is not running in a Vaultyard pod.
     #[error("the environment variable {0} is not set")]
     NoVariable(String),
-    /// It runs in the pod of somebody else.
-    #[error("the pod {pod} is no server of the cluster {cluster}")]
+    /// The process is running in a pod that is not a server of the cluster.
+    #[error("the pod {pod} is not a server of the cluster {cluster}")]
     Stranger {
         /// The pod.
         pod: String,
@@ -27,35 +27,35 @@ pub enum ControllerError {
     Unreadable {
         /// The file.
         file: PathBuf,
-        /// Why.
+        /// The cause.
         error: io::Error,
     },
-    /// A server was given no client.
-    #[error("there is no client of {0}")]
+    /// A server has no client.
+    #[error("no client is configured for {0}")]
     NoClient(ServerName),
-    /// The document cannot be followed.
+    /// The document was rejected.
     #[error("{0}")]
     DocumentRefused(String),
-    /// The certificate authority is lost, and others believe in it.
+    /// The CA is lost but still trusted.
     #[error(
-        "{authority} is gone or empty, and what it made stands in {believed}. Restore it from a \
-         backup: everything goes on as long as its certificates last. A new authority would be \
-         believed neither by servers and proxies that run nor by the logins that the servers keep; \
-         if this one is lost for good, move to a new cluster before they end"
+        "{authority} is missing or empty, but {believed} still trusts its CA. Restore the Secret \
+         from a backup; the cluster keeps working until its certificates expire. The running \
+         servers, proxies and auth methods would not trust a new CA, so if this one cannot be \
+         restored, migrate to a new cluster before the certificates expire"
     )]
     AuthorityLost {
-        /// The Secret that had it.
+        /// The Secret that held the CA.
         authority: Reference,
-        /// Where its root stands.
+        /// The object that holds its root certificate.
         believed: Reference,
     },
-    /// The document should have been refused.
-    #[error("spec.dns names no provider that Vaultyard can write to, or no address to publish")]
+    /// Validation should have rejected the document.
+    #[error("spec.dns specifies no provider that Vaultyard can write to, or no address to publish")]
     NobodyWritesProofs,
-    /// The document names a file that nobody has provided.
+    /// The document refers to a file that was not provided.
     #[error(
-        "{secret} has no entry {entry}, which the document names. Add it; it comes to the controller \
-         within two minutes"
+        "{secret} has no entry {entry}, which the document refers to. Add it; the controller \
+         receives it within two minutes"
     )]
     NoProviderFile {
         /// The Secret that should have it.
@@ -63,55 +63,55 @@ pub enum ControllerError {
         /// The name of the file.
         entry: String,
     },
-    /// The proxies' root is not there.
+    /// The proxies' root certificate is missing.
     #[error("{0} does not hold the root certificate of the proxies")]
     NoTrust(Reference),
-    /// A task has ended that should not.
-    #[error("{0} ended")]
+    /// A task stopped unexpectedly.
+    #[error("{0} stopped unexpectedly")]
     TaskEnded(&'static str),
-    /// The same, with the whole program.
-    #[error("{0} ended: this is a fault of Vaultyard")]
+    /// A task that must run for the life of the process stopped.
+    #[error("{0} stopped unexpectedly: this is a bug in Vaultyard")]
     Fault(&'static str),
-    /// Nobody leads.
-    #[error("no server leads")]
+    /// The cluster has no leader.
+    #[error("the cluster has no leader")]
     NobodyLeads,
-    /// A snapshot lies where the server that leads cannot read it.
-    #[error("it lies on the volume of {0}, which does not lead any more")]
+    /// A snapshot is stored where the leader cannot read it.
+    #[error("the snapshot is on the volume of {0}, which is no longer the leader")]
     SnapshotElsewhere(String),
-    /// A cluster with data gets none of a snapshot this way.
-    #[error("the cluster has data already")]
+    /// A snapshot cannot be imported into a cluster that has data.
+    #[error("the cluster already has data")]
     HasData,
     /// Not all servers are known to be empty.
-    #[error("not all servers say within {0:?} that they have no data")]
+    #[error("not all servers reported within {0:?} that they have no data")]
     NotAllEmpty(Duration),
-    /// The shares of a restored snapshot could not be kept as the newest.
+    /// The key shares of a restored snapshot could not be stored as the current ones.
     #[error("{0}")]
     SharesNotKept(Failure),
-    /// There is no program to restore with.
-    #[error("the server here does not run, whose program it takes")]
+    /// No server binary is available for a restore.
+    #[error("cannot start a temporary server: this pod's server, whose binary it uses, is not running")]
     NoServerHere,
-    /// The program is older than the snapshot.
-    #[error("the snapshot is of {snapshot}, and the servers run {here}")]
+    /// The server binary is older than the snapshot.
+    #[error("the snapshot was written by version {snapshot}, but the servers run {here}")]
     OlderProgram {
         /// The snapshot's version.
         snapshot: String,
-        /// The program's.
+        /// The server's version.
         here: Version,
     },
-    /// There is no room to restore a snapshot.
+    /// The volume has too little free space to restore a snapshot.
     #[error(
-        "the volume has {free} MiB of room, and a temporary server with this snapshot takes up to {needed} MiB"
+        "the volume has {free} MiB free, but a temporary server needs up to {needed} MiB to restore this snapshot"
     )]
     NoRoom {
-        /// What is free.
+        /// The free space in MiB.
         free: u64,
-        /// What is needed.
+        /// The required space in MiB.
         needed: u64,
     },
-    /// A temporary server has ended by itself.
-    #[error("there is no temporary server: {0}")]
+    /// A temporary server failed to start or exited.
+    #[error("the temporary server is not running: {0}")]
     NoThrowAwayServer(String),
-    /// A temporary server is still there.
-    #[error("the temporary server is not gone within {0:?}")]
+    /// A temporary server was not cleaned up in time.
+    #[error("the temporary server was not removed within {0:?}")]
     ThrowAwayServerStays(Duration),
 }

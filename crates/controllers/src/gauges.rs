@@ -1,4 +1,4 @@
-//! What unsealers, proxies and controllers tell a scraper.
+//! The metrics of unsealers, proxies and controllers.
 
 use jiff::Timestamp;
 use prometheus_client::encoding::EncodeLabelSet;
@@ -14,37 +14,37 @@ struct Holder {
     certificate: String,
 }
 
-/// Until when certificates are valid that are shown.
+/// The expiry times of the served certificates.
 #[derive(Clone, Default)]
 pub(crate) struct Expiries(Family<Holder, Gauge>);
 
 impl Expiries {
-    /// Tells them from now on.
+    /// Registers the gauges.
     pub(crate) fn register(registry: &mut Registry) -> Self {
         let all = Self::default();
         registry.register(
             "certificate_expiry_timestamp_seconds",
-            "The end of the validity of the certificate that is shown, in seconds since 1970",
+            "When the served certificate expires, in seconds since 1970",
             all.0.clone(),
         );
         all
     }
 
-    /// The certificate that `holder` shows is valid until then.
+    /// Sets the expiry time of the certificate that `holder` serves.
     pub(crate) fn set(&self, holder: &str, until: Timestamp) {
         let holder = Holder { certificate: holder.to_owned() };
         self.0.get_or_create(&holder).set(until.as_second());
     }
 }
 
-/// How a server is: gauges of 0 and 1. One that does not answer counts as sealed.
+/// Registers a server's state as 0/1 gauges. A server that does not respond counts as sealed.
 pub fn server(registry: &mut Registry, seen: Option<&ServerSeen>) {
     let state = seen.and_then(ServerSeen::state);
     let sealed = !state.is_some_and(State::is_unsealed);
     let leads = state == Some(State::Active);
     for (name, help, holds) in [
-        ("server_sealed", "Whether the server is sealed or does not answer", sealed),
-        ("server_leader", "Whether the server leads", leads),
+        ("server_sealed", "Whether the server is sealed or does not respond", sealed),
+        ("server_leader", "Whether the server is the leader", leads),
     ] {
         let gauge = Gauge::<i64>::default();
         gauge.set(i64::from(holds));
@@ -52,16 +52,16 @@ pub fn server(registry: &mut Registry, seen: Option<&ServerSeen>) {
     }
 }
 
-/// How much room is left on the server's volume, when that is known.
+/// Registers the free space on the server's volume, if known.
 pub fn room(registry: &mut Registry, free_bytes: Option<u64>) {
     let Some(free) = free_bytes else { return };
     let gauge = Gauge::<i64>::default();
     gauge.set(i64::try_from(free).unwrap_or(i64::MAX));
-    registry.register("server_volume_free_bytes", "The room left on the server's volume", gauge);
+    registry.register("server_volume_free_bytes", "Free space on the server's volume", gauge);
 }
 
-/// When the newest snapshot on the server's volume, or in the bucket, was taken, and the newest of those that were proven by restoring
-/// them. What there is none of is not told: no age is that of nothing. One of the future is of a clock that was wrong.
+/// Registers when the newest snapshot, and the newest restore-tested one, on the volume or in the bucket was taken.
+/// A gauge is omitted if there is no such snapshot. Future timestamps come from a wrong clock and are ignored.
 pub fn snapshots(registry: &mut Registry, all: &[Listed], now: Timestamp) {
     let taken = |it: &Listed| it.taken_at().filter(|at| *at <= now);
     let whole = || all.iter().filter(|it| it.fault.is_none());
@@ -70,12 +70,12 @@ pub fn snapshots(registry: &mut Registry, all: &[Listed], now: Timestamp) {
     for (name, help, newest) in [
         (
             "snapshot_taken_timestamp_seconds",
-            "When the newest snapshot here was taken, in seconds since 1970",
+            "When the newest snapshot was taken, in seconds since 1970",
             newest,
         ),
         (
             "snapshot_proven_timestamp_seconds",
-            "When the newest snapshot here was taken that was proven by restoring it, in seconds since 1970",
+            "When the newest snapshot that passed a restore test was taken, in seconds since 1970",
             proven,
         ),
     ] {
@@ -91,14 +91,14 @@ struct Led {
     lease: String,
 }
 
-/// Whether this pod of a controller leads, and how often it has put something back.
+/// Registers whether this controller pod is the leader, and how often it has corrected drift.
 pub fn controller(registry: &mut Registry, lease: &str, leads: bool, corrected: &Counter) {
     let turn = Family::<Led, Gauge>::default();
     turn.get_or_create(&Led { lease: lease.to_owned() }).set(i64::from(leads));
-    registry.register("controller_leads", "Whether this pod holds the Lease and works", turn);
+    registry.register("controller_leads", "Whether this pod holds the Lease and is active", turn);
     registry.register(
         "drift_corrected",
-        "How often this pod has put something back that somebody else had changed or deleted",
+        "How often this pod has restored an object that was changed or deleted externally",
         corrected.clone(),
     );
 }

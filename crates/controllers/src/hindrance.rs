@@ -1,11 +1,11 @@
-//! Why a part of a cluster cannot do its work, for whoever asks at its door or looks at its Lease.
+//! The error that blocks a component, as reported by its probe endpoint and its Lease.
 
 use std::sync::Arc;
 
 use tokio::sync::watch;
 use tracing::warn;
 
-/// The present reason; `None` when the work goes on. Clones share it.
+/// The current blocking error, if any. Clones share it.
 #[derive(Clone)]
 pub(crate) struct Hindrance(Arc<watch::Sender<Option<String>>>);
 
@@ -16,7 +16,7 @@ impl Default for Hindrance {
 }
 
 impl Hindrance {
-    /// Notes a reason, and logs it once, or that there is none.
+    /// Sets or clears the error. Logs it when it changes.
     pub(crate) fn set(&self, why: Option<String>) {
         self.0.send_if_modified(|before| {
             let news = *before != why;
@@ -28,12 +28,12 @@ impl Hindrance {
         });
     }
 
-    /// The reason as it changes.
+    /// Subscribes to changes.
     pub(crate) fn changes(&self) -> watch::Receiver<Option<String>> {
         self.0.subscribe()
     }
 
-    /// The reason, when there is one.
+    /// Returns the current error, if any.
     pub(crate) fn get(&self) -> Option<String> {
         self.0.borrow().clone()
     }

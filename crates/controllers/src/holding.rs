@@ -1,5 +1,5 @@
-//! A proxy's part in the planned end of a leader: it asks every server's unsealer whether it is to hold,
-//! holds, and says when nothing is in flight any more.
+//! The proxy's side of draining a leader: it polls every unsealer, holds requests when asked to, and confirms when
+//! none is in flight.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -15,24 +15,23 @@ use vaultyard_proxy::Handle;
 
 use super::peer_api;
 
-/// An unsealer lets a question open for ten seconds.
+/// The response timeout. An unsealer keeps a poll open for ten seconds.
 const ANSWER: Duration = Duration::from_secs(15);
-/// Between two questions to one that does not answer.
+/// The delay before polling an unresponsive unsealer again.
 const TRY_AGAIN: Duration = Duration::from_secs(1);
-/// How long requests at the leader may take to end; those that wait come to no harm meanwhile.
+/// How long in-flight requests at the leader may take to finish. Held requests are not affected.
 const IN_FLIGHT: Duration = Duration::from_secs(8);
-/// A server is not taken for the leader for so long at most after it said that it goes: longer than
-/// its pod may take to end, and no longer than that.
+/// The longest that a terminating server is excluded as leader: slightly more than its pod may take to stop.
 const GOES: Duration = Duration::from_secs(90);
 
-/// The answer to the question whether to hold.
+/// The poll response that asks the proxy to hold requests.
 pub(crate) const HOLD: &str = "hold";
-/// The path of the question; the proxy's name follows.
+/// The path of the poll, followed by the proxy's name.
 pub(crate) const QUESTION: &str = "/hold/";
-/// The path of the word that nothing is in flight; the proxy's name follows.
+/// The path that confirms that no request is in flight, followed by the proxy's name.
 pub(crate) const HELD: &str = "/held/";
 
-/// One proxy and one server.
+/// The poll loop between one proxy and one server's unsealer.
 pub(crate) struct Holding {
     /// This proxy's name.
     pub(crate) proxy: String,
@@ -40,16 +39,16 @@ pub(crate) struct Holding {
     pub(crate) server: ServerName,
     /// Its pod's name in the cluster's DNS.
     pub(crate) host: String,
-    /// What this proxy shows and whom it believes.
+    /// This proxy's client certificate and trusted roots.
     pub(crate) tls: Arc<ClientConfig>,
-    /// What is to hold.
+    /// The handle that holds requests.
     pub(crate) handle: Handle,
-    /// The servers that were asked at least once.
+    /// The servers that were polled at least once.
     pub(crate) asked: watch::Sender<BTreeSet<ServerName>>,
 }
 
 impl Holding {
-    /// Asks for ever.
+    /// Polls forever.
     pub(crate) async fn run(self) {
         loop {
             let answer = self.ask().await;
@@ -57,7 +56,7 @@ impl Holding {
             match answer {
                 Ok(true) => self.hold().await,
                 Ok(false) => {}
-                // Its pod is gone, or starts: then nothing is to be held for it either.
+                // The pod is deleted or starting, so there is nothing to hold.
                 Err(_) => sleep(TRY_AGAIN).await,
             }
         }
@@ -72,30 +71,30 @@ impl Holding {
         }
     }
 
-    /// Holds everything until nothing is in flight, and goes without this server until it is another.
+    /// Holds requests until none is in flight, and excludes this server until it has been replaced.
     async fn hold(&self) {
         let server = &self.server;
-        info!(%server, "it goes: requests are held until another server leads");
+        info!(%server, "server is terminating: holding requests until there is a new leader");
         let _excluded = self.handle.exclude(server);
         let drain = self.handle.drain(IN_FLIGHT).await;
         let left = drain.counts().in_flight;
         if left > 0 {
             warn!(%server, left, "requests are still in flight after {IN_FLIGHT:?}");
         }
-        // From here on everything waits for another leader all the same, and only for that: telling takes long when
-        // the pod is gone already.
+        // With the server excluded, requests wait for a new leader anyway. Release first, because the confirmation is
+        // slow if the pod is already deleted.
         drain.release();
         let path = format!("{HELD}{}", self.proxy);
         let told = peer_api::ask(&self.host, &self.tls, Method::POST, &path, ANSWER).await;
         if let Err(error) = told {
-            warn!(%server, "cannot tell it that nothing is in flight: {error}");
+            warn!(%server, "cannot confirm the drain to the unsealer: {error}");
         }
         until_it_is_another(|| self.ask()).await;
     }
 }
 
-/// Returns when the server's unsealer says that nothing is to be held, which is one that has started
-/// anew, and at the latest when its pod must have ended.
+/// Waits until the unsealer stops asking to hold, which means that it has restarted, or until its pod must have
+/// stopped.
 async fn until_it_is_another<HttpResponse>(ask: impl Fn() -> HttpResponse)
 where
     HttpResponse: Future<Output = Result<bool, String>>,

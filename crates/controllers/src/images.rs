@@ -1,5 +1,5 @@
-//! `vaultyard controller images`: holds the images that run against the policy, again whenever the advisories change. It tells by its
-//! Lease, and the cluster controller makes the condition `ImagesAllowed` of that.
+//! `vaultyard controller images`: checks the running images against the policy whenever the advisories change. It
+//! reports through its Lease, from which the cluster controller derives the `ImagesAllowed` condition.
 
 mod advisories;
 mod keeper;
@@ -23,7 +23,7 @@ use crate::error::ControllerError;
 use crate::leader_election::{self, Context};
 use crate::pod;
 
-/// Watches them until it is told to stop.
+/// Checks the images until a stop signal arrives.
 pub async fn run() -> Result<(), Failure> {
     leader_election::run(&IMAGES, |context| async move {
         let Err(failure) = work(&context).await;
@@ -44,8 +44,8 @@ async fn work(context: &Context) -> Result<Infallible, Failure> {
     loop {
         tokio::select! {
             change = changes.next() => {
-                let change = change.ok_or_else(|| ended("the watch of the VaultCluster"))?;
-                // What was read of the images outlasts an API server that is away.
+                let change = change.ok_or_else(|| ended("the VaultCluster watch"))?;
+                // Keep the image inventories while the API server is unreachable.
                 let Ok(Some(now)) = change else { continue };
                 followed.look(&context.api, &context.names, Some(&now)).await?;
                 context.hindrance.set(None);
@@ -56,7 +56,7 @@ async fn work(context: &Context) -> Result<Infallible, Failure> {
                 }
             }
             news = report.changed() => {
-                news.map_err(|_| ended("the keeper of the policy for images"))?;
+                news.map_err(|_| ended("the image policy reconciler"))?;
                 let told = KeepersTold::from_iter([(&IMAGE_POLICY, report.borrow().clone())]);
                 context.keepers.send_replace(serde_json::to_string(&told).ok());
             }

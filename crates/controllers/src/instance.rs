@@ -1,7 +1,7 @@
 //! The id of a cluster instance on Kubernetes.
 //!
-//! It is random, and is kept in the Secret of the CA, so that it lasts as long as the unseal keys
-//! do. The Secret of the identities passes it on to the unsealers.
+//! The id is random and stored in the CA's Secret, so that it lasts as long as the unseal keys. The identities Secret
+//! passes it to the unsealers.
 
 use std::sync::Arc;
 

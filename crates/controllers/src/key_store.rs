@@ -1,4 +1,4 @@
-//! Where the keys of a cluster on Kubernetes are, and what opens them.
+//! Opens the key store and key encryption of a cluster on Kubernetes.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -23,15 +23,15 @@ use vaultyard_target_kubernetes::{Api, Reference, SecretStore};
 
 use crate::{instance, pod};
 
-/// Opens what the document names, from within a server's pod. A key beside the data is made when
-/// there is none and the store holds nothing either.
+/// Opens the key store and encryption from within a server pod. Creates the in-cluster key-encryption key if it is
+/// missing and the store is empty.
 pub async fn open(api: &Api, cluster: &Cluster) -> Result<Opened, Failure> {
     let (names, stores) = (&Names::of(cluster), stores(api, cluster)?);
     let keys = cluster.keys.with_files_in(Path::new(KEY_FILES_FOLDER));
     let secrets = Secrets { api, names, random: Arc::new(SystemRandom), missing: Missing::Create };
     match key_store::open(&keys, &secrets).await {
         Ok((_, encryption)) => Ok((stores.keys(), encryption)),
-        // The key that opens another cluster's keys is not lost; it was never here.
+        // If the store belongs to another cluster, report that instead of a lost key.
         Err(failure) => {
             let foreign = stores.foreign().await.into_iter().find(|it| it.role == Role::Keys);
             Err(foreign.map_or(failure, failed))
@@ -44,7 +44,7 @@ pub(crate) fn stores(api: &Api, cluster: &Cluster) -> Result<Arc<Stores>, Failur
     stores_as(api, cluster, instance::in_pod(&Names::of(cluster)))
 }
 
-/// Returns the stores that a document names, with the user's own credentials.
+/// Returns the stores that a document specifies, using the user's credentials.
 pub async fn stores_from_outside(api: &Api, cluster: &Cluster) -> Result<Arc<Stores>, Failure> {
     stores_as(api, cluster, instance::from_outside(api, &Names::of(cluster)).await?)
 }
@@ -64,57 +64,57 @@ pub async fn adopt() -> Result<(), Failure> {
     system::print(stores.adopt().await.map_err(failed)?)
 }
 
-/// Opens what the document names, from anywhere, with files where the document says that they are. Nothing is made.
+/// Opens the key store and encryption from anywhere, with file paths as in the document. Creates nothing.
 pub async fn existing(api: &Api, names: &Names, keys: &Keys) -> Result<Opened, Failure> {
     let missing = Missing::Refuse;
     key_store::open(keys, &Secrets { api, names, random: Arc::new(SystemRandom), missing }).await
 }
 
-/// The same for a cluster that is not there yet: a key beside the data is made.
+/// Like [`existing`], but creates the in-cluster key-encryption key of a new cluster.
 pub async fn of_a_new_cluster(api: &Api, names: &Names, keys: &Keys) -> Result<Opened, Failure> {
     let missing = Missing::Create;
     key_store::open(keys, &Secrets { api, names, random: Arc::new(SystemRandom), missing }).await
 }
 
-/// Opens the place that a document names for the keys, from anywhere.
+/// Opens the key store that a document specifies, from anywhere.
 pub async fn store(api: &Api, names: &Names, store: &Store) -> Result<Arc<dyn KeyStore>, Failure> {
     let missing = Missing::Refuse;
     key_store::store(store, &Secrets { api, names, random: Arc::new(SystemRandom), missing }).await
 }
 
-/// Why there is no key beside the data.
+/// Why the in-cluster key-encryption key is unavailable.
 #[derive(Debug, thiserror::Error)]
 enum KeyError {
-    /// Whether a new one may be made cannot be told.
-    #[error("cannot tell whether a key-encryption key may be made: {0}")]
+    /// The store cannot be checked for existing keys.
+    #[error("cannot determine whether it is safe to create a key-encryption key: {0}")]
     Store(CustodyError),
-    /// There is none.
-    #[error("{key} is not there: either the cluster was not initialised yet, or it was lost")]
+    /// The key does not exist.
+    #[error("{key} does not exist: either the cluster is not initialised yet, or the key was lost")]
     Absent {
         /// Its Secret.
         key: String,
     },
-    /// There is none, and there are keys that only it opens.
+    /// The key is missing, but the store holds keys that only it can decrypt.
     #[error(
-        "{key} is gone, and there are {store} that only it can decrypt; restore it from a backup. \
-         Vaultyard never makes a new one in its place. If these keys belong to another cluster, set \
+        "{key} is missing, and there are {store} that only it can decrypt; restore it from a backup. \
+         Vaultyard never generates a replacement. If these keys belong to another cluster, set \
          spec.keys.store to another location"
     )]
     Lost {
         /// Its Secret.
         key: String,
-        /// What it would open.
+        /// The store that it decrypts.
         store: String,
     },
-    /// What the Secret holds is no key.
-    #[error("{key} does not hold a key-encryption key any more; restore it from a backup")]
+    /// The Secret does not hold a valid key.
+    #[error("{key} does not hold a valid key-encryption key; restore it from a backup")]
     Damaged {
         /// Its Secret.
         key: String,
     },
 }
 
-/// What stands in Secrets.
+/// The key store and key-encryption key that are backed by Secrets.
 struct Secrets<'a> {
     api: &'a Api,
     names: &'a Names,

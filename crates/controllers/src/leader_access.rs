@@ -1,4 +1,4 @@
-//! What an unsealer needs to do something with all data of its cluster.
+//! An unsealer's access to the leader, the keys and the snapshots, for operations on the cluster's data.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -33,21 +33,21 @@ const LOGIN: Duration = Duration::from_secs(5);
 /// How long the servers may take to elect a leader.
 const ELECTION: Duration = Duration::from_secs(10);
 
-/// The ports of one unsealer that lead to all data.
+/// The clients and stores that an unsealer uses for data operations.
 pub(crate) struct LeaderAccess {
     pub(crate) cluster: ClusterName,
     /// The server of this pod.
     pub(crate) server: ServerName,
     pub(crate) store: Arc<dyn KeyStore>,
     pub(crate) encryption: Arc<dyn KeyEncryption>,
-    /// Every server, asked with the administrator's certificate.
+    /// A client for each server, with the administrator certificate.
     pub(crate) administrators: BTreeMap<ServerName, Arc<Client>>,
     pub(crate) observed: watch::Receiver<Option<Observed>>,
-    /// Where the snapshots are, as the document says now.
+    /// The snapshot repository of the current document.
     pub(crate) repository: watch::Receiver<Arc<SnapshotRepository>>,
 }
 
-/// The server that leads, and the administrator's login there.
+/// The leader, and an administrator login on it.
 pub(crate) struct AtLeader<'a> {
     pub(crate) server: ServerName,
     pub(crate) client: &'a Client,
@@ -55,23 +55,23 @@ pub(crate) struct AtLeader<'a> {
 }
 
 impl LeaderAccess {
-    /// Who leads, as far as this unsealer sees.
+    /// Returns the leader as observed by this unsealer.
     pub(crate) fn leader(&self) -> Option<ServerName> {
         self.observed.borrow().as_ref().and_then(Observed::leader).cloned()
     }
 
-    /// Whether the own server does.
+    /// Returns whether this pod's server is the leader.
     pub(crate) fn leads(&self) -> bool {
         self.leader().as_ref() == Some(&self.server)
     }
 
-    /// All keys that the cluster has and had.
+    /// Loads the cluster's current and former keys.
     pub(crate) async fn keys(&self) -> Result<KeyRing, Failure> {
         let Self { cluster, store, encryption, .. } = self;
         stored::load_all(cluster, &**store, &**encryption).await.map_err(failed)
     }
 
-    /// Logs the administrator in at the server that leads; an election is waited for.
+    /// Logs in to the leader as the administrator, waiting for an election if necessary.
     pub(crate) async fn log_in(&self) -> Result<AtLeader<'_>, Failure> {
         let mut observed = self.observed.clone();
         let led = observed.wait_for(|seen| seen.as_ref().is_some_and(|it| it.leader().is_some()));
@@ -82,22 +82,22 @@ impl LeaderAccess {
         Ok(AtLeader { server: server.clone(), client, login: login.map_err(failed)? })
     }
 
-    /// Where the snapshots are.
+    /// Returns the snapshot repository.
     pub(crate) fn repository(&self) -> Arc<SnapshotRepository> {
         self.repository.borrow().clone()
     }
 
-    /// Takes a snapshot, by way of the own volume.
+    /// Takes a snapshot, staged on this pod's volume.
     pub(crate) async fn take_snapshot(&self, moment: Moment) -> Result<Taken, Failure> {
         let Self { cluster, store, encryption, .. } = self;
-        // Without the keys it would be worth nothing, and that is better known before.
+        // A snapshot is useless without the keys, so check them first.
         let keys = stored::load(cluster, &**store, &**encryption).await.map_err(failed)?;
         let AtLeader { server, client, login } = self.log_in().await?;
         let leader = Leader { cluster, server: &server, client, token: &login.token };
         snapshots::take(leader, keys.header, &**encryption, &self.repository(), moment).await
     }
 
-    /// The snapshot of this name, if the cluster could be restored from it.
+    /// Returns the named snapshot after verifying that the cluster could be restored from it.
     pub(crate) async fn sound(&self, name: &str) -> Result<Sound<'_>, Failure> {
         let (name, ring, repository) = (named(name)?, self.keys().await?, self.repository());
         let Self { cluster, encryption, .. } = self;
@@ -106,7 +106,7 @@ impl LeaderAccess {
     }
 }
 
-/// A snapshot that is whole, with all keys.
+/// A verified snapshot and the cluster's keys.
 pub(crate) struct Sound<'a> {
     leader_access: &'a LeaderAccess,
     pub(crate) repository: Arc<SnapshotRepository>,
@@ -116,7 +116,7 @@ pub(crate) struct Sound<'a> {
 }
 
 impl Sound<'_> {
-    /// What is restored from it.
+    /// Opens the snapshot for decryption.
     pub(crate) async fn unlock(&self) -> Result<Unlocked<BufReader<File>>, Failure> {
         let LeaderAccess { cluster, encryption, .. } = self.leader_access;
         let keys = &self.ring.current().header.generation;
@@ -124,7 +124,7 @@ impl Sound<'_> {
         opened.map(|(_, unlocked)| unlocked).map_err(failed)
     }
 
-    /// How much room it takes where it lies.
+    /// Returns its stored size in bytes.
     pub(crate) async fn bytes(&self) -> Result<u64, Failure> {
         let all = self.repository.list().await.map_err(failed)?;
         Ok(all.iter().find(|kept| kept.name == self.name).map_or(0, |kept| kept.bytes))

@@ -1,4 +1,4 @@
-//! A controller of two equal pods: one works, the other waits for its turn.
+//! Leader election between the two pods of a controller: one is active and the other is on standby.
 
 use std::future::Future;
 use std::sync::Arc;
@@ -24,30 +24,30 @@ use vaultyard_target_kubernetes::{Api, Reference};
 use super::hindrance::Hindrance;
 use super::{gauges, pod, probes};
 
-/// The shortest and the longest pause before work that failed is begun anew.
+/// The minimum and maximum backoff after a failure.
 const PAUSES: (Duration, Duration) = (Duration::from_millis(500), Duration::from_secs(15));
-/// How long the lease may take to be given back.
+/// The timeout for releasing the Lease.
 const RELEASE: Duration = Duration::from_secs(3);
 
-/// What every controller is given.
+/// The context of every controller.
 #[derive(Clone)]
 pub struct Context {
-    /// The API server, as the controller's account.
+    /// The API client, authenticated as the controller's service account.
     pub(crate) api: Api,
-    /// What everything of the cluster is called.
+    /// The names of the cluster's objects.
     pub(crate) names: Names,
-    /// Why the work cannot be done; for the door and for the Lease.
+    /// The blocking error, reported by the readiness probe and the Lease.
     pub(crate) hindrance: Hindrance,
-    /// How often something was put back that somebody else had changed.
+    /// The number of drift corrections.
     pub(crate) corrected: Counter,
-    /// The status of the cluster, as the controller that writes it has composed it last.
+    /// The status that the cluster controller last composed.
     pub(crate) status: watch::Sender<Option<Status>>,
-    /// How the keepers are that run here, as JSON, for the controller that composes the status.
+    /// The state of this controller's reconcilers as JSON, for the cluster controller.
     pub(crate) keepers: watch::Sender<Option<String>>,
 }
 
 impl Context {
-    /// Where this pod stands.
+    /// Builds the context from the pod's environment.
     fn take() -> Result<Self, Failure> {
         let cluster = ClusterName::new(&pod::variable("VAULTYARD_CLUSTER")?).map_err(bad_input)?;
         let namespace =
@@ -61,8 +61,8 @@ impl Context {
     }
 }
 
-/// Works whenever it is this pod's turn, and begins anew after a failure, until the program is told
-/// to stop. Work ends by being dropped, at any of its waits.
+/// Runs `work` while this pod is the leader, and restarts it after a failure, until a stop signal arrives. `work` may
+/// be cancelled at any await point.
 pub async fn run<W, F>(controller: &Controller, work: W) -> Result<(), Failure>
 where
     W: Fn(Context) -> F,
@@ -94,7 +94,7 @@ where
                 let mut registry = Registry::with_prefix("vaultyard");
                 let leads = *turn.borrow();
                 gauges::controller(&mut registry, &lease_name, leads, &corrected);
-                // Who led before knows no more than how it was then.
+                // A former leader's status is stale.
                 if leads {
                     registry.register_collector(Box::new(Conditions(status.subscribe())));
                 }
@@ -131,7 +131,7 @@ where
         tokio::pin!(lost);
         tokio::select! {
             failure = work(context.clone()) => {
-                // Another failure than the last one: it got on, if not to the end.
+                // A different error means progress, so reset the backoff.
                 if failure.message() != last {
                     pause = PAUSES.0;
                     last = failure.message().to_owned();
@@ -147,7 +147,7 @@ where
             }
             _ = &mut lost => {}
         }
-        // Whoever leads now says how he gets on.
+        // The new leader reports its own errors.
         context.hindrance.set(None);
         pause = PAUSES.0;
     }

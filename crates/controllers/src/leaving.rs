@@ -1,6 +1,7 @@
-//! A server leaves for good. Its unsealer, which does nothing else any more, takes it out of raft, ends it with its data in
-//! the same moment, sees that it stays out and says so. The volume stays, and holds nothing of the cluster.
-//! One that is dead is taken out by the unsealer beside the leader.
+//! Removes a server permanently. Its unsealer stops all other work, removes the server from Raft, stops it and wipes
+//! its data, then reports once it has stayed out. The emptied volume remains.
+//!
+//! If the server is down, the leader's unsealer removes it from Raft.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -32,18 +33,18 @@ use super::standing::{self, Role};
 use super::{probes, sites};
 use crate::error::ControllerError;
 
-/// What the unsealer answers to whoever asks for its report when nothing of its server is left.
+/// The response to a report request once the server is removed.
 pub const LEFT: &str = "its server has left the cluster, and its data is removed";
-/// What it answers where its server is none of the cluster's.
-const OUTSIDE: &str = "its server does not stand: its pod goes soon, and nothing is done for it";
-/// What it answers before.
-const LEAVES: &str = "its server leaves the cluster";
-/// Between two looks.
+/// The response if the server is not a member of the cluster.
+const OUTSIDE: &str = "its server is not a member: the pod is unmanaged and will be deleted soon";
+/// The response while the server is being removed.
+const LEAVES: &str = "its server is leaving the cluster";
+/// The poll interval during a removal.
 const PAUSE: Duration = Duration::from_millis(500);
-/// Between two rounds while nobody leaves.
+/// The reconcile interval while no server is leaving.
 const CALM: Duration = Duration::from_secs(5);
 
-/// Has the server of this pod leave, and goes on saying that it has; for one that is outside already nothing is done.
+/// Removes this pod's server and keeps reporting the result. Only reports if the server is not a member.
 pub async fn leave(pod: &ServerPod, role: Role, door: TcpListener) -> Failure {
     let left = Arc::new(AtomicBool::new(false));
     let answers = left.clone();
@@ -54,7 +55,7 @@ pub async fn leave(pod: &ServerPod, role: Role, door: TcpListener) -> Failure {
             (_, false) => (StatusCode::SERVICE_UNAVAILABLE, LEAVES),
         };
         std::future::ready(match path.as_str() {
-            "/drained" => Some(probes::word("it does not lead")),
+            "/drained" => Some(probes::word("the server is not the leader")),
             "/ready" | "/report" => Some(probes::text(status, line)),
             _ => None,
         })
@@ -73,11 +74,11 @@ pub async fn leave(pod: &ServerPod, role: Role, door: TcpListener) -> Failure {
     };
     tokio::select! {
         failure = leaves => failure,
-        () = answers => failed(ControllerError::TaskEnded("the API of the unsealer")),
+        () = answers => failed(ControllerError::TaskEnded("the unsealer API")),
     }
 }
 
-/// Takes the server out of raft, ends it with its data, and returns when it stays out.
+/// Removes the server from Raft, stops it, wipes its data, and waits until it stays out.
 async fn end(pod: &ServerPod) -> Result<(), Failure> {
     let paths = Paths::default();
     let root = system::read_text(&paths.certificates().join("ca.crt"))?;
@@ -89,13 +90,13 @@ async fn end(pod: &ServerPod) -> Result<(), Failure> {
     let clock = Arc::new(vaultyard_runtime::system::SystemClock);
     let (host, looker) = watch_server(pod.server.clone(), paths, clock);
     let removed = async {
-        // Of two servers both are needed to agree on this, so it lives to see it; and not a moment longer. Its
-        // container begins anew: with data, one with a seal of its own would speak up again.
+        // With two servers the removal needs both votes, so the server must run until then. Wipe it immediately
+        // afterwards: its container restarts, and an auto-unseal server with data would contact its peers again.
         while let Err(error) = session.remove_peer(&pod.server).await {
-            warn!("it cannot be removed from raft: {}", chain(&error));
+            warn!("cannot remove the server from Raft: {}", chain(&error));
             sleep(PAUSE).await;
         }
-        while let Err(error) = host.wipe("it leaves the cluster").await {
+        while let Err(error) = host.wipe("it is leaving the cluster").await {
             warn!("{error}");
             sleep(PAUSE).await;
         }
@@ -108,9 +109,9 @@ async fn end(pod: &ServerPod) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Takes a server that is to leave and does not live out of raft, while its own leads.
+/// Removes a leaving server that is down from Raft, while this pod's server is the leader.
 pub(crate) struct DepartureKeeper {
-    /// Its own.
+    /// This pod's server.
     pub(crate) server: ServerName,
     pub(crate) names: Names,
     /// The `VaultCluster`.
@@ -120,7 +121,7 @@ pub(crate) struct DepartureKeeper {
 }
 
 impl DepartureKeeper {
-    /// The member that is to leave, when it is for this one to take it out.
+    /// Returns the leaving member, if this unsealer is responsible for removing it.
     fn leaving(&self) -> Option<ServerName> {
         let leaving = standing::leaving(&self.declared.borrow(), &self.names)?;
         let seen = self.observed.borrow();
@@ -141,11 +142,11 @@ impl Keeper for DepartureKeeper {
         };
         match self.operator.remove_peer(&leaving).await {
             Ok(()) => {
-                info!(server = %leaving, "taken out of raft: it leaves");
+                info!(server = %leaving, "removed the leaving server from Raft");
                 Round { did: Some("remove-peer"), waiting: None, next: PAUSE }
             }
             Err(error) => {
-                let reason = format!("{leaving} cannot be taken out of raft: {}", chain(&error));
+                let reason = format!("cannot remove {leaving} from Raft: {}", chain(&error));
                 warn!("{reason}");
                 Round { did: None, waiting: Some(Waiting { reason, stuck: false }), next: PAUSE }
             }

@@ -1,7 +1,7 @@
-//! The parts of a cluster on Kubernetes, each `vaultyard controller NAME` in a pod of its own.
+//! The components of a cluster on Kubernetes. Each runs as `vaultyard controller NAME`.
 //!
-//! Each controller is one file here, named as its command is: [`prepare`], [`unsealer`] and [`prover`] beside each server, [`proxy`], and
-//! [`certificates`], [`cluster`] and [`images`] in the operations namespace.
+//! Each module is named after its command: [`prepare`], [`unsealer`] and [`prover`] run in every server pod, [`proxy`]
+//! in the proxy pods, and [`certificates`], [`cluster`] and [`images`] in the operations namespace.
 
 pub mod certificates;
 pub mod cluster;

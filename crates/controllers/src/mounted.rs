@@ -1,4 +1,4 @@
-//! A certificate that a mounted Secret brings, and brings anew.
+//! Certificates that are reloaded from a mounted Secret.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -14,19 +14,19 @@ use vaultyard_runtime::failure::{Failure, failed};
 use vaultyard_runtime::identities;
 use vaultyard_runtime::system::SystemClock;
 
-/// What is shown at handshakes; follows its file.
+/// A TLS certificate that is reloaded when its file changes.
 pub(crate) struct Mounted {
     folder: PathBuf,
     name: String,
     serial: String,
-    /// The end of its validity.
+    /// The expiry time.
     pub(crate) until: Timestamp,
-    /// The certificate of now.
+    /// The current certificate.
     pub(crate) shown: Arc<Swappable>,
 }
 
 impl Mounted {
-    /// The leaf of this name that lies in the folder.
+    /// Loads the named leaf certificate from a directory.
     pub(crate) fn open(folder: &Path, name: &str) -> Result<Self, Failure> {
         let leaf = Leaf::load_named(folder, name).map_err(failed)?;
         let shown = Arc::new(identities::shown(&leaf)?);
@@ -35,7 +35,7 @@ impl Mounted {
         Ok(Self { folder, name, serial, until, shown })
     }
 
-    /// Takes the certificate that lies there now.
+    /// Reloads the certificate if it has changed.
     pub(crate) fn follow(&mut self) -> Result<(), String> {
         let leaf = Leaf::load_named(&self.folder, &self.name).map_err(|error| chain(&error))?;
         if leaf.certificate.serial != self.serial {
@@ -48,9 +48,9 @@ impl Mounted {
     }
 }
 
-/// The certificate of an authority that the world trusts, which may come later.
+/// The publicly trusted certificate, which may be issued after startup.
 pub(crate) struct Public {
-    /// The serial number of what is shown; empty before there is one.
+    /// The serial number of the served certificate, or empty if there is none yet.
     serial: String,
     shown: Arc<ByHost>,
 }
@@ -60,7 +60,7 @@ impl Public {
         Self { serial: String::new(), shown }
     }
 
-    /// Takes the certificate that lies there now, if one does.
+    /// Loads the certificate if it exists and has changed.
     pub(crate) fn follow(&mut self) -> Result<(), String> {
         let folder = Path::new(PUBLIC_FOLDER);
         let leaf = match Leaf::load(folder) {

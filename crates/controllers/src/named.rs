@@ -1,5 +1,5 @@
-//! Whoever asks DNS for the name of a pod too early makes it keep for seconds that there is none, also for the
-//! servers, which look for each other while a cluster comes up.
+//! Waits for server pods to have DNS records. An early query is cached as a negative answer for several seconds, which
+//! also delays the servers' discovery of each other at startup.
 
 use std::time::Duration;
 
@@ -12,12 +12,12 @@ use vaultyard_render::kubernetes::server_pod::UNSEALER;
 use vaultyard_target_kubernetes::kind::POD;
 use vaultyard_target_kubernetes::{Api, Reference, pods};
 
-/// Between two looks at a pod.
+/// The pod poll interval.
 const LOOK: Duration = Duration::from_millis(200);
-/// For how long they are looked at in all: one that no node takes must not keep everybody waiting.
+/// The total timeout, so that an unschedulable pod does not block the others.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// Returns when the pod of each of these servers has a name, for a while.
+/// Waits a limited time until the pods of these servers have DNS records.
 pub async fn all(api: &Api, names: &Names, servers: impl IntoIterator<Item = ServerName>) {
     let named = async {
         for server in servers {
@@ -31,8 +31,8 @@ pub async fn all(api: &Api, names: &Names, servers: impl IntoIterator<Item = Ser
     }
 }
 
-/// A pod has its address, and by it its name, some time before its unsealer starts. Where the API server does not
-/// answer nobody can tell.
+/// Returns whether the pod's unsealer has started, which happens some time after the pod gets its DNS record. Assumes
+/// so if the API server does not respond.
 async fn is_named(api: &Api, names: &Names, server: &ServerName) -> bool {
     let pod = Reference::within(POD, names.namespace(), server.as_str());
     match api.get(&pod).await {

@@ -1,4 +1,4 @@
-//! Does what a person asks the unsealers for, and knows what lies on the own volume.
+//! Runs the operations that users request from the unsealers, and lists the snapshots available to this pod.
 
 mod recovery;
 
@@ -36,34 +36,34 @@ use super::protection::{self, Allowed};
 use super::restore_tests::RestoreTests;
 use crate::error::ControllerError;
 
-/// Between two looks while nothing is told of the `VaultCluster`.
+/// The poll interval while the `VaultCluster` is unchanged.
 const LOOK: Duration = Duration::from_secs(1);
-/// Between two looks at a place elsewhere while nobody does anything.
+/// The idle poll interval for remote snapshot stores.
 const LOOK_ELSEWHERE: Duration = Duration::from_secs(60);
-/// How long a cluster with other data may take until a server leads and lets the administrator in.
+/// How long after a restore the cluster may take to elect a leader and accept the administrator's login.
 const LED_AGAIN: Duration = Duration::from_secs(60);
 
-/// Does what is asked for.
+/// The reconciler that runs requested operations.
 pub(crate) struct OperationKeeper {
     pub(crate) leader_access: Arc<LeaderAccess>,
-    /// The `VaultCluster`, in which the question stands.
+    /// The `VaultCluster`, which holds the request.
     pub(crate) declared: watch::Receiver<Value>,
-    /// How far the last one is.
+    /// The progress of the last operation.
     pub(crate) told: watch::Sender<Option<Progress>>,
-    /// Where snapshots are proven.
+    /// Runs restore tests.
     pub(crate) restore_tests: Arc<RestoreTests>,
-    /// What holds the server of this pod.
+    /// The host of this pod's server.
     pub(crate) host: PodHost,
-    /// The snapshots on the own volume, and those elsewhere.
+    /// The snapshots on this pod's volume and in the remote store.
     pub(crate) kept: watch::Sender<Option<Vec<Listed>>>,
-    /// When they were last looked for.
+    /// The last listing of the snapshots.
     pub(crate) looked: Option<Looked>,
 }
 
-/// A look for what lies elsewhere, where a service has to be asked.
+/// The state at the last listing, used to avoid needless requests to a remote store.
 pub(crate) struct Looked {
     at: Timestamp,
-    /// What had been done until then, by anybody and by this unsealer.
+    /// The cluster's last operation and this unsealer's change count at that time.
     operation: Value,
     changes: u64,
     repository: Arc<SnapshotRepository>,
@@ -94,8 +94,8 @@ impl Keeper for OperationKeeper {
 }
 
 impl OperationKeeper {
-    /// A snapshot on a volume is read in that pod. Everything else is done in the leader's pod, or in the first pod if
-    /// the work needs no leader and there is none.
+    /// Returns whether this pod runs the operation. A snapshot on a volume is read in that pod. Everything else runs in
+    /// the leader's pod, or in the first pod if the work needs no leader and there is none.
     fn is_mine(&self, work: &Work) -> bool {
         let leaderless =
             matches!(work, Work::VerifySnapshot { .. }) && self.leader_access.leader().is_none();
@@ -107,7 +107,7 @@ impl OperationKeeper {
         kept.is_some_and(|kept| kept.bucket.is_none() || leads)
     }
 
-    /// Whether there may be others than at the last look.
+    /// Returns whether the snapshots may have changed since the last listing.
     fn may_differ(
         &self,
         repository: &Arc<SnapshotRepository>,
@@ -142,13 +142,14 @@ impl OperationKeeper {
                 });
             }
             Err(error) => {
-                warn!("the snapshots cannot be listed: {error}");
+                warn!("cannot list the snapshots: {error}");
                 self.keep_what_is_known(&repository);
             }
         }
     }
 
-    /// A bucket that is away holds what it held, and what lies on the volume can be used all the same.
+    /// Retains the last listing of an unreachable bucket, and refreshes the snapshots on the volume, which remain
+    /// usable.
     fn keep_what_is_known(&self, repository: &SnapshotRepository) {
         let Ok(here) = repository.in_folder() else { return };
         let mut all: Vec<_> = here.into_iter().map(listed).collect();
@@ -157,7 +158,7 @@ impl OperationKeeper {
         self.kept.send_replace(Some(all));
     }
 
-    /// Judged here and not by the controller: what is asked for could be another thing by the time that it is done.
+    /// Checks approval here instead of in the controller, because the request could change before it runs.
     fn may_do(&self, work: &Work, now: Timestamp) -> Result<(), Failure> {
         if !work.needs_approval() {
             return Ok(());
@@ -166,7 +167,7 @@ impl OperationKeeper {
     }
 
     async fn carry_out(&self, operation: Operation, now: Timestamp) -> Progress {
-        info!(?operation, "begun");
+        info!(?operation, "operation started");
         let Operation { asked, work } = operation;
         let done = match &work {
             _ if let Err(refused) = self.may_do(&work, now) => Err(refused),
@@ -194,7 +195,7 @@ impl OperationKeeper {
                 (Phase::Failed, Some(failure.in_full()), None)
             }
         };
-        info!(?phase, "it is over");
+        info!(?phase, "operation finished");
         let server = self.leader_access.server.to_string();
         Progress { asked, phase, server, message, result }
     }
@@ -221,7 +222,7 @@ impl OperationKeeper {
         let cluster = &self.leader_access.cluster;
         let leader = Leader { cluster, server: &server, client, token: &login.token };
         put_in_place(leader, &ring, unlocked).await?;
-        // It may be from before the certificate authority was replaced.
+        // The snapshot may predate a CA rotation.
         let way_in = WayIn {
             socket: Client::unix(self.restore_tests.stage.paths.admin_socket()),
             record: RootRecord::new(self.restore_tests.stage.paths.root_tokens()),
@@ -236,7 +237,7 @@ impl OperationKeeper {
         Ok(json!({"taken": header.taken.to_string()}))
     }
 
-    /// The data of an earlier time is there, and the store takes other shares for those that count.
+    /// Makes the key shares of a restored snapshot the current ones in the store.
     async fn reinstate(
         &self,
         ring: &KeyRing,
@@ -265,7 +266,7 @@ impl OperationKeeper {
     }
 
     async fn rekey(&self, wanted: Wanted, now: Timestamp) -> Result<Value, Failure> {
-        // Where a server dies in the middle of it, the way back is the data of before.
+        // If a server dies during the rekey, this snapshot is the rollback.
         self.leader_access.take_snapshot(Moment::asked(now)).await?;
         let AtLeader { client, login, .. } = self.leader_access.log_in().await?;
         let ports = self.ports(client, &login.token);

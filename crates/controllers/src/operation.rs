@@ -1,25 +1,24 @@
-//! What an unsealer does about what a person asked for: see [`vaultyard_api::operation`].
+//! Decides how an unsealer handles a requested operation. See [`vaultyard_api::operation`].
 //!
-//! It is done once at most. An unsealer says that it begins, the cluster controller writes that down, and
-//! only an unsealer that has said so itself goes on from there. One that dies in the middle leaves it
-//! begun, which whoever comes after it tells as failed: nothing is done twice that nobody asked for twice.
+//! An operation runs at most once. An unsealer claims it, the cluster controller records the claim, and only the
+//! process that made the claim continues. If that process dies, its successor reports the operation as failed.
 
 use jiff::Timestamp;
 use serde_json::Value;
 use vaultyard_api::operation::{Operation, Phase, Progress, WAITED_FOR, Work, asked, written};
 
-/// What an unsealer does about a question.
+/// An unsealer's next step for a request.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Next {
-    /// There is nothing to do, or it is another one's.
+    /// There is nothing to do, or another unsealer is responsible.
     Nothing,
-    /// Tell this, and wait until it is written.
+    /// Report this progress and wait until it is recorded.
     Tell(Progress),
-    /// Do it.
+    /// Run the operation.
     Do(Operation),
 }
 
-/// Of the unsealer of `server`, which does what is `mine` and has told `told` last.
+/// Returns the next step for the unsealer of `server`. `mine` selects its work, and `told` is its last report.
 pub fn next(
     object: &Value,
     now: Timestamp,
@@ -44,12 +43,12 @@ pub fn next(
             let (running, ours) = (written.phase == Phase::Running, written.server == server);
             match told.map(|told| told.phase) {
                 Some(Phase::Running) if running && ours && late => {
-                    failed("it was asked for too long ago: no command waits for it any more")
+                    failed("the request has expired: no command is waiting for it")
                 }
                 Some(Phase::Running) if running && ours => Next::Do(operation),
-                // Whoever said so is no more, or nobody knows any more.
+                // The process that claimed it has exited, or has lost its state.
                 None if running && (ours || late && mine(&operation.work)) => failed(
-                    "the unsealer that worked on it has ended: check the cluster's status, then run the command again",
+                    "the unsealer that was running the operation exited: check the cluster's status, then run the command again",
                 ),
                 _ => Next::Nothing,
             }
@@ -104,12 +103,12 @@ mod tests {
         assert_eq!(next(&object, "vault-1", |_| false, None), Next::Nothing);
         let running = progress(5, Phase::Running, "vault-1");
         assert_eq!(next(&object, "vault-1", |_| true, None), Next::Tell(running.clone()));
-        // It is told, and not written yet.
+        // It is reported but not recorded yet.
         assert_eq!(next(&object, "vault-1", |_| true, Some(&running)), Next::Nothing);
         let object = with(object, &running);
         let done = next(&object, "vault-1", |_| true, Some(&running));
         assert_eq!(done, Next::Do(asked(&object).unwrap()));
-        // Another one that has begun too does not do it.
+        // Another unsealer that also claimed it does not run it.
         let other = progress(5, Phase::Running, "vault-2");
         assert_eq!(next(&object, "vault-2", |_| true, Some(&other)), Next::Nothing);
     }
@@ -122,12 +121,12 @@ mod tests {
             let next = super::next(&object, now, server, |_| true, None);
             assert!(matches!(next, Next::Tell(told) if told.phase == Phase::Failed), "{server}");
         }
-        // It may still be at it.
+        // It may still be running.
         assert_eq!(next(&object, "vault-2", |_| true, None), Next::Nothing);
         for phase in [Phase::Failed, Phase::Succeeded] {
             let object = with(asks(5), &progress(5, phase, "vault-1"));
             assert_eq!(next(&object, "vault-1", |_| true, None), Next::Nothing);
-            // One from before that comes back, too.
+            // An earlier request that reappears is ignored too.
             let object = with(asks(4), &progress(5, phase, "vault-1"));
             assert_eq!(next(&object, "vault-1", |_| true, None), Next::Nothing);
         }

@@ -1,8 +1,8 @@
-//! Logins with service accounts that people set up themselves, as the guides of the auth method `kubernetes` say: with the address
-//! of the API server and nothing else. The server then asks Kubernetes with the token that it finds in its own pod.
+//! Supports `kubernetes` auth methods that users configure with only the API server's address, as the guides recommend.
+//! The server then reviews tokens with the token that it finds in its pod.
 //!
-//! The token of the pod's account may do what the unsealer does, so the server is given another one here, of the account that
-//! may review tokens and nothing else.
+//! The pod's own token has the unsealer's permissions, so the server gets the token of an account that may only review
+//! tokens.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -17,21 +17,21 @@ use vaultyard_target_kubernetes::{Api, ApiError};
 
 use super::reviewer::{LIFETIME, Span};
 
-/// Between two looks whether the token is old.
+/// How often the token's age is checked.
 const LOOK: Duration = Duration::from_secs(10);
-/// What does not change with the token.
+/// The files that accompany the token.
 const BESIDE: [&str; 2] = ["ca.crt", "namespace"];
 
-/// Keeps the files fresh.
+/// The reconciler that refreshes the token files.
 pub(super) struct OwnLogins {
     pub(crate) api: Api,
     pub(crate) names: Names,
-    /// Where the server sees them.
+    /// The directory in which the server reads them.
     pub(crate) folder: PathBuf,
     pub(crate) given: Option<Span>,
 }
 
-/// Why they are not.
+/// Why the token files cannot be refreshed.
 #[derive(Debug, thiserror::Error)]
 enum GiveError {
     #[error("{0}")]
@@ -46,7 +46,7 @@ impl Keeper for OwnLogins {
         let waiting = match self.given {
             Some(given) if given.is_young(now) => None,
             _ => self.renew(now).await.err().map(|error| Waiting {
-                reason: format!("logins with service accounts of people's own: {error}"),
+                reason: format!("user-configured Kubernetes auth methods: {error}"),
                 stuck: false,
             }),
         };

@@ -1,5 +1,4 @@
-//! The door between parts of one cluster: mutual TLS. What is asked here is done, so who asks is known
-//! by a certificate.
+//! The API between the components of a cluster. Its requests have side effects, so it requires mutual TLS.
 
 use std::future::Future;
 use std::sync::Arc;
@@ -22,19 +21,19 @@ use vaultyard_runtime::http1;
 
 use super::probes::HttpResponse;
 
-/// The port, as the manifests name it.
+/// The port, as declared in the manifests.
 const PORT: u16 = vaultyard_render::kubernetes::pod::UNSEALER as u16;
-/// Nobody needs longer for a handshake.
+/// The TLS handshake timeout.
 const HANDSHAKE: Duration = Duration::from_secs(5);
-/// Each proxy and each other unsealer has one question open.
+/// The connection limit. Each proxy and each other unsealer has one open request.
 const MOST_CALLERS: usize = 64;
 
 /// Listens on all addresses of the pod.
 pub async fn open() -> Result<TcpListener, Failure> {
-    http1::listen_everywhere(PORT, "our own").await
+    http1::listen_everywhere(PORT, "the peer API").await
 }
 
-/// Answers for ever. `answer` is told who asks, by the name in the certificate.
+/// Serves requests forever. `answer` receives the common name of the caller's certificate.
 pub async fn answer<A, F>(listener: TcpListener, tls: Arc<ServerConfig>, answer: A)
 where
     A: Fn(String, Request<Incoming>) -> F + Clone + Send + Sync + 'static,
@@ -50,7 +49,7 @@ where
     A: Fn(String, Request<Incoming>) -> F,
     F: Future<Output = HttpResponse>,
 {
-    // A caller without a certificate of ours is no concern of ours.
+    // Drop callers without a valid client certificate.
     let Ok(Ok(stream)) = timeout(HANDSHAKE, acceptor.accept(stream)).await else { return };
     let shown = stream.get_ref().1.peer_certificates().and_then(|chain| chain.first());
     let shown = shown.and_then(|leaf| Certificate::from_der(leaf).ok());
@@ -58,7 +57,7 @@ where
     http1::converse(stream, false, |request| answer(caller.clone(), request)).await;
 }
 
-/// Asks at a server's door and reads the answer.
+/// Sends a request to a server's unsealer and reads the response.
 pub async fn ask(
     host: &str,
     tls: &Arc<ClientConfig>,
@@ -75,5 +74,5 @@ pub async fn ask(
         let request = request.body(Empty::new()).map_err(|error| chain(&error))?;
         http1::ask(stream, request).await.map_err(|error| chain(&error))
     };
-    timeout(within, asked).await.unwrap_or_else(|_| Err(format!("no answer within {within:?}")))
+    timeout(within, asked).await.unwrap_or_else(|_| Err(format!("no response within {within:?}")))
 }

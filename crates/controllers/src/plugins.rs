@@ -18,21 +18,21 @@ use vaultyard_vault::Client;
 use crate::declared;
 use crate::leader_access::LeaderAccess;
 
-/// Fetches those that the volume does not have yet.
+/// Downloads the plugins that are not on the volume yet.
 pub(crate) async fn fetch(cluster: &Cluster) -> Result<(), Failure> {
     let logins = Logins::In(pull_secrets::files(cluster));
     plugins::place(&cluster.servers.plugins, Path::new(PLUGINS_FOLDER), &logins, &Progress::quiet())
         .await
 }
 
-/// Their folder, if this volume has ever had one.
+/// Returns the plugin directory, if it exists on this volume.
 pub(crate) fn folder() -> Option<String> {
     Path::new(PLUGINS_FOLDER).is_dir().then(|| PLUGINS_FOLDER.to_owned())
 }
 
-/// What the keeper of plugins sees of this pod.
+/// The plugin reconciler's view of this pod.
 pub(crate) struct PodSite {
-    /// Those that the pod began with: others come with another pod.
+    /// The plugins that the pod started with. Changing them replaces the pod.
     pub(crate) plugins: Vec<Plugin>,
     pub(crate) leader_access: Arc<LeaderAccess>,
     /// The `VaultCluster`.

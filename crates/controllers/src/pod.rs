@@ -1,4 +1,4 @@
-//! What a pod is told about itself: by its environment, and by the document that is mounted.
+//! A pod's own settings, from its environment and the mounted document.
 
 use std::path::PathBuf;
 
@@ -16,18 +16,18 @@ use vaultyard_runtime::system;
 use crate::error::ControllerError;
 use crate::{plugins, reviewer};
 
-/// The document of the cluster that this pod belongs to.
+/// Reads the document of this pod's cluster.
 pub fn document() -> Result<Document, Failure> {
     let path = PathBuf::from(variable("VAULTYARD_DOCUMENT")?);
     document::from_file(&path, Target::Kubernetes)
 }
 
-/// The name of this pod, which nobody else has.
+/// Returns the unique name of this pod.
 pub fn name() -> Result<String, Failure> {
     variable("POD_NAME")
 }
 
-/// A variable of the environment, which the manifests set.
+/// Returns an environment variable that the manifests set.
 pub fn variable(name: &str) -> Result<String, Failure> {
     let missing = || bad_input(ControllerError::NoVariable(name.to_owned()));
     system::variable(name).ok_or_else(missing)
@@ -35,29 +35,29 @@ pub fn variable(name: &str) -> Result<String, Failure> {
 
 /// A server's pod.
 pub struct ServerPod {
-    /// What is wanted.
+    /// The desired state of the cluster.
     pub(crate) cluster: Cluster,
-    /// Whether it is the built-in one.
+    /// Whether the document is the built-in default.
     pub(crate) built_in: bool,
     /// Which server this is.
     pub(crate) server: ServerName,
-    /// What everything is called.
+    /// The names of the cluster's objects.
     pub(crate) names: Names,
 }
 
 impl ServerPod {
-    /// The same, among so many servers.
+    /// Returns this pod with the server count set to `servers`.
     pub(crate) fn among(self, servers: u8) -> Self {
         Self { cluster: self.cluster.standing(servers), ..self }
     }
 
-    /// The configuration of its server.
+    /// Renders the configuration of its server.
     pub(crate) fn configuration(&self) -> String {
         let paths = Paths { plugins: plugins::folder(), ..paths() };
         server_configuration(&self.cluster, &self.server, &[], &paths)
     }
 
-    /// Returns the logins that are set up in its cluster.
+    /// Returns the auth settings of its cluster.
     pub(crate) fn access_settings(&self, client_authorities: &str) -> Settings {
         Settings {
             service_accounts: Some(reviewer::service_accounts(&self.names)),
@@ -65,7 +65,7 @@ impl ServerPod {
         }
     }
 
-    /// The pod that this program runs in.
+    /// Returns the pod that this process runs in.
     pub(crate) fn this() -> Result<Self, Failure> {
         let Document { cluster, built_in, .. } = document()?;
         let name = name()?;

@@ -1,5 +1,5 @@
-//! `vaultyard controller prepare`: a server's files, put in place before it starts. Kubelet runs it behind the start of
-//! the unsealer, and starts no server before it has ended well.
+//! `vaultyard controller prepare`: writes a server's files before it starts. Kubelet runs it after starting the
+//! unsealer, and starts the server only after it has succeeded.
 
 use std::time::Duration;
 
@@ -10,11 +10,11 @@ use vaultyard_target_kubernetes::pod::{Paths, files};
 use super::pod::ServerPod;
 use super::{plugins, rollback};
 
-/// Between two looks for the files.
+/// The poll interval for the files.
 const LOOK: Duration = Duration::from_millis(10);
 
-/// Puts everything in place, unless a server was started with it in this pod already: that one is told of what is new.
-/// Kubelet tries again when it fails.
+/// Writes the files, unless this pod already has them; a running server is reloaded instead. Kubelet retries on
+/// failure.
 pub async fn run() -> Result<(), Failure> {
     let paths = Paths::default();
     if !paths.configuration().exists() {
@@ -26,7 +26,7 @@ pub async fn run() -> Result<(), Failure> {
     Ok(())
 }
 
-/// Returns when everything is in place: the configuration comes last.
+/// Waits until all files exist. The configuration is written last.
 pub async fn prepared() {
     let configuration = Paths::default().configuration();
     while !configuration.exists() {

@@ -1,4 +1,4 @@
-//! The door of every pod for kubelet, scrapers and controllers: plain HTTP, questions only.
+//! The read-only plain HTTP endpoint of every pod, for kubelet, metrics scrapers and controllers.
 
 use std::future::Future;
 
@@ -10,10 +10,10 @@ use tokio::net::TcpListener;
 use vaultyard_runtime::failure::Failure;
 use vaultyard_runtime::http1;
 
-/// The port, as the manifests name it.
+/// The port, as declared in the manifests.
 pub const PORT: u16 = vaultyard_render::kubernetes::pod::PROBES as u16;
 
-/// What is answered.
+/// An HTTP response.
 pub(crate) type HttpResponse = Response<Full<Bytes>>;
 
 /// Listens on all addresses of the pod.
@@ -21,7 +21,7 @@ pub async fn open() -> Result<TcpListener, Failure> {
     http1::listen_everywhere(PORT, "probes").await
 }
 
-/// Answers for ever. That this program lives needs no other proof than that it answers.
+/// Serves requests forever. The liveness probe succeeds whenever the process responds.
 pub async fn answer<A, F>(listener: TcpListener, answer: A)
 where
     A: Fn(String) -> F + Clone + Send + Sync + 'static,
@@ -40,12 +40,12 @@ where
     http1::serve(listener, all).await;
 }
 
-/// Said to questions that are none of ours.
+/// Returns the response for an unknown path.
 pub(crate) fn not_found() -> HttpResponse {
     text(StatusCode::NOT_FOUND, "not found")
 }
 
-/// Whether it is ready, or why it is not.
+/// Returns the readiness response, with the reason if not ready.
 pub(crate) fn readiness(lacks: Option<&str>) -> HttpResponse {
     match lacks {
         None => text(StatusCode::OK, "ready"),
@@ -53,19 +53,19 @@ pub(crate) fn readiness(lacks: Option<&str>) -> HttpResponse {
     }
 }
 
-/// An answer that is one word, or a few, without an end of line.
+/// Returns a short response without a trailing newline.
 pub fn word(word: &'static str) -> HttpResponse {
     Response::new(Full::new(Bytes::from_static(word.as_bytes())))
 }
 
-/// A line of text. Kubelet shows it in the events of a pod.
+/// Returns a one-line response. Kubelet shows it in the pod's events.
 pub fn text(status: StatusCode, line: &str) -> HttpResponse {
     let mut answer = Response::new(Full::new(Bytes::from(format!("{line}\n"))));
     *answer.status_mut() = status;
     answer
 }
 
-/// JSON.
+/// Returns a JSON response.
 pub fn json(bytes: Vec<u8>) -> HttpResponse {
     let mut answer = Response::new(Full::new(Bytes::from(bytes)));
     let format = HeaderValue::from_static("application/json");

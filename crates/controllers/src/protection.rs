@@ -1,5 +1,5 @@
-//! A protected environment of a pipeline follows approved releases alone. A [`Permit`] comes by an annotation of its `VaultCluster`;
-//! what was accepted lies beside the document that is followed, which outlives that object.
+//! Restricts a protected pipeline environment to approved releases. A [`Permit`] arrives as a `VaultCluster`
+//! annotation. The accepted protection is stored with the accepted document, which outlives the `VaultCluster`.
 
 use std::path::Path;
 
@@ -16,20 +16,20 @@ use vaultyard_runtime::failure::{Failure, cannot, failed, refused};
 use vaultyard_target_kubernetes::kind::CONFIG_MAP;
 use vaultyard_target_kubernetes::{Api, Reference};
 
-/// The annotation.
+/// The annotation that holds the permit.
 pub const PERMIT: &str = "vaultyard.dev/permit";
 
-/// Something was not approved.
+/// A change to a protected environment was not approved.
 #[derive(Debug, thiserror::Error)]
 #[error("{environment} is a protected environment of the pipeline {pipeline}: {why}")]
 pub struct NotApproved {
-    /// Where.
+    /// The protected environment.
     pub environment: String,
     pipeline: String,
     why: String,
 }
 
-/// What a cluster has accepted; `None` of one that is not protected.
+/// Reads a cluster's accepted protection, or `None` if it is not protected.
 pub async fn kept(api: &Api, names: &Names) -> Result<Option<Protection>, Failure> {
     let object = Reference::within(CONFIG_MAP, names.namespace(), &names.document());
     let map = api.get(&object).await.map_err(failed)?.unwrap_or_default();
@@ -37,14 +37,14 @@ pub async fn kept(api: &Api, names: &Names) -> Result<Option<Protection>, Failur
     read.map_err(cannot("read", format!("{PROTECTION_FILE} of {object}")))
 }
 
-/// The same in a server's pod, where kubelet brings it within two minutes.
+/// Reads the protection in a server pod, where kubelet updates it within two minutes.
 pub(crate) fn mounted() -> Result<Option<Protection>, Failure> {
     let file = Path::new(DOCUMENT_FOLDER).join(PROTECTION_FILE);
     let bytes = durable::read(&file).map_err(cannot("read", &file))?;
     bytes.as_deref().map(serde_json::from_slice).transpose().map_err(cannot("read", &file))
 }
 
-/// Has it kept with these objects.
+/// Adds the protection to the ConfigMap among these objects.
 pub fn keep(
     protection: Option<&Protection>,
     names: &Names,
@@ -57,20 +57,20 @@ pub fn keep(
     Ok(())
 }
 
-/// What may be done to a cluster at one moment.
+/// The changes that a cluster currently allows.
 pub struct Allowed {
-    /// What counts from now on.
+    /// The protection that applies from this point on.
     pub protection: Option<Protection>,
     release: Result<Permitted, String>,
     is_in_maintenance: bool,
 }
 
 impl Allowed {
-    /// By what was accepted before, and by the permit in this `VaultCluster`.
+    /// Evaluates the permit in this `VaultCluster` against the previously accepted protection.
     pub fn of(before: Option<Protection>, object: &Value, now: Timestamp) -> Self {
         let text = object["metadata"]["annotations"][PERMIT].as_str();
         let permit: Option<Permit> = text.and_then(|text| serde_json::from_str(text).ok());
-        let release = permit.as_ref().ok_or_else(|| "it was shown no release".to_owned());
+        let release = permit.as_ref().ok_or_else(|| "no release was provided".to_owned());
         let release = release.and_then(|permit| permit.judge(before.as_ref(), now));
         let protection = release.as_ref().map_or(before, |it| it.protection.clone());
         let both = protection.as_ref().zip(permit);
@@ -78,12 +78,12 @@ impl Allowed {
         Self { protection, release, is_in_maintenance }
     }
 
-    /// Refuses what no release can hold, such as a restore.
+    /// Refuses manual operations that cannot be part of a release, such as a restore.
     pub fn by_hand(&self) -> Result<(), Failure> {
         self.refuse("no maintenance is approved")
     }
 
-    /// Refuses a document that is neither followed already nor that of the release.
+    /// Refuses a document that is neither already accepted nor the release's.
     pub fn document(&self, followed: Option<&Cluster>, wanted: &Cluster) -> Result<(), Failure> {
         let is_it = |release: &Permitted| {
             let text = release.document.to_string();
@@ -93,12 +93,12 @@ impl Allowed {
         match &self.release {
             _ if followed == Some(wanted) => Ok(()),
             Ok(release) if is_it(release) => Ok(()),
-            Ok(_) => self.refuse("the document is not that of its release"),
+            Ok(_) => self.refuse("the document does not match its release"),
             Err(why) => self.refuse(why),
         }
     }
 
-    /// Refuses other images than those of the release, which may come from a mirror.
+    /// Refuses images whose digests differ from the release's. They may come from a mirror.
     pub fn images(&self, wanted: &Release) -> Result<(), Failure> {
         let same = |one: &str, other: &str| one.rsplit('@').next() == other.rsplit('@').next();
         match self.release.as_ref().map(|it| &it.images) {
@@ -107,7 +107,7 @@ impl Allowed {
             {
                 Ok(())
             }
-            Ok(_) => self.refuse("the images are not those of its release"),
+            Ok(_) => self.refuse("the images do not match its release"),
             Err(why) => self.refuse(why),
         }
     }

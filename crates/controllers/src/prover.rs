@@ -1,6 +1,7 @@
-//! `vaultyard controller prover`: runs a temporary server for as long as the unsealer beside it has a configuration of
-//! one on the volume. It is a container of its own, in which nothing of the unsealer's is mounted: the program is that
-//! of the server here, and whoever has that server decides what it is.
+//! `vaultyard controller prover`: runs a temporary server while the unsealer keeps its configuration on the volume.
+//!
+//! It is a separate container without the unsealer's mounts, because it executes the binary of this pod's server, which
+//! a compromised server controls.
 
 use std::fs::{self, File};
 use std::io;
@@ -26,17 +27,17 @@ use zeroize::Zeroizing;
 
 use crate::error::ControllerError;
 
-/// Between two looks whether one is wanted.
+/// How often to check whether a temporary server is requested.
 const LOOK: Duration = Duration::from_millis(500);
-/// Between two looks whether it still is.
+/// How often to check whether it is still requested.
 const SOON: Duration = Duration::from_millis(100);
-/// The longest that one runs: it is a copy of everything, and who wanted it may be gone.
+/// The maximum lifetime of a temporary server. It holds a copy of all data, and its requester may have exited.
 const LONGEST: Duration = Duration::from_secs(15 * 60);
-/// What it writes.
+/// The name of its log file.
 pub(crate) const LOG: &str = "log";
 const MODE: u32 = 0o600;
 
-/// Runs one after the other until it is told to stop.
+/// Runs temporary servers one at a time until a stop signal arrives.
 pub async fn run() -> Result<(), Failure> {
     let mut stops = Stops::listen()?;
     let prover = Prover {
@@ -55,12 +56,12 @@ struct Prover {
 }
 
 impl Prover {
-    /// For ever.
+    /// Runs forever.
     async fn work(&self) {
-        // One before this one has died with its server, and whoever wanted that still does: another server would not
-        // be the one that he has begun with.
+        // A previous prover died with its server. The requester cannot continue with a different server, so report a
+        // failure.
         if self.is_wanted() {
-            self.tell("the prover was started anew meanwhile");
+            self.tell("the prover was restarted");
             self.unwanted().await;
         }
         self.clear();
@@ -77,30 +78,30 @@ impl Prover {
         self.paths.throw_away().exists()
     }
 
-    /// Until it is not wanted any more.
+    /// Runs one temporary server until the request is withdrawn.
     async fn run_one(&self) {
         match self.start().await {
             Ok(mut child) => {
-                info!("a temporary server runs");
+                info!("started a temporary server");
                 let group = child.id().and_then(|id| Pid::from_raw(id.try_into().ok()?));
                 tokio::select! {
                     ended = child.wait() => {
                         let ended = ended.map_or_else(|error| error.to_string(), |it| it.to_string());
-                        self.tell(&format!("it has ended ({ended}){}", self.last_words()));
+                        self.tell(&format!("it exited ({ended}){}", self.last_words()));
                     }
                     () = self.unwanted() => {}
-                    () = sleep(LONGEST) => self.tell(&format!("it was ended after {}", Short(LONGEST))),
+                    () = sleep(LONGEST) => self.tell(&format!("it was stopped after {}", Short(LONGEST))),
                 }
                 // Its plugins would outlive it.
                 if let Some(group) = group {
                     kill_process_group(group, Signal::KILL).ok();
                 }
-                // One that has ended by itself cannot be killed.
+                // This fails if it has already exited.
                 child.kill().await.ok();
-                info!("the temporary server has ended");
+                info!("the temporary server has stopped");
             }
             Err(error) => {
-                self.tell(&format!("its program cannot be started here: {}", chain(&error)))
+                self.tell(&format!("cannot start the server binary: {}", chain(&error)))
             }
         }
         self.unwanted().await;
@@ -116,10 +117,10 @@ impl Prover {
         let folder = self.paths.throw_away_folder();
         durable::make_private_folder(&folder.join("data"))?;
         let server = server_process(&self.paths)?;
-        let server = server.ok_or_else(|| io::Error::other("the server here does not run"))?;
+        let server = server.ok_or_else(|| io::Error::other("this pod's server is not running"))?;
         let log = File::create(folder.join(LOG))?;
         let environment = Zeroizing::new(fs::read(format!("/proc/{server}/environ"))?);
-        // Its file is another container's, and its process leads to it.
+        // The binary is in another container, and is reachable through its process.
         let mut command = Command::new(format!("/proc/{server}/exe"));
         command
             .arg("server")
@@ -134,11 +135,11 @@ impl Prover {
         self.spawner.spawn(command).await
     }
 
-    /// Says why it does not run.
+    /// Reports why the temporary server is not running.
     fn tell(&self, why: &str) {
         warn!("{why}");
         let told = durable::replace(&self.paths.throw_away_ended(), why.as_bytes(), MODE);
-        told.unwrap_or_else(|error| warn!("that cannot be written: {error}"));
+        told.unwrap_or_else(|error| warn!("cannot record the exit reason: {error}"));
     }
 
     fn last_words(&self) -> String {
@@ -146,11 +147,11 @@ impl Prover {
         reason_of_end(&log).map(|reason| format!(": {reason}")).unwrap_or_default()
     }
 
-    /// Removes everything of the last one.
+    /// Removes the files of the last temporary server.
     fn clear(&self) {
         let removed = absent(fs::remove_dir_all(self.paths.throw_away_folder()));
         if let Err(error) = removed {
-            warn!("what is left of a temporary server cannot be removed: {error}");
+            warn!("cannot remove the files of a temporary server: {error}");
         }
     }
 }
@@ -159,8 +160,9 @@ fn read(path: &Path) -> String {
     fs::read(path).map(|bytes| String::from_utf8_lossy(&bytes).into_owned()).unwrap_or_default()
 }
 
-/// The variables of the server's environment (proc_pid_environ(5)) that the temporary server gets. The proxy: it has the same data, and must
-/// not reach what the server cannot. Those of clouds: its seal logs in with them. Others could lead it to the server's own data or ports.
+/// Returns the server's environment variables (proc_pid_environ(5)) that the temporary server inherits: the proxy
+/// settings, so that it cannot reach more than the server can, and the cloud credentials for its seal. Other variables
+/// could point it at the server's own data or ports.
 fn inherited(environment: &[u8]) -> impl Iterator<Item = (&str, &str)> {
     const PROXY: [&str; 3] = ["HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY"];
     const CLOUDS: [&str; 3] = ["AWS_", "AZURE_", "GOOGLE_"];

@@ -27,21 +27,21 @@ use super::trusted::{MountedRoots, Trusted};
 use super::{pod, probes, sites};
 use crate::error::ControllerError;
 
-/// Between two looks at the certificates. Kubelet itself brings a changed Secret only after a minute.
+/// The certificate poll interval. Kubelet takes about a minute to update a mounted Secret anyway.
 const LOOK_EVERY: Duration = Duration::from_secs(5);
-/// Between two questions for the servers' common name, and for how long it is asked for at the start.
+/// The interval and the timeout for resolving the servers' shared DNS name at startup.
 const NAMES_EVERY: Duration = Duration::from_millis(250);
 const NAMES_LAST: Duration = Duration::from_secs(10);
-/// The path at which one is asked how requests waited; the time that it is about follows, in milliseconds.
+/// The path that reports how long requests were held, followed by the time window in milliseconds.
 pub const WAITS: &str = "/waits/";
 /// The name, in the proxies' Secret, of the leaf that clients see.
 pub const SERVED: &str = "tls";
-/// The entry, in the same Secret, with the thumbprint of the account at an authority that looks for proofs here.
+/// The entry in the same Secret with the ACME account thumbprint for HTTP-01 challenges.
 pub(crate) const ACCOUNT: &str = "acme-account";
 /// The name of the leaf that unsealers see.
 pub(crate) const CLIENT: &str = "client";
 
-/// Passes requests on until it is told to stop.
+/// Forwards requests until a stop signal arrives.
 pub async fn run() -> Result<(), Failure> {
     let mut stops = Stops::listen()?;
     let standing = pod::variable("VAULTYARD_SERVERS")?.parse::<u8>().map_err(failed)?;
@@ -72,7 +72,7 @@ pub async fn run() -> Result<(), Failure> {
         limits: cluster.ingress.proxy.clone(),
         proxies,
         servers: sites.iter().map(server).collect(),
-        // Pods have other addresses after every restart, so servers believe none of them.
+        // Pod addresses change on every restart, so servers do not trust forwarded client addresses.
         serving: proxy::serving(&cluster.servers, None),
         source: None,
     };
@@ -102,10 +102,10 @@ pub async fn run() -> Result<(), Failure> {
     let answers = probes::answer(door, move |path| {
         std::future::ready(match path.as_str() {
             TRUST => believing.lock().ok().map(|trusted| trusted.answer()),
-            // One that knows no leader holds requests, and is better at that than none. One that no
-            // unsealer knows would send requests to a leader that is about to go.
+            // A proxy without a leader is ready, because it can hold requests. A proxy that the unsealers do not know
+            // is not, because it would send requests to a terminating leader.
             "/ready" if met.borrow().len() < servers => {
-                Some(probes::readiness(Some("not every unsealer was asked yet")))
+                Some(probes::readiness(Some("not every unsealer has been polled yet")))
             }
             "/ready" => Some(probes::readiness(None)),
             "/metrics" => Some(metrics::text(&registry)),
@@ -124,7 +124,7 @@ pub async fn run() -> Result<(), Failure> {
     Ok(())
 }
 
-/// Has the proxy answer for the account that the file names, for ever.
+/// Keeps the proxy answering ACME challenges for the account in `file`.
 async fn answer_authorities(proxy: &Handle, file: PathBuf) {
     loop {
         proxy.prove(std::fs::read_to_string(&file).ok());
@@ -132,16 +132,16 @@ async fn answer_authorities(proxy: &Handle, file: PathBuf) {
     }
 }
 
-/// How requests were held in so many milliseconds.
+/// Reports how requests were held during the last `within` milliseconds.
 fn held(proxy: &Handle, within: &str) -> Option<probes::HttpResponse> {
     let within = Duration::from_millis(within.parse().ok()?);
     serde_json::to_vec(&proxy::waits(&proxy.waits(within))).ok().map(probes::json)
 }
 
-/// Waits until any server has a name, for a while.
+/// Waits a limited time until any server has a DNS record.
 ///
-/// Who asks DNS for a name too early makes it keep for seconds that there is none, also for the
-/// servers, which look for each other while a cluster comes up.
+/// An early query for a pod's name is cached as a negative answer for several seconds, which also delays the servers'
+/// discovery of each other at startup.
 async fn first_server(host: &str) {
     let found = async {
         while tokio::net::lookup_host((host, API_PORT)).await.is_err() {
@@ -149,7 +149,7 @@ async fn first_server(host: &str) {
         }
     };
     if tokio::time::timeout(NAMES_LAST, found).await.is_err() {
-        tracing::warn!("no server has an address in DNS: {host} has none");
+        tracing::warn!("no server has a DNS record: cannot resolve {host}");
     }
 }
 
@@ -161,7 +161,7 @@ fn server(site: &Site) -> Server {
     }
 }
 
-/// Another proxy takes over. What waits may wait, and then take as long as a request may.
+/// Returns the shutdown timing: another proxy takes over, and held requests get their full hold and request timeouts.
 fn ending(config: &Config) -> Ending {
     Ending {
         linger: Duration::from_secs(LINGER_SECONDS),
@@ -169,7 +169,7 @@ fn ending(config: &Config) -> Ending {
     }
 }
 
-/// Shows whatever certificates lie in the folder and believes whom it names, for ever.
+/// Reloads the mounted certificates and trusted roots forever.
 async fn follow(
     mut all: [Mounted; 2],
     mut public: Option<Public>,

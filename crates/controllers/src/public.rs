@@ -1,5 +1,5 @@
-//! The certificate that the world trusts, and the cluster's names at a DNS provider. Both are kept by who leads the
-//! certificates controller: they use the same credentials, and one waits for the other.
+//! Reconciles the publicly trusted certificate and the cluster's DNS records. Both run in the certificates controller's
+//! leader, because they share credentials and one waits for the other.
 
 mod addresses;
 mod asked;
@@ -47,25 +47,25 @@ use crate::trust;
 use by_proxies::ByProxies;
 use store::{ExistingSecret, KubernetesStore};
 
-/// Between two looks at the files of the providers, of which kubelet brings news within two minutes.
+/// The poll interval for the provider files, which kubelet updates within two minutes.
 const LOOK: Duration = Duration::from_secs(5);
-/// The rows of the keepers that run here.
+/// The reconcilers that run here.
 const ROWS: [&Row; 2] = [&keepers::PUBLIC_CERTIFICATE, &keepers::NAMES];
 
-/// The keepers of one document; they end when this is dropped.
+/// The reconcilers for one document. They stop when this is dropped.
 pub(crate) struct PublicKeepers {
-    /// The thumbprint of the account that proxies answer authorities for, once there is one.
+    /// The thumbprint of the ACME account that the proxies answer challenges for, once known.
     pub(crate) account: watch::Receiver<Option<String>>,
     found: watch::Sender<Option<String>>,
     of: Option<Cluster>,
-    /// The deletions of records that a person has approved.
+    /// The record deletions that the user has approved.
     approved: watch::Sender<Option<String>>,
-    /// Whether the cluster is about to go.
+    /// Whether the cluster is about to be deleted.
     leaves: watch::Sender<bool>,
     task: JoinSet<()>,
 }
 
-/// What the keepers are told while they run, and what they tell.
+/// The inputs and outputs of the running reconcilers.
 #[derive(Clone)]
 struct Words {
     approved: watch::Receiver<Option<String>>,
@@ -84,7 +84,7 @@ impl Default for PublicKeepers {
 }
 
 impl PublicKeepers {
-    /// Has them run for this cluster, as far as it asks for them.
+    /// Runs the reconcilers that this cluster requires.
     pub(crate) fn follow(
         &mut self,
         context: &Context,
@@ -122,7 +122,7 @@ fn is_same(one: &Cluster, other: &Cluster) -> bool {
         && one.ingress.front == other.ingress.front
 }
 
-/// Runs them, anew whenever the files of the providers have changed.
+/// Runs the reconcilers, and restarts them whenever the provider files change.
 async fn keep(context: Context, cluster: Cluster, words: Words) {
     let object = ClusterObject::new(context.api.clone(), &context.names);
     let mut written = None;
@@ -137,7 +137,7 @@ async fn keep(context: Context, cluster: Cluster, words: Words) {
                     let told = running.heard.iter().map(|it| (it.row, it.report.borrow().clone()));
                     tell(&context, &told.collect());
                     let now: Vec<Record> = records.borrow().clone();
-                    // Before the first look at the zone nothing is known of it.
+                    // The records are unknown until the zone has been read once.
                     let is_of_names = |it: &&Heard| it.row.name == keepers::NAMES.name;
                     let mut looking = running.heard.iter().filter(is_of_names);
                     let is_known = looking.all(|it| it.report.borrow().begun);
@@ -162,7 +162,7 @@ async fn keep(context: Context, cluster: Cluster, words: Words) {
 }
 
 /// # Errors
-/// Which of the files that the document names is not there.
+/// Fails if a file that the document refers to is missing.
 fn all_provided(context: &Context, cluster: &Cluster) -> Result<(), Failure> {
     let files = cluster.provider_files();
     let Some(missing) = files.iter().find(|file| !file.exists()) else { return Ok(()) };
@@ -178,12 +178,12 @@ fn contents(cluster: &Cluster) -> Vec<Option<Zeroizing<Vec<u8>>>> {
     files.map(|path| std::fs::read(path).ok().map(Zeroizing::new)).collect()
 }
 
-/// Has the Lease say it, from where the cluster controller takes it into the status.
+/// Publishes the reports on the Lease, from which the cluster controller copies them into the status.
 fn tell(context: &Context, keepers: &KeepersTold) {
     context.keepers.send_replace(serde_json::to_string(keepers).ok());
 }
 
-/// Until one of them has news, or it is time to look.
+/// Waits until a report changes or the poll interval elapses.
 async fn wait(heard: &mut [Heard]) {
     let news = heard.iter_mut().map(|heard| Box::pin(heard.report.changed()));
     tokio::time::timeout(LOOK, select_all(news)).await.ok();
@@ -212,13 +212,13 @@ fn start(
         let ways = (provider.as_ref(), account);
         let keeper = ordered(context, cluster, acme, ways, wanted.clone())?;
         let report = running.start(&keepers::PUBLIC_CERTIFICATE, None, keeper, never());
-        // An authority that comes to port 80 finds it by the name.
+        // An HTTP-01 challenge needs the DNS record first.
         certificate = (acme.challenge != Challenge::Http01).then_some(report);
     }
     let Some(provider) = provider else { return Ok(running) };
-    let why = "the name is published when its certificate is served";
+    let why = "the DNS record is published once its certificate is served";
     let (publish, desired) = watch::channel(Desired {
-        lacks: Some("it is not known yet where the names lead".to_owned()),
+        lacks: Some("the targets of the DNS records are not known yet".to_owned()),
         ..Desired::default()
     });
     running.tasks.spawn(sources::follow(
@@ -245,7 +245,7 @@ fn start(
     Ok(running)
 }
 
-/// The certificate that an authority issues.
+/// Returns the reconciler for a certificate issued through ACME.
 fn ordered(
     context: &Context,
     cluster: &Cluster,

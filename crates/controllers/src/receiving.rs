@@ -1,5 +1,5 @@
-//! `vaultyard controller receive-snapshot`: keeps a snapshot of another cluster where this one keeps its own. Run in the unsealer's
-//! container beside the first server by whoever sends it; it is encrypted before anything of it is on a disk.
+//! `vaultyard controller receive-snapshot`: stores another cluster's snapshot in this cluster's repository. The sender
+//! runs it in the first server's unsealer container. The snapshot is encrypted before any of it reaches a disk.
 
 use std::io::Read;
 
@@ -17,11 +17,11 @@ use vaultyard_target_kubernetes::Api;
 use super::pod::ServerPod;
 use super::{key_store, unsealer};
 
-/// As much is read at a time, in bytes.
+/// The read buffer size in bytes.
 const PIECE: usize = 1 << 16;
 const PIECES: usize = 16;
 
-/// Takes so many bytes from its standard input, and says the snapshot's name.
+/// Reads a snapshot of `bytes` bytes from standard input, and prints its name.
 pub async fn receive(bytes: u64) -> Result<(), Failure> {
     let pod = ServerPod::this()?;
     let api = Api::in_cluster().map_err(failed)?;
@@ -31,7 +31,7 @@ pub async fn receive(bytes: u64) -> Result<(), Failure> {
         cluster: pod.cluster.name.to_string(),
         taken: SystemClock.now(),
         server: pod.server.to_string(),
-        // The archive does not say which version wrote it.
+        // The archive does not record which version wrote it.
         version: pod.cluster.servers.version.to_string(),
         generation: keys.header.generation.clone(),
         rekey: keys.header.rekey,
@@ -41,7 +41,7 @@ pub async fn receive(bytes: u64) -> Result<(), Failure> {
     let reading = spawn_blocking(move || {
         let mut given = std::io::stdin().lock().take(bytes);
         let mut piece = vec![0; PIECE];
-        // One that is cut off is no whole archive, and that is found out.
+        // Truncated input is detected later, as an incomplete archive.
         while let Ok(length @ 1..) = given.read(&mut piece) {
             if to.blocking_send(Bytes::copy_from_slice(&piece[..length])).is_err() {
                 break;

@@ -1,5 +1,4 @@
-//! Restores a snapshot into a temporary server in the pod of the server that leads, to see that it can be done: when somebody
-//! asks for it, and by schedule.
+//! Tests snapshots, on request and on a schedule, by restoring them into a temporary server in the leader's pod.
 
 use std::sync::Arc;
 
@@ -22,14 +21,14 @@ use super::leader_access::{AtLeader, LeaderAccess, Sound};
 use super::throw_away::{self, ThrowAwayServer};
 use crate::error::ControllerError;
 
-/// Who proves snapshots, and where.
+/// The runner of restore tests.
 pub(crate) struct RestoreTests {
     pub(crate) leader_access: Arc<LeaderAccess>,
     pub(crate) stage: ThrowAwayServer,
 }
 
 impl RestoreTests {
-    /// Restores this one, and notes that it was proven.
+    /// Restores this snapshot and records that it passed.
     pub(crate) async fn prove(&self, name: &str, now: Timestamp) -> Result<Found, Failure> {
         let sound = self.leader_access.sound(name).await?;
         let version = self.program_for(&sound.verified.header.version)?;
@@ -45,7 +44,7 @@ impl RestoreTests {
         Ok(found(&name, verified, Some(restored)))
     }
 
-    /// The version of the program here, which is no older than what wrote the snapshot.
+    /// Returns the version of this pod's server. Fails if it is older than the snapshot's.
     pub(crate) fn program_for(&self, snapshot: &str) -> Result<String, Failure> {
         let seen = self.leader_access.observed.borrow();
         let own = seen.as_ref().and_then(|seen| seen.servers.get(&self.leader_access.server));
@@ -67,7 +66,7 @@ impl Restoring for RestoreTests {
         tokio::select! {
             done = self.prove(&name, SystemClock.now()) => done.map(drop),
             _ = stopped.next() => {
-                // Another one may have begun meanwhile.
+                // Another test may have started in the meantime.
                 let _taken = self.stage.taken.lock().await;
                 let paths = &self.stage.paths;
                 throw_away::clear(paths).map_err(cannot("clear", paths.throw_away_folder()))

@@ -1,8 +1,8 @@
-//! Logins with service accounts: gives the servers the token with which they ask Kubernetes whose a
-//! token is, a fresh one well before the old one ends, and tries again and again that a login works.
+//! Maintains service account logins: gives the servers a token for TokenReview requests, renews it well before it
+//! expires, and periodically tests a login.
 //!
-//! Only the unsealer whose server leads does so, and first of all when its server begins to lead.
-//! The token that another has given is good until it ends, so a change of leaders is no gap.
+//! Only the leader's unsealer does this, starting as soon as its server is elected. The previous token stays valid
+//! until it expires, so a leader change causes no gap.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -28,19 +28,18 @@ use vaultyard_vault::{Client, TokenReview};
 
 use super::pod;
 
-/// How long the servers' token is asked to live. After half of it there is a fresh one.
+/// The requested lifetime of the reviewer token. It is renewed at half of that.
 pub(super) const LIFETIME: Duration = Duration::from_secs(1200);
-/// How often a login is tried while all is well. Servers reach the API server by themselves, so only
-/// this tells whether they still do.
+/// How often a login is tested while healthy. Only this shows whether the servers can still reach the API server.
 const PROVE_EVERY: SignedDuration = SignedDuration::from_secs(30);
-/// How long everything together may take.
+/// The timeout for one renewal and login test.
 const DEADLINE: Duration = Duration::from_secs(10);
 /// How long a login may take.
 const LOGIN: Duration = Duration::from_secs(5);
-/// Between two tries after one that failed.
+/// The delay after a failed attempt.
 const AGAIN: SignedDuration = SignedDuration::from_secs(5);
 
-/// How soon it is looked again whether this pod's server leads, and whether anything is due.
+/// How often to check whether this pod's server is the leader and whether anything is due.
 const LOOK: Duration = Duration::from_millis(250);
 
 #[async_trait]
@@ -52,7 +51,7 @@ impl Keeper for Reviewer {
     }
 }
 
-/// Which accounts may log in.
+/// Returns the service accounts that may log in.
 pub(crate) fn service_accounts(names: &Names) -> ServiceAccounts {
     let name = |identity| match identity {
         ServiceIdentity::Administrator => names.administrator(),
@@ -65,39 +64,39 @@ pub(crate) fn service_accounts(names: &Names) -> ServiceAccounts {
     }
 }
 
-/// What the servers are given, and by whom.
+/// The reconciler of the servers' reviewer token.
 pub(crate) struct Reviewer {
     api: Api,
     names: Names,
     /// The server of this pod.
     server: ServerName,
-    /// It, asked with the administrator's certificate.
+    /// A client for that server, with the administrator certificate.
     administrator: Arc<Client>,
     observed: watch::Receiver<Option<Observed>>,
-    /// What the keeper of access tells: before its work is done nobody can log in.
+    /// The report of the access reconciler. No login works until it has finished.
     access: watch::Receiver<Report>,
     /// The API server, as pods reach it.
     host: String,
     given: Option<Given>,
-    /// A token that must be let in, and its life.
+    /// The token for the test login, and its validity.
     own: Option<(Secret, Span)>,
     failed: Option<Failed>,
 }
 
-/// What the servers have now.
+/// The servers' current TokenReview configuration.
 struct Given {
     reviewer: Span,
     authorities: String,
-    /// When a login was let in; `None` when the last try was not.
+    /// When the last test login succeeded, or `None` if it failed.
     proven: Option<Timestamp>,
 }
 
-/// The life of a token.
+/// The validity period of a token.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Span {
-    /// Since when it is there.
+    /// When it was issued.
     pub since: Timestamp,
-    /// Until when it is good.
+    /// When it expires.
     pub until: Timestamp,
 }
 
@@ -106,7 +105,7 @@ struct Failed {
     why: String,
 }
 
-/// Why the servers were not given a token, or why it does not help them.
+/// Why the reviewer token could not be configured, or does not work.
 #[derive(Debug, thiserror::Error)]
 enum GiveError {
     #[error("{0}")]
@@ -114,17 +113,17 @@ enum GiveError {
     #[error("the server {0}")]
     Call(#[from] CallError),
     #[error(
-        "a login that must work is refused (the server {error}): is {host} reached from the \
-         servers' pods, and may {account} create tokenreviews? If the auth method was changed, \
+        "the test login failed (the server {error}): check that the server pods can reach {host} \
+         and that {account} may create tokenreviews. If the auth method was changed, \
          run `vaultyard keys repair-login --target kubernetes`"
     )]
     Unproven { error: CallError, host: String, account: String },
-    #[error("not finished within {} s", DEADLINE.as_secs())]
+    #[error("timed out after {} s", DEADLINE.as_secs())]
     Late,
 }
 
 impl Reviewer {
-    /// Has given nothing yet.
+    /// Creates a reviewer that has not configured a token yet.
     pub(crate) fn new(
         api: Api,
         names: Names,
@@ -139,16 +138,15 @@ impl Reviewer {
         Ok(Self { api, names, server, administrator, observed, access, host, given, own, failed })
     }
 
-    /// Sees to it that the servers have a token that lives and that logins work, if it is ours to
-    /// do; why they do not.
+    /// On the leader, ensures that the servers have a valid token and that logins work. Returns the reason if not.
     async fn keep(&mut self, now: Timestamp) -> Result<(), String> {
         let leads =
             self.observed.borrow().as_ref().and_then(Observed::leader) == Some(&self.server);
         let set_up = self.access.borrow().lacks().is_none();
         if !(leads && set_up) {
             (self.given, self.failed) = (None, None);
-            let before = if leads { "logins are set up" } else { "it leads" };
-            return Err(format!("it tries no login with a service account before {before}"));
+            let before = if leads { "the auth methods are set up" } else { "it is the leader" };
+            return Err(format!("it does not test service account logins until {before}"));
         }
         let file = PathBuf::from(TOKEN_FOLDER).join("ca.crt");
         let authorities = std::fs::read_to_string(&file)
@@ -172,22 +170,22 @@ impl Reviewer {
     }
 
     fn note(&mut self, error: &GiveError, now: Timestamp) {
-        let why = format!("logins with service accounts: {error}");
+        let why = format!("service account logins: {error}");
         if self.failed.as_ref().is_none_or(|failed| failed.why != why) {
             warn!("{why}");
         }
         self.failed = Some(Failed { at: now, why });
     }
 
-    /// Gives the servers a token if the one that they have is old or of other authorities, and
-    /// proves that a login works. What they have stays known when something of that fails.
+    /// Replaces the servers' token if it is old or the CAs have changed, then tests a login. The known state is
+    /// retained on failure.
     async fn renew(&mut self, authorities: String, now: Timestamp) -> Result<(), GiveError> {
-        // After a refused login the auth method may be a new one, without any configuration.
+        // A failed login may mean that the auth method was recreated without its configuration.
         let serves = |given: &Given| given.proven.is_some() && given.serves(&authorities, now);
         if !self.given.as_ref().is_some_and(serves) {
             let (token, span) = self.ask(None, LIFETIME, now).await?;
             self.write(&authorities, &token).await?;
-            info!(until = %span.until, "the servers have a token to review others with");
+            info!(until = %span.until, "configured the servers' token reviewer");
             self.given = Some(Given { reviewer: span, authorities, proven: None });
         }
         let own = match self.own.take().filter(|(_, span)| span.is_young(now)) {
@@ -214,7 +212,7 @@ impl Reviewer {
         Ok((token.token, Span { since: now, until: token.until }))
     }
 
-    /// As the administrator: who may write this can let anybody in, so no lasting login may.
+    /// Writes the configuration as the administrator. It controls who can log in, so no long-lived login may write it.
     async fn write(&self, authorities: &str, reviewer: &Secret) -> Result<(), CallError> {
         let login = self.administrator.log_in(Identity::Administrator.as_str(), LOGIN).await?;
         let administrator = self.administrator.with_token(&login.token);
@@ -235,17 +233,17 @@ impl Reviewer {
 }
 
 impl Given {
-    /// Whether logins work as far as is known.
+    /// Returns whether logins are known to work.
     fn works(&self, now: Timestamp) -> bool {
         self.proven.is_some() && now < self.reviewer.until
     }
 
-    /// Whether the servers need no other token.
+    /// Returns whether the servers' token is still current.
     fn serves(&self, authorities: &str, now: Timestamp) -> bool {
         self.authorities == authorities && self.reviewer.is_young(now)
     }
 
-    /// Whether something is to be done although all was well when it was looked last.
+    /// Returns whether a renewal or a login test is due.
     fn is_due(&self, authorities: &str, now: Timestamp) -> bool {
         let quiet = |at| now >= at && now.duration_since(at) < PROVE_EVERY;
         !self.proven.is_some_and(quiet) || !self.serves(authorities, now)
@@ -253,14 +251,14 @@ impl Given {
 }
 
 impl Span {
-    /// Whether less than half of it is over, and the clock was not put back.
+    /// Returns whether less than half of the period has passed and the clock has not gone backwards.
     pub(super) fn is_young(self, now: Timestamp) -> bool {
         let half = self.until.duration_since(self.since) / 2;
         now >= self.since && now.duration_since(self.since) < half
     }
 }
 
-/// The API server as pods reach it.
+/// Returns the URL of the API server as pods reach it.
 fn url(host: &str, port: &str) -> String {
     if host.contains(':') {
         format!("https://[{host}]:{port}")
@@ -283,7 +281,7 @@ mod tests {
         assert!(span.is_young(at(1_299)));
         assert!(!span.is_young(at(1_300)));
         assert!(!span.is_young(at(999)));
-        // The API server has cut it short, or the clock was wrong.
+        // The API server shortened the lifetime, or the clock was wrong.
         assert!(!Span { until: at(900), ..span }.is_young(at(1_000)));
     }
 

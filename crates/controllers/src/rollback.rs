@@ -1,7 +1,7 @@
 //! The controllers' part of `vaultyard rollback --restore`.
 //!
 //! The command annotates the `VaultCluster`, stops the servers and declares the old version. The
-//! cluster controller accepts that version and publishes the request beside the document. Each new
+//! cluster controller accepts that version and publishes the request with the document. Each new
 //! pod then discards its data, once, and the cluster is restored like one that has lost its volumes.
 
 use std::path::Path;
@@ -20,7 +20,7 @@ use crate::version_change;
 /// The annotation. Its value is the snapshot in `status.versionChange`.
 pub const ROLLBACK: &str = "vaultyard.dev/rollback";
 
-/// Returns the snapshot that the annotation names.
+/// Returns the snapshot name in the annotation.
 pub fn annotated(object: &Value) -> Option<&str> {
     object["metadata"]["annotations"][ROLLBACK].as_str()
 }

@@ -1,4 +1,4 @@
-//! How far the pods of a cluster have followed what was applied.
+//! Checks whether a cluster's pods have been updated to what was applied.
 
 use serde_json::Value;
 use vaultyard_model::Cluster;
@@ -9,8 +9,8 @@ use vaultyard_render::kubernetes::server_pod::SERVER;
 use vaultyard_target_kubernetes::kind::{Kind, POD, STATEFUL_SET};
 use vaultyard_target_kubernetes::{Api, ApiError, Reason, Reference};
 
-/// Which Deployment still runs something else than it declares, in words; `None` when none does. The
-/// proxies' is the controller's to write, so it counts only once it has this image.
+/// Describes a Deployment that is not fully rolled out, if any. The controller writes the proxies' Deployment, so it
+/// counts as pending until it has this image.
 pub async fn pending(
     api: &Api,
     cluster: &Cluster,
@@ -23,7 +23,7 @@ pub async fn pending(
         let Some(kind) = Kind::find("apps/v1", "Deployment") else { continue };
         let reference = Reference::within(kind, namespace, &name);
         let now = match api.get(&reference).await {
-            // Who may not look at it is not told.
+            // Skip Deployments that the user may not read.
             Err(ApiError { reason: Reason::Forbidden { .. }, .. }) => continue,
             now => now?,
         };
@@ -34,28 +34,27 @@ pub async fn pending(
     Ok(None)
 }
 
-/// What a Deployment lacks until all of its pods, and no others, run this image.
+/// Returns why the Deployment's pods do not all run this image yet.
 fn behind(deployment: Option<&Value>, image: &str) -> Option<String> {
     let Some(deployment) = deployment else { return Some("does not exist yet".to_owned()) };
     let (spec, status) = (&deployment["spec"], &deployment["status"]);
     let containers = spec["template"]["spec"]["containers"].as_array();
     if !containers.is_some_and(|all| all.iter().any(|container| container["image"] == image)) {
-        return Some("has another image".to_owned());
+        return Some("has a different image".to_owned());
     }
     let count = |value: &Value| value.as_u64().unwrap_or_default();
     let wanted = count(&spec["replicas"]);
     let updated = &status["updatedReplicas"];
     let seen = count(&status["observedGeneration"]) >= count(&deployment["metadata"]["generation"]);
-    // The old ones go only when new ones are available. One that finds no node is in nobody's way.
+    // Old pods are removed only once new ones are available. An unschedulable pod does not block the rollout.
     if seen && count(updated) == wanted && count(&status["replicas"]) == wanted {
         return None;
     }
     let updated = if seen { count(updated) } else { 0 };
-    Some(format!("has {updated} of {wanted} pods as they are declared now"))
+    Some(format!("has {updated} of {wanted} pods up to date"))
 }
 
-/// What the servers lack until all of them are what their StatefulSet makes with this image, in words;
-/// `None` when they lack nothing.
+/// Returns why the server pods do not all match a StatefulSet with this image yet, or `None` if they do.
 pub async fn pending_servers(
     api: &Api,
     names: &Names,
@@ -70,7 +69,7 @@ pub async fn pending_servers(
         Ok((set, pods)) => {
             Ok(lacking(set.as_ref(), &pods, image).map(|why| format!("{reference} {why}")))
         }
-        // Who may not look at it is not told.
+        // Skip the check if the user may not read these objects.
         Err(ApiError { reason: Reason::Forbidden { .. }, .. }) => Ok(None),
         Err(error) => Err(error),
     }
@@ -79,31 +78,31 @@ pub async fn pending_servers(
 fn lacking(set: Option<&Value>, pods: &[Value], image: &str) -> Option<String> {
     let Some(set) = set else { return Some("does not exist yet".to_owned()) };
     if server_image(&set["spec"]["template"]) != Some(image) {
-        return Some("has another image".to_owned());
+        return Some("has a different image".to_owned());
     }
     if set["status"]["observedGeneration"] != set["metadata"]["generation"] {
-        return Some("has not been seen by its controller yet".to_owned());
+        return Some("has not been observed by its controller yet".to_owned());
     }
     let revision = &set["status"]["updateRevision"];
     let old = |pod: &&Value| &pod["metadata"]["labels"][REVISION] != revision;
     let old: Vec<_> = pods.iter().filter(old).map(name).collect();
-    (!old.is_empty()).then(|| format!("has still to replace {}", old.join(", ")))
+    (!old.is_empty()).then(|| format!("has yet to replace {}", old.join(", ")))
 }
 
-/// What the StatefulSet controller writes on each pod: the revision that it was made of.
+/// The pod label in which the StatefulSet controller records the revision.
 pub(super) const REVISION: &str = "controller-revision-hash";
 
-/// What the cluster controller says of a pod that is not there. It may not read events, which alone say why: in a namespace they
-/// tell of everybody.
+/// The status reason for a missing pod. Only events give the cause, and the cluster controller may not read them,
+/// because they cover the whole namespace.
 pub const NOT_CREATED: &str = "its pod has not been created";
 
-/// The image of the server in a pod, or in what pods are made of.
+/// Returns the server image of a pod or pod template.
 pub fn server_image(pod: &Value) -> Option<&str> {
     let mut containers = pod["spec"]["containers"].as_array()?.iter();
     containers.find(|container| container["name"] == SERVER)?["image"].as_str()
 }
 
-/// The pods of one part of the cluster.
+/// Lists the pods of one component.
 pub async fn pods_of(
     api: &Api,
     names: &Names,
@@ -114,7 +113,7 @@ pub async fn pods_of(
     api.list(POD, Some(namespace), &[("labelSelector", &selector)]).await
 }
 
-/// What an object is called.
+/// Returns an object's name.
 pub fn name(object: &Value) -> String {
     object["metadata"]["name"].as_str().unwrap_or_default().to_owned()
 }
@@ -143,11 +142,11 @@ mod tests {
     fn a_deployment_has_followed_when_all_of_its_pods_and_no_others_are_new() {
         check(Some(deployment("new", 2, 2, 2)), None);
         check(None, Some("does not exist yet"));
-        check(Some(deployment("old", 2, 2, 2)), Some("has another image"));
-        let none = "has 0 of 2 pods as they are declared now";
+        check(Some(deployment("old", 2, 2, 2)), Some("has a different image"));
+        let none = "has 0 of 2 pods up to date";
         check(Some(deployment("new", 1, 2, 2)), Some(none));
-        check(Some(deployment("new", 2, 1, 3)), Some("has 1 of 2 pods as they are declared now"));
-        check(Some(deployment("new", 2, 2, 3)), Some("has 2 of 2 pods as they are declared now"));
+        check(Some(deployment("new", 2, 1, 3)), Some("has 1 of 2 pods up to date"));
+        check(Some(deployment("new", 2, 2, 3)), Some("has 2 of 2 pods up to date"));
     }
 
     #[test]
@@ -165,12 +164,12 @@ mod tests {
         let (old, new) = (pod("vault-0", "a"), pod("vault-1", "b"));
         let lacking = |set: &Value, pods: &[Value]| lacking(Some(set), pods, "new");
         assert_eq!(lacking(&set, std::slice::from_ref(&new)), None);
-        let why = Some("has still to replace vault-0".to_owned());
+        let why = Some("has yet to replace vault-0".to_owned());
         assert_eq!(lacking(&set, &[old, new.clone()]), why);
         set["status"]["observedGeneration"] = json!(1);
-        let why = Some("has not been seen by its controller yet".to_owned());
+        let why = Some("has not been observed by its controller yet".to_owned());
         assert_eq!(lacking(&set, &[new]), why);
         set["spec"]["template"]["spec"]["containers"][0]["image"] = json!("old");
-        assert_eq!(lacking(&set, &[]), Some("has another image".to_owned()));
+        assert_eq!(lacking(&set, &[]), Some("has a different image".to_owned()));
     }
 }

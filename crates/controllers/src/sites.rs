@@ -1,4 +1,4 @@
-//! Where the servers of a cluster are reached within Kubernetes.
+//! The addresses of a cluster's servers within Kubernetes.
 
 use vaultyard_model::address::Host;
 use vaultyard_model::layout::{API_PORT, Site};
@@ -6,7 +6,7 @@ use vaultyard_model::{Address, Cluster, DnsName, ServerName};
 use vaultyard_render::kubernetes::Names;
 use vaultyard_runtime::failure::{Failure, bad_input};
 
-/// The servers by ordinal. Their zones are known once their pods have a node.
+/// Returns the servers by ordinal. Their zones are known only once their pods are scheduled.
 pub fn of(cluster: &Cluster) -> Result<Vec<Site>, Failure> {
     let names = Names::of(cluster);
     let site = |ordinal| {
@@ -17,12 +17,12 @@ pub fn of(cluster: &Cluster) -> Result<Vec<Site>, Failure> {
     (0..cluster.servers.replicas.count()).map(site).collect()
 }
 
-/// The name that a server's pod has in the cluster's DNS.
+/// Returns the name of a server's pod in cluster DNS.
 pub fn host(names: &Names, server: &ServerName) -> Result<DnsName, Failure> {
     DnsName::new(&names.server_host(server.ordinal())).map_err(bad_input)
 }
 
-/// The URL that clients within Kubernetes use.
+/// Returns the URL for clients within Kubernetes.
 pub fn url(names: &Names) -> String {
     format!("https://{}:{API_PORT}", names.service_host())
 }

@@ -1,6 +1,5 @@
-//! Takes a snapshot of the server that this unsealer sits beside, while that leads and a change of version
-//! asks for one. The question stands in the status of the `VaultCluster`, where only the cluster controller
-//! writes; the snapshot lies on the server's own volume.
+//! Takes the snapshot that a version change requests, if this pod's server is the leader. The request is in the
+//! `VaultCluster` status, which only the cluster controller writes. The snapshot is stored on the server's volume.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,28 +18,28 @@ use vaultyard_runtime::snapshots::Moment;
 use super::leader_access::LeaderAccess;
 use crate::error::ControllerError;
 
-/// The field of the status in which somebody asks for a snapshot.
+/// The status field that requests a snapshot.
 pub const ASKED: &str = "snapshotAsked";
 
-/// Before something that failed is tried again.
+/// The delay after a failed attempt.
 const AGAIN: Duration = Duration::from_secs(5);
 
-/// A question for a snapshot: the time, and after it the server and name of one that will do if a cluster could be
-/// restored from it still.
+/// Formats a snapshot request: the time, optionally followed by the server and name of a snapshot to reuse if it is
+/// still restorable.
 pub fn question(now: Timestamp, bound: Option<&str>) -> String {
     let bound = bound.map(|bound| format!(" {bound}"));
     format!("{now}{}", bound.unwrap_or_default())
 }
 
-/// The one that will do.
+/// Returns the snapshot to reuse.
 pub(crate) fn bound_in(question: &str) -> Option<&str> {
     question.split_once(' ').map(|(_, bound)| bound)
 }
 
-/// Takes what is asked for.
+/// The reconciler that takes requested snapshots.
 pub(crate) struct SnapshotKeeper {
     pub(crate) leader_access: Arc<LeaderAccess>,
-    /// The `VaultCluster`, in which the question stands.
+    /// The `VaultCluster`, which holds the request.
     pub(crate) declared: watch::Receiver<Value>,
     pub(crate) answered: watch::Sender<Option<AskedSnapshot>>,
 }
@@ -73,16 +72,16 @@ impl SnapshotKeeper {
             match self.check(bound).await {
                 Ok(found) => return Ok(found),
                 Err(why) => {
-                    warn!(snapshot = bound, why = why.message(), "another snapshot is taken")
+                    warn!(snapshot = bound, why = why.message(), "taking a replacement snapshot")
                 }
             }
         }
         let name = self.leader_access.take_snapshot(Moment::asked(now)).await?.name.to_string();
-        info!(%name, "a snapshot was taken");
+        info!(%name, "took a snapshot");
         Ok((name, now))
     }
 
-    /// The name of one here and when it was taken, if a cluster could be restored from it.
+    /// Verifies that an existing snapshot is restorable from this pod, and returns its name and time.
     async fn check(&self, bound: &str) -> Result<(String, Timestamp), Failure> {
         let own = self.leader_access.server.as_str();
         let (server, name) = bound.split_once('/').unwrap_or((own, bound));

@@ -1,9 +1,8 @@
-//! How many servers stand on Kubernetes, the one that comes and the one that leaves, as the status of the
-//! `VaultCluster` keeps it: written by the cluster controller, followed by everybody else.
+//! The current number of servers, the joining server and the leaving server, as recorded in the `VaultCluster` status.
+//! The cluster controller writes them and the other components follow.
 //!
-//! One that comes does not stand before its pod has a name in DNS. Who asks for the name too early makes DNS keep
-//! for seconds that there is none; then the leader does not reach the server that joins, and tries ever more
-//! rarely.
+//! A joining server is counted only once its pod has a DNS record. An early query is cached as a negative answer for
+//! several seconds, during which the leader cannot reach the server and backs off.
 
 use std::time::Duration;
 
@@ -19,48 +18,48 @@ use vaultyard_target_kubernetes::{Api, ApiError, Reference};
 use super::declared;
 use super::pod::ServerPod;
 
-/// The field of the status with how many servers stand.
+/// The status field with the current number of servers.
 const STANDING: &str = "standing";
-/// The field with the name of the one whose pod is being made.
+/// The status field with the name of the joining server, whose pod is being created.
 const COMING: &str = "coming";
-/// The field with the one that leaves: its name, and the generation of the document that does not ask for it.
+/// The status field with the name of the leaving server and the generation that removed it.
 const LEAVING: &str = "leaving";
-/// How long whoever begins waits for the status. Without it the document says how many there are.
+/// How long to wait for the status at startup before falling back to the document's server count.
 const FIRST_LOOK: Duration = Duration::from_secs(2);
 
-/// How many stand, as this `VaultCluster` says; `None` where that was never noted.
+/// Returns the current number of servers, or `None` if it was never recorded.
 pub fn of(object: &Value) -> Option<u8> {
     let noted = object["status"][STANDING].as_u64()?;
     u8::try_from(noted).ok().filter(|servers| (1..=9).contains(servers))
 }
 
-/// Whether no server of it was initialised yet. Of an object that is not known nothing is said.
+/// Returns whether no server has been initialised yet. Returns `false` if the object is unknown.
 pub(crate) fn is_new(object: &Value) -> bool {
     let status = declared::status(object);
     let mut servers = status.iter().flat_map(|status| &status.servers);
     !object.is_null() && !servers.any(|server| server.initialized == Some(true))
 }
 
-/// As many as stand or will, whichever is more.
+/// Returns the larger of the current and the desired number of servers.
 pub(crate) fn largest(object: Option<&Value>, cluster: &Cluster) -> u8 {
     let wanted = cluster.servers.replicas.count();
     object.and_then(of).map_or(wanted, |standing| standing.max(wanted))
 }
 
-/// The server that comes. It may be a member already, so it comes to the end whatever is declared meanwhile, and
-/// leaves then.
+/// Returns the joining server. It may already be a Raft member, so it finishes joining even if the document changes,
+/// and is removed afterwards.
 pub(crate) fn coming(object: &Value, cluster: &Cluster) -> Option<ServerName> {
     let coming = cluster.name.server_named(object["status"][COMING].as_str()?)?;
     (of(object) == Some(coming.ordinal())).then_some(coming)
 }
 
-/// What of the status it is worth to begin anew for.
+/// Returns the status fields whose change restarts the reconcile loop.
 pub fn identity(object: &Value) -> [Value; 2] {
     [STANDING, COMING].map(|field| object["status"][field].clone())
 }
 
-/// The server that leaves, the last one. The document of the same object must not ask for it: nobody but the person
-/// who declares can have a server leave, whoever writes the status. What was decided of another document is over.
+/// Returns the leaving server, which must be the last one and absent from the document, so that write access to the
+/// status is not enough to remove a server. A removal recorded for another generation is ignored.
 pub fn leaving(object: &Value, names: &Names) -> Option<ServerName> {
     let cluster = declared::read(object, names).ok()?.cluster;
     let said = &object["status"][LEAVING];
@@ -71,8 +70,8 @@ pub fn leaving(object: &Value, names: &Names) -> Option<ServerName> {
     (of_this && is_last && !cluster.wanted().contains(&leaving)).then_some(leaving)
 }
 
-/// How many stand; noted where it was not yet: as many as the StatefulSet has, else as the document asks for. A note of
-/// fewer than both has not come about by removing servers, and none goes for it.
+/// Returns the current number of servers. If none is recorded, records the StatefulSet's replicas, or else the
+/// document's. A recorded number below both cannot result from a removal, and is replaced.
 pub(crate) async fn settle(
     api: &Api,
     names: &Names,
@@ -102,48 +101,48 @@ pub(crate) async fn settle(
     Ok(standing)
 }
 
-/// Has this object say so, as the one that is kept does by now.
+/// Sets the number of servers in a local copy of the object, to match the stored one.
 pub fn note(object: &mut Value, servers: u8) {
     object["status"][STANDING] = servers.into();
 }
 
-/// The status that says that so many stand, and none comes or leaves.
+/// Returns the status patch for this number of servers, with none joining or leaving.
 pub fn stands(servers: u8) -> Value {
     json!({STANDING: servers, COMING: null, LEAVING: null})
 }
 
-/// The status that has this one come.
+/// Returns the status patch that marks this server as joining.
 pub fn comes(server: &ServerName) -> Value {
     json!({COMING: server.as_str()})
 }
 
-/// The status that has this one leave, by this generation of the document.
+/// Returns the status patch that marks this server as leaving in this generation.
 pub fn leaves(server: &ServerName, generation: u64) -> Value {
     json!({LEAVING: {"server": server.as_str(), "generation": generation}})
 }
 
-/// What the unsealer of a server goes by for as long as it runs; with another one it begins anew.
+/// The membership that an unsealer runs with. It restarts when this changes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Part {
-    /// How many servers there are.
+    /// The number of servers.
     pub(crate) standing: u8,
-    /// What its own one is.
+    /// The role of this pod's server.
     pub(crate) role: Role,
 }
 
-/// What a server is to the others.
+/// A server's role in the cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Role {
-    /// One of them, or about to be.
+    /// A current or joining member.
     Member,
-    /// The one that leaves.
+    /// The leaving server.
     Leaves,
-    /// None of them: its pod goes soon, and nothing is done for it.
+    /// Not a member. Its pod is unmanaged and will be deleted soon.
     Outside,
 }
 
 impl Part {
-    /// What the status says, when that is known soon; else what the document does.
+    /// Reads the membership from the status, or from the document if the status is not available in time.
     pub(crate) async fn first(mut declared: watch::Receiver<Value>, pod: &ServerPod) -> Self {
         let known = declared.wait_for(|object| !object.is_null());
         let known = timeout(FIRST_LOOK, known).await;
@@ -161,13 +160,13 @@ impl Part {
             if coming(object, &pod.cluster).as_ref() != Some(own) {
                 return Self { standing, role: Role::Outside };
             }
-            // It knows itself already.
+            // A joining server counts itself.
             return Self { standing: standing + 1, role: Role::Member };
         }
         Self { standing, role: Role::Member }
     }
 
-    /// Returns when another part is to be played. An object that is gone says nothing.
+    /// Waits until the membership changes. A deleted object is ignored.
     pub(crate) async fn is_over(self, pod: &ServerPod, mut declared: watch::Receiver<Value>) {
         let other = |object: &Value| !object.is_null() && Self::of(object, pod) != self;
         if declared.wait_for(other).await.is_err() {

@@ -1,5 +1,4 @@
-//! A temporary server beside the one of this pod, which the prover there runs: with a folder and ports of its own, and
-//! reached from within the pod alone.
+//! Manages a temporary server, which the prover runs in this pod with its own directory and loopback ports.
 
 use std::fs::File;
 use std::io::{self, BufReader, Read};
@@ -33,33 +32,33 @@ use vaultyard_vault::Client;
 use crate::error::ControllerError;
 use crate::{plugins, prover};
 
-/// The server has what it was given, what it unpacked of that and what it made of it, each about as large as the
-/// snapshot.
+/// The disk space needed, in snapshot sizes. The server holds the uploaded, the unpacked and the restored data, each
+/// about as large as the snapshot.
 const COPIES: u64 = 4;
-/// How long the prover may take until nothing is left of a server.
+/// How long the prover may take to clean up a server.
 const GONE: Duration = Duration::from_secs(30);
 const LOOK: Duration = Duration::from_millis(100);
 const MODE: u32 = 0o600;
-/// As much is read of why a server does not run, in bytes.
+/// The maximum length of an exit reason, in bytes.
 const LONGEST: u64 = 1024;
 
-/// Where the temporary server stands, and who believes it.
+/// The location and TLS settings of the temporary server.
 pub(crate) struct ThrowAwayServer {
     pub(crate) cluster: Cluster,
     pub(crate) paths: Paths,
-    /// What the administrator shows.
+    /// The administrator's TLS configuration.
     pub(crate) administrator: Arc<ClientConfig>,
-    /// What Vaultyard shows.
+    /// Vaultyard's TLS configuration.
     pub(crate) vaultyard: Arc<ClientConfig>,
-    /// The name in the certificate of this pod's server, which the other one shows too.
+    /// The name in the certificate of this pod's server, which the temporary server also presents.
     pub(crate) name: TlsName<'static>,
-    /// What is set up in data of another cluster.
+    /// The auth settings to apply to another cluster's data.
     pub(crate) access: Settings,
-    /// Held by who uses it: there is room for one server.
+    /// Held while in use, because only one temporary server can run at a time.
     pub(crate) taken: Mutex<()>,
 }
 
-/// The temporary server, as it is asked.
+/// The clients of the temporary server.
 pub(crate) struct Asked {
     /// With the administrator's certificate.
     pub(crate) administrator: Client,
@@ -68,8 +67,8 @@ pub(crate) struct Asked {
 }
 
 impl ThrowAwayServer {
-    /// Restores a snapshot of so many bytes, opens it with one of the keys, and logs in as the administrator; how many
-    /// secret engines there are.
+    /// Restores a snapshot of `bytes` bytes, unseals it with one of the keys, and logs in as the administrator. Returns
+    /// the number of secrets engines.
     pub(crate) async fn restore(
         &self,
         keys: &[&Keys],
@@ -83,8 +82,8 @@ impl ThrowAwayServer {
         self.with_server(None, bytes, prove).await
     }
 
-    /// Has `work` do something with a server that is to have a snapshot of so many bytes, and whose data may be for a server `of`
-    /// the cluster. Nothing is left of it afterwards but what that has taken away.
+    /// Runs `work` on a temporary server sized for a snapshot of `bytes` bytes. `of` is the server that will take over
+    /// its data, if any. Afterwards, removes everything that `work` has not moved away.
     pub(crate) async fn with_server<T>(
         &self,
         of: Option<&ServerName>,
@@ -95,7 +94,7 @@ impl ThrowAwayServer {
         clear(&self.paths).map_err(cannot("clear", self.paths.throw_away_folder()))?;
         self.gone().await?;
         self.refuse_without_room(bytes)?;
-        let [api, raft] = free_addresses().map_err(cannot("listen at", "127.0.0.1"))?;
+        let [api, raft] = free_addresses().map_err(cannot("listen on", "127.0.0.1"))?;
         let text = throw_away(&self.cluster, of, &self.places(), api, raft);
         durable::replace(&self.paths.throw_away(), text.as_bytes(), MODE)
             .map_err(cannot("write", self.paths.throw_away()))?;
@@ -122,7 +121,7 @@ impl ThrowAwayServer {
     fn refuse_without_room(&self, bytes: u64) -> Result<(), Failure> {
         let there = statvfs(self.paths.volume()).map_err(cannot("measure", self.paths.volume()))?;
         let free = there.f_bavail * there.f_frsize;
-        // An empty server takes some, and as much stays for the one that others need.
+        // Reserve space for an empty server, and the same again for this pod's server.
         let needed = bytes * COPIES + 2 * LEAST_FREE_BYTES;
         if free >= needed {
             return Ok(());
@@ -130,13 +129,13 @@ impl ThrowAwayServer {
         Err(failed(ControllerError::NoRoom { free: free >> 20, needed: needed >> 20 }))
     }
 
-    /// Returns when the prover says that it does not run, with the reason.
+    /// Waits until the prover reports that the server is not running, and returns the reason.
     async fn ended(&self) -> String {
         loop {
             match said(&self.paths.throw_away_ended()) {
                 Ok(Some(why)) => return why,
                 Ok(None) => {}
-                Err(error) => return format!("why cannot be read: {error}"),
+                Err(error) => return format!("cannot read the exit reason: {error}"),
             }
             sleep(LOOK).await;
         }
@@ -153,7 +152,7 @@ impl ThrowAwayServer {
         Ok(())
     }
 
-    /// Such a server; `record` is where its root tokens are noted.
+    /// Returns a handle to the temporary server. Its root tokens are recorded in `record`.
     pub(crate) fn temporary<'a>(&self, asked: &'a Asked, record: PathBuf) -> TemporaryServer<'a> {
         let way_in = WayIn {
             socket: Client::unix(self.admin_socket()),
@@ -184,14 +183,14 @@ impl ThrowAwayServer {
     }
 }
 
-/// Has the prover end what it runs, if anything.
+/// Signals the prover to stop the temporary server, if any.
 pub fn clear(paths: &Paths) -> io::Result<()> {
     durable::remove(&paths.throw_away())?;
     durable::remove(&paths.throw_away_ended())
 }
 
-/// What the prover has written. The server can write there too, and what stands here is told to everybody: it may lead
-/// to no other file, and is short and plain text whatever it is.
+/// Reads the prover's exit reason. The server can write this file too and its contents are published, so symlinks are
+/// rejected, the length is limited and control characters are removed.
 fn said(path: &Path) -> io::Result<Option<String>> {
     let flags = OFlags::RDONLY | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC;
     let file = match open(path, flags, Mode::empty()) {
@@ -200,7 +199,7 @@ fn said(path: &Path) -> io::Result<Option<String>> {
         Err(error) => return Err(error.into()),
     };
     if !file.metadata()?.is_file() {
-        return Err(io::Error::other("it is no file"));
+        return Err(io::Error::other("not a regular file"));
     }
     let mut bytes = Vec::new();
     file.take(LONGEST).read_to_end(&mut bytes)?;
@@ -208,7 +207,7 @@ fn said(path: &Path) -> io::Result<Option<String>> {
     Ok(Some(text.chars().map(|it| if it.is_control() { ' ' } else { it }).collect()))
 }
 
-/// Two addresses of this pod alone at which nobody listens.
+/// Returns two unused loopback addresses.
 fn free_addresses() -> io::Result<[SocketAddr; 2]> {
     let listen = || TcpListener::bind((Ipv4Addr::LOCALHOST, 0));
     let (first, second) = (listen()?, listen()?);

@@ -1,5 +1,5 @@
-//! The root that vouches for the proxies, in a ConfigMap: clients, Gateways and `vaultyard env` take
-//! it from there, and need not be able to read a Secret.
+//! Publishes the proxies' root certificate in a ConfigMap, so that clients, Gateways and `vaultyard env` can read it
+//! without access to Secrets.
 
 use vaultyard_render::kubernetes::config_map::{TRUST_KEY, trust};
 use vaultyard_render::kubernetes::{Names, Object};
@@ -10,12 +10,12 @@ use vaultyard_target_kubernetes::{Api, Reference};
 
 use crate::error::ControllerError;
 
-/// Which ConfigMap it is.
+/// Returns a reference to the ConfigMap.
 pub fn object(names: &Names) -> Reference {
     Reference::within(CONFIG_MAP, names.namespace(), &names.trust())
 }
 
-/// Sees to it that this root stands there.
+/// Ensures that the ConfigMap holds this root.
 pub(crate) async fn publish(
     api: &Api,
     names: &Names,
@@ -31,13 +31,13 @@ pub(crate) async fn publish(
     api.apply(&object(names), &body, options).await.map(drop).map_err(failed)
 }
 
-/// The root, PEM; `None` when it has not been written.
+/// Returns the root as PEM, or `None` if it has not been published.
 pub async fn find(api: &Api, names: &Names) -> Result<Option<String>, Failure> {
     let now = api.get(&object(names)).await.map_err(failed)?.unwrap_or_default();
     Ok(now["data"][TRUST_KEY].as_str().map(str::to_owned))
 }
 
-/// The root, PEM; it must be there.
+/// Returns the root as PEM, or fails if it has not been published.
 pub async fn read(api: &Api, names: &Names) -> Result<String, Failure> {
     let absent = || failed(ControllerError::NoTrust(object(names)));
     find(api, names).await?.ok_or_else(absent)

@@ -1,4 +1,4 @@
-//! Whom a part of a cluster believes, and who vouches for it.
+//! The CAs that a component trusts, and the issuers of its own certificates.
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -14,14 +14,14 @@ use vaultyard_target_kubernetes::pod::Paths;
 
 use super::probes::{self, HttpResponse};
 
-/// Between two looks at whom one is to believe. Kubelet itself brings a changed Secret only after a minute.
+/// The poll interval for the trusted CAs. Kubelet takes about a minute to update a mounted Secret anyway.
 const LOOK: Duration = Duration::from_secs(5);
 
-/// What `/trust` answers from.
+/// The state behind the `/trust` endpoint.
 pub(crate) struct Trusted {
-    /// Who is believed, PEM.
+    /// The trusted CAs, as PEM.
     pub(crate) believed: String,
-    /// What is shown at handshakes.
+    /// The certificates presented in TLS handshakes.
     pub(crate) shown: Vec<Arc<Swappable>>,
 }
 
@@ -36,14 +36,14 @@ impl Trusted {
     }
 }
 
-/// The fingerprint of each certificate.
+/// Returns the fingerprint of each certificate.
 pub fn prints(pem: &str) -> BTreeSet<String> {
     let all = certificates(pem.as_bytes()).unwrap_or_default();
     let read = all.iter().filter_map(|der| Certificate::from_der(der).ok());
     read.map(|certificate| certificate.fingerprint).collect()
 }
 
-/// Roots that a mounted file brings, and brings anew.
+/// Root certificates that are reloaded from a mounted file.
 pub(crate) struct MountedRoots {
     file: PathBuf,
     pub(crate) text: String,
@@ -55,7 +55,7 @@ impl MountedRoots {
         Self { file, text, roots }
     }
 
-    /// Believes whom the file names now.
+    /// Reloads the roots if the file has changed.
     pub(crate) fn follow(&mut self) -> Result<(), String> {
         let text = std::fs::read_to_string(&self.file).map_err(|error| error.to_string())?;
         if text != self.text {
@@ -66,7 +66,7 @@ impl MountedRoots {
     }
 }
 
-/// Returns when others are to be believed than at the call.
+/// Waits until the trusted CAs change.
 pub(crate) async fn others(paths: Paths) {
     let files = [paths.certificates().join("ca.crt"), paths.identities().join("clients.crt")];
     let read = || files.each_ref().map(|file| std::fs::read(file).ok());
@@ -74,7 +74,7 @@ pub(crate) async fn others(paths: Paths) {
     loop {
         tokio::time::sleep(LOOK).await;
         let now = read();
-        // A file that is not there for a moment says nothing.
+        // Ignore a file that is briefly missing.
         if now != first && now.iter().all(Option::is_some) {
             return;
         }

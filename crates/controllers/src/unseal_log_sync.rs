@@ -1,5 +1,5 @@
-//! What unsealers tell each other: when the present keys last unsealed a server. Only with such a proof
-//! from another server may one be wiped whose data the keys do not open.
+//! Shares between unsealers when the current keys last unsealed each server. A server that rejects the keys may be
+//! wiped only if they are known to have unsealed another server.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -13,20 +13,20 @@ use vaultyard_model::ServerName;
 
 use super::peer_api;
 
-/// Between two rounds of questions.
+/// The poll interval.
 const EVERY: Duration = Duration::from_secs(5);
-/// An unsealer answers from a small file.
+/// The response timeout. An unsealer responds from a small file.
 const ANSWER: Duration = Duration::from_secs(2);
-/// The path of the question.
+/// The request path.
 pub(crate) const QUESTION: &str = "/last-unsealed";
 
-/// The answer: what the log holds of the server itself, as JSON.
+/// Returns the log's entry for this server as JSON.
 pub fn answer(log: &UnsealLog, server: &ServerName) -> Vec<u8> {
     let own = log.unsealings().remove(server.as_str());
     serde_json::to_vec(&own).unwrap_or_default()
 }
 
-/// Asks the others for ever, and keeps what they say of themselves beside the own log.
+/// Polls the other unsealers forever, and adds their entries to the local log.
 pub async fn ask(others: BTreeMap<ServerName, String>, tls: Arc<ClientConfig>, log: UnsealLog) {
     loop {
         for (server, host) in &others {
@@ -37,7 +37,7 @@ pub async fn ask(others: BTreeMap<ServerName, String>, tls: Arc<ClientConfig>, l
             if log.unsealings().get(server.as_str()) != Some(&told)
                 && let Err(error) = log.keep(told, server)
             {
-                tracing::warn!("the log of unsealings cannot be written: {error}");
+                tracing::warn!("cannot write the unseal log: {error}");
             }
         }
         sleep(EVERY).await;

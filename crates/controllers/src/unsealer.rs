@@ -1,6 +1,5 @@
-//! `vaultyard controller unsealer`: the sidecar of one server. It initialises and unseals it, keeps
-//! the logins while it leads, delivers its certificates, ends it when it only looks alive, and tells
-//! how it is.
+//! `vaultyard controller unsealer`: the sidecar of a server. It initialises and unseals the server, maintains the auth
+//! methods on the leader, delivers certificates, restarts the server if it hangs, and reports its state.
 
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -78,23 +77,23 @@ use super::unsealer_api::{Begun, UnsealerApi};
 use super::{key_store, named, peer_api, probes, sites, unseal_log_sync};
 use crate::error::ControllerError;
 
-/// Between two tries to get at the keys.
+/// The delay between attempts to open the key store.
 const TRY_AGAIN: Duration = Duration::from_secs(1);
-/// Between two looks at the document.
+/// The poll interval for the document.
 const READ_AGAIN: Duration = Duration::from_secs(10);
-/// How long a keeper may take for the round it is in: initialising takes up to 9 s.
+/// How long a reconciler may take to finish at shutdown. Initialisation takes up to 9 s.
 const LAST_ROUND: Duration = Duration::from_secs(15);
 
-/// Keeps the server of this pod until it is told to stop.
+/// Manages this pod's server until a stop signal arrives.
 pub async fn run() -> Result<(), Failure> {
     let mut stops = Stops::listen()?;
-    // One before this one may have died in the middle of a proof, and it may take long until this one begins.
+    // A previous unsealer may have died during a restore test. Clean up first, because startup can take long.
     if let Err(error) = throw_away::clear(&Paths::default()) {
-        warn!("a temporary server may go on: {error}");
+        warn!("cannot stop a leftover temporary server: {error}");
     }
     tokio::select! {
         () = prepared() => {}
-        // Kubelet ends the unsealer when that has failed, and keeps only of the unsealer why.
+        // If `prepare` fails, kubelet stops the unsealer and retains only its exit message, so repeat the error here.
         _ = stops.next() => return prepare::run().await,
     }
     let pod = ServerPod::this()?;
@@ -110,7 +109,7 @@ pub async fn run() -> Result<(), Failure> {
         let door = probes::open().await?;
         return tokio::select! {
             failure = leaving::leave(&pod, part.role, door) => Err(failure),
-            () = over => Err(cannot("begin anew as", "this program")(system::begin_anew())),
+            () = over => Err(cannot("restart", "the unsealer")(system::begin_anew())),
             _ = stops.next() => Ok(()),
         };
     }
@@ -125,23 +124,23 @@ pub async fn run() -> Result<(), Failure> {
     let stop = running.stop.clone();
     let work = async {
         let target_ports = ServerPorts::lay(pod.clone(), api, &unsealer_api).await?;
-        // Later its server is kept, whoever else is there.
+        // Wait for the other pods only in a new cluster.
         if standing::is_new(&declared.borrow()) {
             let others = pod.cluster.wanted().into_iter().filter(|server| *server != pod.server);
             named::all(&target_ports.api, &pod.names, others).await;
         }
         target_ports.start(declared, &unsealer_api, inner_door, &mut running, &mut loops)?;
         let ended = tokio::select! {
-            Some(_) = running.tasks.join_next() => "a keeper",
-            Some(_) = loops.join_next() => "a loop",
+            Some(_) = running.tasks.join_next() => "a reconciler",
+            Some(_) = loops.join_next() => "a background task",
         };
         Err(failed(ControllerError::Fault(ended)))
     };
     let (stopped, why) = tokio::select! {
         failure = work => return failure,
         _ = stops.next() => (true, ""),
-        () = over => (false, "another number of servers stands, or this one leaves"),
-        () = trusted::others(Paths::default()) => (false, "others are believed"),
+        () = over => (false, "the number of servers has changed, or this server is leaving"),
+        () = trusted::others(Paths::default()) => (false, "the trusted CAs have changed"),
     };
     stop.send_replace(true);
     let ended = async { while running.tasks.join_next().await.is_some() {} };
@@ -149,11 +148,11 @@ pub async fn run() -> Result<(), Failure> {
     if stopped {
         return Ok(());
     }
-    info!("{why}: beginning anew");
-    Err(cannot("begin anew as", "this program")(system::begin_anew()))
+    info!("{why}: restarting");
+    Err(cannot("restart", "the unsealer")(system::begin_anew()))
 }
 
-/// The ports of one server's pod.
+/// The clients, stores and host of one server pod.
 struct ServerPorts {
     pod: Arc<ServerPod>,
     paths: Paths,
@@ -167,15 +166,15 @@ struct ServerPorts {
     logins: [Mounted; 2],
     served: Mounted,
     log: UnsealLog,
-    /// What the unsealer shows to others, and whom it believes.
+    /// The unsealer's TLS configuration for other components.
     inner: Arc<ClientConfig>,
-    /// What the administrator shows to servers.
+    /// The administrator's TLS configuration for servers.
     administrator: Arc<ClientConfig>,
-    /// Every server, asked with Vaultyard's certificate; the own one without the network.
+    /// A client for each server, with Vaultyard's certificate. This pod's server is reached over loopback.
     clients: BTreeMap<ServerName, Arc<Client>>,
-    /// The same, asked with the administrator's certificate.
+    /// A client for each server, with the administrator certificate.
     administrators: BTreeMap<ServerName, Arc<Client>>,
-    /// The own server's socket, and the name in its certificate.
+    /// The address of this pod's server, and the name in its certificate.
     own: (SocketAddr, TlsName<'static>),
     root: String,
     client_authorities: String,
@@ -376,7 +375,7 @@ impl ServerPorts {
             administrator: self.administrator,
             vaultyard: inner.clone(),
             name: self.own.1.clone(),
-            // Only a server that others reach is told of these; they are made up for then.
+            // Service account logins are set up later, once the data is on a server that clients reach.
             access: Settings { service_accounts: None, ..settings },
             taken: Mutex::default(),
         };
@@ -473,7 +472,7 @@ impl ServerPorts {
         Ok(())
     }
 
-    /// Vaultyard's own login.
+    /// Returns Vaultyard's own session.
     fn session(&self) -> Result<Session, Failure> {
         let cluster = &self.pod.cluster;
         Ok(identities::session(cluster, &sites::of(cluster)?, self.clients.clone()))
@@ -527,13 +526,12 @@ async fn read_on_change(object: ClusterObject, declared: watch::Sender<Value>) {
     }
 }
 
-/// Where snapshots are kept.
+/// Returns the snapshot repository.
 pub(crate) fn repository(stores: &Arc<Stores>, cluster: &Cluster) -> Arc<SnapshotRepository> {
     Arc::new(stores.snapshots(Paths::default().snapshots(), &cluster.snapshots.store))
 }
 
-/// Passes on which snapshots are to be taken by themselves, and where all are kept, as the document says that
-/// is followed: kubelet brings it into the pod.
+/// Publishes changes to the snapshot schedule and store from the mounted document.
 async fn follow_schedule(
     wanted: watch::Sender<Snapshots>,
     (kept, stores): (watch::Sender<Arc<SnapshotRepository>>, watch::Sender<Arc<Stores>>),
@@ -541,7 +539,7 @@ async fn follow_schedule(
 ) {
     loop {
         tokio::time::sleep(READ_AGAIN).await;
-        // A document that cannot be read says nothing.
+        // Ignore a document that cannot be read.
         if let Ok(pod) = ServerPod::this() {
             if wanted.borrow().store != pod.cluster.snapshots.store {
                 let Ok(new) = key_store::stores(&api, &pod.cluster) else { continue };
@@ -557,7 +555,7 @@ async fn follow_schedule(
     }
 }
 
-/// Passes on that something changed.
+/// Signals `wake` whenever `watched` changes.
 async fn wake_on_change<T>(mut watched: watch::Receiver<T>, wake: watch::Sender<()>) {
     while watched.changed().await.is_ok() {
         wake.send_replace(());

@@ -1,4 +1,4 @@
-//! What an unsealer answers at its doors.
+//! The request handlers of an unsealer's probe endpoint and peer API.
 
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -35,70 +35,70 @@ use super::probes::{self, HttpResponse};
 use super::trusted::Trusted;
 use super::{ready, unseal_log_sync};
 
-/// How long the API server may take to say whether the pod is being deleted, and how often it is asked.
+/// The timeout and the number of attempts for asking the API server whether the pod is being deleted.
 const ASKING: Duration = Duration::from_secs(3);
 const ASKED: u32 = 3;
-/// How long another server may take until it can lead: the pod's grace leaves no more.
+/// How long to wait for a server that can take over, as limited by the pod's termination grace period.
 const SUCCESSION: Duration = Duration::from_secs(25);
-/// How long the proxies may take until nothing is in flight.
+/// How long the proxies may take to drain.
 const IN_FLIGHT: Duration = Duration::from_secs(10);
-/// Between two questions to an API server that refuses.
+/// The delay after an API server error.
 const PAUSE: Duration = Duration::from_millis(500);
-/// So long a report waits for a look: less than its reader does for the report.
+/// How long a report waits for a fresh observation. This is less than the caller's timeout.
 const REPORTED: Duration = Duration::from_millis(250);
-/// Between two looks for a server that could take over.
+/// The poll interval while waiting for a server that can take over.
 const LOOK_AGAIN: Duration = Duration::from_millis(100);
 
-/// The answers of one unsealer, from its first moment on.
+/// The handlers of one unsealer, available from process start.
 pub(crate) struct UnsealerApi {
     pod: Arc<ServerPod>,
-    /// Why it has not begun yet.
+    /// Why the unsealer has not started yet.
     hindrance: Hindrance,
     begun: OnceLock<Begun>,
     draining: Draining,
 }
 
-/// What there is to tell once everything runs.
+/// The state that is available once the unsealer has started.
 pub(crate) struct Begun {
-    /// What was last seen.
+    /// The last observation.
     pub(crate) observed: watch::Receiver<Option<Observed>>,
-    /// What is seen now.
+    /// Requests a fresh observation.
     pub(crate) looks: Looks,
-    /// What the loops publish.
+    /// The reports of the reconcilers.
     pub(crate) keeper_reports: Reports,
-    /// The last snapshot that was asked for.
+    /// The last requested snapshot.
     pub(crate) answered: watch::Receiver<Option<AskedSnapshot>>,
-    /// How far the last operation is that this unsealer has begun, and the snapshots on its volume.
+    /// The progress of this unsealer's last operation, and the snapshots on its volume.
     pub(crate) operation: watch::Receiver<Option<Progress>>,
     pub(crate) kept_snapshots: watch::Receiver<Option<Vec<Listed>>>,
     /// The API server.
     pub(crate) api: Api,
-    /// Whether who copies the disk has both the keys and what opens them.
+    /// Whether the key-encryption key is stored with the keys that it encrypts.
     pub(crate) key_beside_data: bool,
     /// When the keys last unsealed which server.
     pub(crate) log: UnsealLog,
-    /// Who is believed and vouched for.
+    /// The trusted CAs and the unsealer's own certificates.
     pub(crate) trusted: Trusted,
 }
 
 impl UnsealerApi {
-    /// Nothing has begun yet.
+    /// Creates the handlers of an unsealer that has not started yet.
     pub(crate) fn new(pod: Arc<ServerPod>) -> Self {
         let hindrance = Hindrance::default();
         Self { pod, hindrance, begun: OnceLock::new(), draining: Draining::default() }
     }
 
-    /// Tells, and logs once, why it cannot begin.
+    /// Reports, and logs once, why the unsealer cannot start.
     pub(crate) fn cannot_begin(&self, why: &str) {
         self.hindrance.set(Some(why.to_owned()));
     }
 
-    /// From now on everything is told that the loops publish.
+    /// Marks the unsealer as started and begins serving its state.
     pub(crate) fn begin(&self, begun: Begun) {
         self.begun.set(begun).ok();
     }
 
-    /// The answer to a question of kubelet, a scraper or a controller; `None` when it is none.
+    /// Handles a request from kubelet, a scraper or a controller. Returns `None` for an unknown path.
     pub(crate) async fn answer(&self, path: &str) -> Option<HttpResponse> {
         match path {
             "/ready" => Some(probes::readiness(self.lacks().as_deref())),
@@ -110,10 +110,10 @@ impl UnsealerApi {
         }
     }
 
-    /// Whom this unsealer believes, once the servers' logins do too.
+    /// Returns the CAs that this unsealer trusts, once the servers' auth methods trust them too.
     fn trust(&self) -> HttpResponse {
         let late = |why: &str| probes::text(StatusCode::SERVICE_UNAVAILABLE, why);
-        let Some(begun) = self.begun.get() else { return late("it has not begun yet") };
+        let Some(begun) = self.begun.get() else { return late("it has not started yet") };
         let keepers = begun.keeper_reports.keepers.iter();
         let mut access = keepers.filter(|heard| heard.row.name == keepers::ACCESS.name);
         match access.find_map(|heard| heard.report.borrow().lacks()) {
@@ -122,7 +122,7 @@ impl UnsealerApi {
         }
     }
 
-    /// The answer to another part of the cluster, which is known by its certificate.
+    /// Handles a request from another component, identified by its certificate.
     pub(crate) async fn answer_inner(
         &self,
         caller: &str,
@@ -148,32 +148,31 @@ impl UnsealerApi {
         {
             return match self.begun.get() {
                 Some(begun) => probes::json(unseal_log_sync::answer(&begun.log, &self.pod.server)),
-                None => probes::text(StatusCode::SERVICE_UNAVAILABLE, "it has not begun yet"),
+                None => probes::text(StatusCode::SERVICE_UNAVAILABLE, "it has not started yet"),
             };
         }
-        probes::text(StatusCode::FORBIDDEN, "nothing here is for this certificate")
+        probes::text(StatusCode::FORBIDDEN, "this certificate is not authorised for this request")
     }
 
-    /// Kubelet asks before it ends the server of a pod that goes; the answer is waited for. It comes
-    /// when the server may be ended without a failed request, or when nothing better can be had in the
-    /// time that the pod has.
+    /// Handles the `preStop` hook, which kubelet waits for before it stops the server. Responds once the server can
+    /// stop without failing a request, or when the grace period allows no more waiting.
     async fn drained(&self) -> HttpResponse {
-        let Some(begun) = self.begun.get() else { return probes::word("it has not begun yet") };
+        let Some(begun) = self.begun.get() else { return probes::word("it has not started yet") };
         if !self.goes(&begun.api).await {
-            return probes::word("the pod is not being deleted, as far as can be told");
+            return probes::word("the pod is not known to be terminating");
         }
         if !self.can_hand_over(begun).await {
-            return probes::word("nothing is to be held");
+            return probes::word("no requests need to be held");
         }
-        info!("the pod goes while its server leads: the proxies hold");
+        info!("the leader's pod is terminating: asking the proxies to hold requests");
         let missing = self.draining.drain(IN_FLIGHT).await;
         if !missing.is_empty() {
-            warn!("not held by {}, within {IN_FLIGHT:?}", missing.join(", "));
+            warn!("{} did not hold requests within {IN_FLIGHT:?}", missing.join(", "));
         }
         probes::word("nothing is in flight")
     }
 
-    /// Whether the pod is being deleted: anybody near can ask here, and only Kubernetes knows.
+    /// Asks the API server whether the pod is being deleted, because the hook's endpoint is unauthenticated.
     async fn goes(&self, api: &Api) -> bool {
         let pod = Reference::within(POD, self.pod.names.namespace(), self.pod.server.as_str());
         for _ in 0..ASKED {
@@ -186,20 +185,20 @@ impl UnsealerApi {
                     sleep(PAUSE).await;
                 }
                 Err(_) => {
-                    warn!("the API server does not say within {ASKING:?} whether the pod goes")
+                    warn!("cannot check whether the pod is terminating: timed out after {ASKING:?}")
                 }
             }
         }
         false
     }
 
-    /// Waits until the server leads and another could, if there is any; false when it does not lead, or
-    /// that cannot be had in time.
+    /// Waits until this server is the leader and another one, if there is any, can take over. Returns `false` if it is
+    /// not the leader, or on timeout.
     async fn can_hand_over(&self, begun: &Begun) -> bool {
         let (server, wanted) = (&self.pod.server, &self.pod.cluster.servers.version);
         let until = Instant::now() + SUCCESSION;
-        let mut why = "nothing was seen of it";
-        // What was seen before the question may be over.
+        let mut why = "the server has not been observed";
+        // Observations from before the request may be stale.
         while let Ok(Some(seen)) = timeout_at(until, begun.looks.fresh()).await {
             match hand_over(&seen, server, wanted) {
                 HandOver::Nothing => return false,
@@ -208,20 +207,20 @@ impl UnsealerApi {
             }
             sleep(LOOK_AGAIN).await;
         }
-        warn!("the pod goes, and what its server leads could not be handed over in time: {why}");
+        warn!("cannot hand over leadership before the pod terminates: {why}");
         false
     }
 
     fn lacks(&self) -> Option<String> {
         let Some(begun) = self.begun.get() else {
             let why = self.hindrance.get();
-            return Some(why.unwrap_or_else(|| "it has not begun yet".to_owned()));
+            return Some(why.unwrap_or_else(|| "it has not started yet".to_owned()));
         };
         let wanted = &self.pod.cluster.servers.version;
         ready::lacks(&self.pod.server, begun.observed.borrow().as_ref(), wanted)
     }
 
-    /// Made anew for each scrape: there is nothing in it but what is seen now.
+    /// Builds a new registry from the current state for each scrape.
     fn gauges(&self) -> Registry {
         let mut registry = Registry::with_prefix("vaultyard");
         let server = &self.pod.server;
@@ -242,11 +241,10 @@ impl UnsealerApi {
         registry
     }
 
-    /// Raft indices of two unsealers can be compared only when both have looked at the same time, which is
-    /// when they are asked.
+    /// Responds with a fresh observation, because Raft indexes are comparable only if read at the same time.
     async fn report(&self) -> HttpResponse {
         if let Some(begun) = self.begun.get() {
-            // One that cannot look tells what it saw before.
+            // On timeout, report the previous observation.
             let _ = timeout(REPORTED, begun.looks.fresh()).await;
         }
         let Some(report) = self.begun.get().and_then(|begun| self.told(begun)) else {

@@ -1,4 +1,4 @@
-//! The change of version that is under way, or was the last, as the status of the `VaultCluster` keeps it.
+//! The current or most recent version change, as recorded in the `VaultCluster` status.
 
 use std::collections::BTreeSet;
 
@@ -6,13 +6,12 @@ use serde_json::{Value, json};
 use vaultyard_model::Version;
 use vaultyard_model::port::rollout::VersionChange;
 
-/// The field of the status.
+/// The status field.
 pub const FIELD: &str = "versionChange";
-/// Its field that says that no snapshot was wanted.
+/// The nested field that records that the snapshot was skipped.
 const WITHOUT: &str = "withoutSnapshot";
 
-/// The one in the status of this `VaultCluster`; `None` also where it cannot be understood, which counts
-/// as a change without a snapshot.
+/// Reads the version change. Returns `None` if it is missing or malformed, which counts as a change without a snapshot.
 pub fn read(object: &Value) -> Option<VersionChange> {
     let change = &object["status"][FIELD];
     let version = |text: &Value| Version::new(text.as_str()?).ok();
@@ -29,7 +28,7 @@ pub fn read(object: &Value) -> Option<VersionChange> {
     })
 }
 
-/// As it is kept.
+/// Serialises a version change for the status.
 pub fn write(change: &VersionChange) -> Value {
     let VersionChange { from, towards, snapshot, taken, led } = change;
     let from: Vec<_> = from.iter().map(Version::to_string).collect();
@@ -37,14 +36,14 @@ pub fn write(change: &VersionChange) -> Value {
         "from": from,
         "towards": towards.to_string(),
         "snapshot": snapshot,
-        // Where the status is merged, what is null is as good as what nobody has said.
+        // A merge patch drops null fields, so a skipped snapshot needs an explicit marker.
         WITHOUT: snapshot.is_none().then_some(true),
         "taken": taken.to_string(),
         "led": led,
     })
 }
 
-/// The versions that servers ran when the status was written; `None` where that of one is not known.
+/// Returns the server versions in the status, or `None` if any is unknown.
 pub fn running(object: &Value) -> Option<BTreeSet<Version>> {
     let servers = object["status"]["servers"].as_array().filter(|servers| !servers.is_empty())?;
     servers.iter().map(|server| Version::new(server["version"].as_str()?).ok()).collect()
@@ -67,7 +66,7 @@ mod tests {
         let mut object = json!({"status": {FIELD: write(&change)}});
         assert_eq!(read(&object), Some(change.clone()));
         object["status"][FIELD]["snapshot"] = Value::Null;
-        assert_eq!(read(&object), None, "nobody said that none was wanted");
+        assert_eq!(read(&object), None, "the snapshot is not marked as skipped");
         let without = VersionChange { snapshot: None, ..change };
         object["status"][FIELD] = write(&without);
         assert_eq!(read(&object), Some(without));

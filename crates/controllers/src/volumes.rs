@@ -1,5 +1,5 @@
-//! Volumes that grow. What a StatefulSet makes claims of cannot be changed, and claims that are there can be: so these
-//! are changed first, and then the StatefulSet is recreated without restarting its pods.
+//! Expands volumes. A StatefulSet's `volumeClaimTemplates` are immutable, so the PersistentVolumeClaims are resized
+//! first, and then the StatefulSet is recreated without restarting its pods.
 
 use std::time::Duration;
 
@@ -14,16 +14,16 @@ use vaultyard_target_kubernetes::{Api, ApiError, Reason, Reference};
 
 use super::rollout::{name, pods_of};
 
-/// Between two looks whether an object is gone.
+/// The poll interval while waiting for a deletion.
 const PAUSE: Duration = Duration::from_millis(100);
 
-/// The size of the volumes that a StatefulSet makes.
+/// Returns the volume size in a StatefulSet's claim template.
 fn size(set: &Value) -> &Value {
     &set["spec"]["volumeClaimTemplates"][0]["spec"]["resources"]["requests"]["storage"]
 }
 
-/// Makes room for the StatefulSet `wanted`, whose volumes are of another size than those of the one that stands: has the
-/// claims of all servers ask for that size, and takes the old one away, without its pods. Returns whether it did.
+/// Prepares for the StatefulSet `wanted` if its volume size differs from the existing one's: resizes every server's
+/// claim and deletes the StatefulSet, orphaning its pods. Returns whether it did.
 pub(super) async fn make_way(
     api: &Api,
     names: &Names,
@@ -37,7 +37,7 @@ pub(super) async fn make_way(
     for claim in names.every_claim() {
         let claim = Reference::within(VOLUME_CLAIM, names.namespace(), &claim);
         match api.change(&claim, manager, &larger).await {
-            // There have never been as many servers.
+            // The cluster has never had a server with this ordinal.
             Err(error) if error.is_not_found() => {}
             changed => drop(changed?),
         }
@@ -50,13 +50,13 @@ pub(super) async fn make_way(
     Ok(true)
 }
 
-/// Which volume of a server that stands has not grown as its claim asks, in words; `None` when all have.
+/// Describes a server volume that has not reached its requested size, if any.
 pub async fn pending(api: &Api, names: &Names) -> Result<Option<String>, ApiError> {
     for pod in pods_of(api, names, names.namespace(), Component::Server).await? {
         let claim = format!("{DATA}-{}", name(&pod));
         let claim = Reference::within(VOLUME_CLAIM, names.namespace(), &claim);
         let seen = match api.get(&claim).await {
-            // Who may not look at it is not told.
+            // Skip the check if the user may not read claims.
             Err(ApiError { reason: Reason::Forbidden { .. }, .. }) => return Ok(None),
             seen => seen?,
         };
@@ -67,7 +67,7 @@ pub async fn pending(api: &Api, names: &Names) -> Result<Option<String>, ApiErro
     Ok(None)
 }
 
-/// What a claim lacks until its volume is as large as it asks.
+/// Returns why a claim's volume is still smaller than requested.
 fn behind(claim: &Value) -> Option<String> {
     let wanted = claim["spec"]["resources"]["requests"]["storage"].as_str()?;
     let is = claim["status"]["capacity"]["storage"].as_str()?;
@@ -75,7 +75,7 @@ fn behind(claim: &Value) -> Option<String> {
     let mut said = conditions.filter_map(|condition| condition["message"].as_str());
     let said = said.find(|message| !message.is_empty());
     let said = said.map(|message| format!(": {message}")).unwrap_or_default();
-    (bytes(is)? < bytes(wanted)?).then(|| format!("has still to grow from {is} to {wanted}{said}"))
+    (bytes(is)? < bytes(wanted)?).then(|| format!("has yet to grow from {is} to {wanted}{said}"))
 }
 
 #[cfg(test)]
@@ -90,9 +90,9 @@ mod tests {
         };
         assert_eq!(claim("11811160064", ""), None);
         assert_eq!(claim("12Gi", ""), None);
-        assert_eq!(claim("10Gi", "").unwrap(), "has still to grow from 10Gi to 11Gi");
+        assert_eq!(claim("10Gi", "").unwrap(), "has yet to grow from 10Gi to 11Gi");
         let why = claim("10Gi", "waiting for the node").unwrap();
-        assert_eq!(why, "has still to grow from 10Gi to 11Gi: waiting for the node");
+        assert_eq!(why, "has yet to grow from 10Gi to 11Gi: waiting for the node");
         assert_eq!(behind(&Value::Null), None);
     }
 }

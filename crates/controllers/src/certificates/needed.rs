@@ -1,4 +1,4 @@
-//! The certificates that a cluster on Kubernetes needs, by their names in their Secrets.
+//! The certificates that a cluster on Kubernetes needs, keyed by their entry names in the Secrets.
 
 use std::collections::BTreeMap;
 
@@ -12,13 +12,13 @@ use vaultyard_runtime::identities;
 
 use crate::{proxy, sites};
 
-/// Returns all of them.
+/// Returns all required certificates.
 pub(super) fn all(cluster: &Cluster, names: &Names) -> Result<Vec<Wanted>, Failure> {
     let all = [of_servers(cluster, names)?, of_identities(), of_proxies(cluster, names)?];
     Ok(all.into_iter().flat_map(BTreeMap::into_values).collect())
 }
 
-/// One for each server, under its name in the cluster's DNS.
+/// Returns one certificate per server, for its name in cluster DNS.
 pub(super) fn of_servers(
     cluster: &Cluster,
     names: &Names,
@@ -37,7 +37,7 @@ pub(super) fn of_identities() -> BTreeMap<String, Wanted> {
     Identity::ALL.map(|it| (it.as_str().to_owned(), identities::wanted(it))).into()
 }
 
-/// One that all proxies share, under the names of their Service, and one by which unsealers know them.
+/// Returns the proxies' shared serving certificate, for the Service names, and their client certificate for unsealers.
 pub(super) fn of_proxies(
     cluster: &Cluster,
     names: &Names,

@@ -1,4 +1,4 @@
-//! Keeps every object as it is declared: whatever somebody else changes is put back at once.
+//! Reconciles every declared object, and reverts external changes immediately.
 
 use std::convert::Infallible;
 use std::time::Duration;
@@ -25,37 +25,37 @@ use super::MANAGER;
 use crate::leader_election::Context;
 use crate::volumes;
 
-/// The pause after a try that failed.
+/// The delay after a failed attempt.
 const TRY_AGAIN: Duration = Duration::from_secs(2);
-/// The longest that proxies wait for a leader before they are made.
+/// The longest that creating the proxies waits for a leader.
 const FIRST_LEADER: Duration = Duration::from_secs(15);
 
-/// One object and where it stands.
+/// A managed object and its reconcile state.
 struct Kept {
     object: Object,
     reference: Reference,
     /// Whether the cluster serves without it.
     optional: bool,
-    /// What of it was there after the last look.
+    /// The version that was last observed.
     seen: Option<ObjectVersion>,
-    /// Why it could not be applied, and when that is tried again.
+    /// Why it could not be applied, and when to retry.
     failed: Option<(String, Instant)>,
 }
 
 impl Kept {
-    /// The StatefulSet of the servers, and behind it the Deployment of the proxies.
+    /// Returns whether this is the servers' StatefulSet or the proxies' Deployment, which are applied in that order.
     fn makes_pods(&self) -> bool {
         ["StatefulSet", "Deployment"].contains(&self.reference.kind().kind)
     }
 }
 
-/// Why objects cannot be applied, of those that are optional or of all others.
+/// Returns the apply errors of either the optional or the required objects.
 fn refusals(all: &[Kept], optional: bool) -> impl Iterator<Item = &String> {
     let these = all.iter().filter(move |kept| kept.optional == optional);
     these.filter_map(|kept| kept.failed.as_ref().map(|(why, _)| why))
 }
 
-/// What changes when somebody changes an object, and not when its own status does.
+/// The metadata that changes when an object is edited, but not when its status is updated.
 #[derive(PartialEq)]
 struct ObjectVersion {
     version: Value,
@@ -66,7 +66,7 @@ struct ObjectVersion {
 impl ObjectVersion {
     fn of(object: &Value) -> Self {
         let metadata = &object["metadata"];
-        // What has no status has no generation either.
+        // Objects without a status have no generation.
         let generation = &metadata["generation"];
         let version = if generation.is_null() { &metadata["resourceVersion"] } else { generation };
         Self {
@@ -77,21 +77,20 @@ impl ObjectVersion {
     }
 }
 
-/// Where it is told what became of the objects.
+/// The channels that report apply results.
 #[derive(Clone, Copy)]
 pub(super) struct Outcomes<'a> {
-    /// What was put back last, for the status.
+    /// The last drift correction, for the status.
     pub(super) drift: &'a watch::Sender<Option<String>>,
-    /// The same, for `kubectl describe`.
+    /// Records drift corrections for `kubectl describe`.
     pub(super) events: &'a Recorder,
-    /// Why optional objects cannot be applied; `None` while the document asks for none.
+    /// Why optional objects cannot be applied, or `None` if the document declares none.
     pub(super) optional: &'a watch::Sender<Option<Vec<String>>>,
-    /// The generation of the StatefulSet that is as it is declared; `None` before there is one.
+    /// The StatefulSet generation that matches the document, or `None` before it exists.
     pub(super) servers: &'a watch::Sender<Option<i64>>,
 }
 
-/// Applies all, and each again whenever it was changed. One that cannot be applied keeps none of the
-/// others waiting.
+/// Applies all objects, and reapplies each when it changes. A failing object does not block the others.
 pub(super) async fn keep(
     context: &Context,
     cluster: &Cluster,
@@ -105,7 +104,7 @@ pub(super) async fn keep(
     };
     let all = workload.into_iter().map(kept);
     let mut all = all.collect::<Result<Vec<_>, Failure>>()?;
-    // Pods find what they need when they come.
+    // Apply the objects that pods depend on first.
     let (pods, others): (Vec<_>, Vec<_>) = all.iter_mut().partition(|kept| kept.makes_pods());
     join_all(others.into_iter().map(|kept| settle(context, cluster, kept, outcomes.servers))).await;
     for kept in pods {
@@ -143,8 +142,8 @@ pub(super) async fn keep(
     }
 }
 
-/// Proxies that are made anew wait for a leader, for a while: before there is one they have nothing to pass on, and
-/// would only slow the servers down that start.
+/// Waits a limited time for a leader before the proxies are created. Until then they have nothing to forward to, and
+/// would only slow down the starting servers.
 async fn first_leader(context: &Context) {
     let leads = |status: &Option<Status>| {
         status.iter().flat_map(|it| &it.servers).any(|server| server.role == Role::Leader)
@@ -163,7 +162,7 @@ async fn until(moment: Option<Instant>) {
     }
 }
 
-/// The object, when it is not as it was after the last look.
+/// Returns the object if it has changed since it was last observed.
 fn changed(
     all: &mut [Kept],
     index: usize,
@@ -184,7 +183,7 @@ fn changed(
     Some(kept)
 }
 
-/// Applies one object. What had to be put back, in words.
+/// Applies one object. Returns a description of the drift it corrected, if any.
 async fn settle(
     context: &Context,
     cluster: &Cluster,
@@ -192,7 +191,7 @@ async fn settle(
     servers: &watch::Sender<Option<i64>>,
 ) -> Option<String> {
     let owner = Owner::Cluster(cluster.name.as_str());
-    // Nobody else has a say in these fields, so they are taken from whoever wrote them.
+    // Only this controller may set these fields, so force ownership of them.
     let options = Options { manager: MANAGER, force: true, dry_run: false, owner };
     let reference = &kept.reference;
     let apply = || context.api.apply_alone(reference, &kept.object.body, options);
@@ -224,22 +223,22 @@ async fn settle(
     match applied {
         Applied::Unchanged => None,
         Applied::Created if anew => {
-            info!("recreated {reference} without restarting its pods, since volumes grow");
+            info!("recreated {reference} to expand the volumes, without restarting its pods");
             None
         }
         Applied::Created => {
             info!("created {reference}");
-            Some(format!("{reference} was missing and was created again"))
+            Some(format!("{reference} was missing and was recreated"))
         }
         Applied::Changed(fields) => {
             info!(?fields, "changed {reference}");
             let fields = fields.join(", ");
-            Some(format!("{reference} was changed by somebody else ({fields}) and was put back"))
+            Some(format!("{reference} was changed externally ({fields}) and was reverted"))
         }
     }
 }
 
-/// Whether what is declared differs in what cannot be changed.
+/// Returns whether the apply would change an immutable field.
 fn is_immutable(error: &ApplyError) -> bool {
     matches!(error, ApplyError::Api(ApiError { reason: Reason::Invalid { .. }, .. }))
 }

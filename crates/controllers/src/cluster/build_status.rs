@@ -1,4 +1,4 @@
-//! Makes the status of the cluster from all that was seen and told. Pure, but for the time.
+//! Builds the cluster status from observations and reports. Pure, except for reading the time.
 
 use std::collections::BTreeMap;
 
@@ -16,30 +16,30 @@ use super::observe::Scene;
 use super::reports::Told;
 use super::status::Beside;
 
-/// Everything that a status is made of here.
+/// The inputs of the status.
 pub(super) struct Sources<'a> {
     pub(super) cluster: &'a Cluster,
-    /// Where clients find it.
+    /// The URL for clients.
     pub(super) url: String,
     pub(super) scene: &'a Scene<'a>,
-    /// What each unsealer tells.
+    /// The report of each unsealer.
     pub(super) told: &'a Told,
     pub(super) seen: &'a Observed,
     pub(super) history: &'a History,
-    /// How far the servers have followed what is declared; `None` of servers at rest.
+    /// The rollout progress, or `None` if the servers are stopped.
     pub(super) rollout: Option<keeper::Report>,
-    /// Why the objects cannot be kept.
+    /// Why the objects cannot be reconciled.
     pub(super) hindrance: Option<String>,
     pub(super) beside: Beside<'a>,
 }
 
-/// The status of the cluster.
+/// Builds the cluster status.
 pub(super) fn status(sources: Sources<'_>) -> Status {
     let Sources { cluster, scene, told, seen, history, beside, .. } = sources;
     let reports: BTreeMap<&ServerName, &Report> =
         told.iter().filter_map(|(server, told)| Some((server, told.as_ref().ok()?))).collect();
     let mut keepers = of_servers(cluster, told, seen);
-    // Who makes the certificates, beside who sees them served.
+    // Add the issuing controller's error to the reports of the unsealers, which check the served certificates.
     if let Some(made) = scene.certificates.hindrance(Instant::now()) {
         keepers.add(&keepers::CERTIFICATES, None, made);
     }
@@ -92,17 +92,16 @@ pub(super) fn status(sources: Sources<'_>) -> Status {
     status
 }
 
-/// Whether everything stands that the document asks for beside the cluster itself, else why not, in the words of the API
-/// server.
+/// Returns the condition that reports whether all optional objects are applied, with the API server's errors if not.
 fn optional_objects(refusals: &[String]) -> Condition {
     let (reason, message) = match refusals {
         [] => ("Applied", "every optional object is applied".to_owned()),
-        some => ("Refused", format!("{}; everything else works without it", some.join("; "))),
+        some => ("Refused", format!("{}; the rest of the cluster is unaffected", some.join("; "))),
     };
     Condition { kind: "OptionalObjectsApplied", holds: refusals.is_empty(), reason, message }
 }
 
-/// What the keepers beside the servers tell; for the whole cluster the one beside the server that leads does.
+/// Collects the reports of the reconcilers in the server pods. Cluster-wide ones come from the leader's pod.
 fn of_servers(cluster: &Cluster, told: &Told, seen: &Observed) -> Reports {
     let mut reports = Reports::default();
     for row in ALL.into_iter().filter(|row| (row.wanted)(cluster)) {
@@ -123,14 +122,14 @@ fn of_servers(cluster: &Cluster, told: &Told, seen: &Observed) -> Reports {
     reports
 }
 
-/// What the keeper beside the server that leads tells.
+/// Returns the report of this reconciler in the leader's pod.
 pub(super) fn of_leader(told: &Told, seen: &Observed, row: &Row) -> keeper::Report {
     let leader = seen.leader().and_then(|leader| told.get(leader)?.as_ref().ok());
     leader.map(|report| report.keepers.of(row)).unwrap_or_default()
 }
 
-/// The conditions by which tools tell what only takes its time from what waits for a person (kstatus:
-/// `Reconciling`, `Stalled`). They stand only while they hold.
+/// Returns the kstatus condition that distinguishes work in progress (`Reconciling`) from a state that needs an
+/// operator (`Stalled`). Each is present only while it is true.
 fn progress(status: &Status, refused: Option<&str>) -> Option<Condition> {
     let condition = |kind, reason, message: &str| {
         Some(Condition { kind, holds: true, reason, message: message.to_owned() })

@@ -1,4 +1,4 @@
-//! What is watched of a cluster, and what is seen of it with what the unsealers tell.
+//! Watches a cluster's workloads and combines them with the unsealers' reports into observations.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
@@ -35,7 +35,7 @@ use crate::sites;
 /// Kubelet and the unsealer record the same exit at most this far apart.
 const SAME_EXIT: SignedDuration = SignedDuration::from_secs(3);
 
-/// What is watched.
+/// A watched object.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Workload {
     Server(ServerName),
@@ -44,15 +44,15 @@ pub(super) enum Workload {
     Proxies,
     /// The Lease of the certificates controller.
     Certificates,
-    /// That of the images controller.
+    /// The Lease of the images controller.
     Images,
 }
 
-/// The workloads as they change.
+/// A stream of workload changes.
 pub(super) type Changes =
     Pin<Box<dyn Stream<Item = (Workload, Result<Option<Value>, ApiError>)> + Send>>;
 
-/// Watches all of them.
+/// Watches all workloads.
 pub(super) fn workloads(api: &Api, names: &Names, scene: &Scene<'_>) -> SelectAll<Changes> {
     let watch = |workload: Workload, object: Reference| -> Changes {
         let changes = vaultyard_target_kubernetes::watch::watch(api.clone(), object);
@@ -72,12 +72,12 @@ pub(super) fn workloads(api: &Api, names: &Names, scene: &Scene<'_>) -> SelectAl
     pods.chain(proxies).chain(others).chain(images).collect()
 }
 
-/// What is known beside the reports.
+/// The state known from the API server, in addition to the unsealers' reports.
 pub(super) struct Scene<'a> {
     cluster: &'a Cluster,
-    /// Where each server is.
+    /// The location of each server.
     pub(super) sites: Vec<Site>,
-    /// What the other controllers say.
+    /// The state of the other controllers.
     pub(super) certificates: OtherController,
     pub(super) image_watch: OtherController,
     pods: BTreeMap<ServerName, Value>,
@@ -105,7 +105,7 @@ impl<'a> Scene<'a> {
         })
     }
 
-    /// Returns when everything that is watched was seen, or cannot be.
+    /// Waits until every watch has delivered its first result or error.
     pub(super) async fn look_once(&mut self, workloads: &mut SelectAll<Changes>) {
         let (all, mut seen) = (workloads.len(), BTreeSet::new());
         while seen.len() < all {
@@ -152,7 +152,7 @@ impl<'a> Scene<'a> {
         self.pods.insert(server, pod);
     }
 
-    /// Where each server's pod is, if it is anywhere.
+    /// Returns the IP address of each server's pod, if it has one.
     pub(super) fn addresses(&self) -> BTreeMap<ServerName, Option<IpAddr>> {
         let address = |server| self.pods.get(server)?["status"]["podIP"].as_str()?.parse().ok();
         let sites = self.sites.iter();
@@ -178,13 +178,13 @@ impl<'a> Scene<'a> {
         seen
     }
 
-    /// The pods that stay, and in what they are not as the StatefulSet would make them now; `None` while that
-    /// is not known. `declared` is the generation in which it is what is declared.
+    /// Returns the pods that are not being deleted and how they differ from the StatefulSet's template, or `None` if
+    /// that is unknown. `declared` is the StatefulSet generation that matches the document.
     pub(super) fn standing(&self, declared: Option<i64>) -> Option<BTreeMap<ServerName, Pod>> {
         revisions::pods(self.servers.as_ref()?, declared?, &self.pods)
     }
 
-    /// One server: by its pod, and by what its unsealer tells.
+    /// Combines a server's pod state with its unsealer's report.
     fn seen(&self, server: &ServerName, told: &Result<Report, String>) -> ServerSeen {
         let pod = self.pods.get(server);
         let mut last_end = pod.and_then(|pod| pods::last_end(pod, SERVER));
@@ -198,7 +198,7 @@ impl<'a> Scene<'a> {
             Ok(report) => report.seen(),
             Err(why) => ServerSeen {
                 process: ProcessSeen::Elsewhere,
-                health: Err(format!("cannot be seen: {why}")),
+                health: Err(format!("cannot be observed: {why}")),
                 raft: None,
                 reached: true,
                 last_end: None,
@@ -216,23 +216,23 @@ impl<'a> Scene<'a> {
     }
 }
 
-/// How a server's process is, which is in another pod. What has just answered runs, whatever the API
-/// server knows by now.
+/// Returns the state of a server's process from its pod. A server that has just responded counts as running, whatever
+/// the API server reports.
 fn process(pod: Option<&Value>, answers: bool) -> ProcessSeen {
     let Some(pod) = pod else {
         return ProcessSeen::Waits(NOT_CREATED.to_owned());
     };
     let in_words = |waits: Waits| ProcessSeen::Waits(format!("its pod {waits}"));
     match (pods::process(pod, SERVER), pods::waits(pod, &[])) {
-        // It is going, and what it still answers says nothing of what comes.
+        // The pod is terminating, so its responses do not describe its replacement.
         (_, Some(waits @ Waits::Deleted)) => in_words(waits),
         _ if answers => ProcessSeen::Elsewhere,
-        // Nobody knows yet whether it runs.
+        // It is not known yet whether the server runs.
         (ProcessSeen::NotStarted, Some(Waits::Starting | Waits::NotReady { .. })) => {
             ProcessSeen::NotStarted
         }
         (ProcessSeen::NotStarted, Some(waits)) => in_words(waits),
-        // A pod counts the ends of all its life. Of one that comes back they say nothing.
+        // The restart count covers the pod's whole life, so it matters only in a crash loop.
         (ProcessSeen::Ended { exit, at, again, .. }, waits) if !crashes(waits.as_ref()) => {
             ProcessSeen::Ended { exit, at, again, times: 1 }
         }
@@ -240,7 +240,7 @@ fn process(pod: Option<&Value>, answers: bool) -> ProcessSeen {
     }
 }
 
-/// Whether kubelet has come to start the server ever more rarely.
+/// Returns whether the server container is in `CrashLoopBackOff`.
 fn crashes(waits: Option<&Waits>) -> bool {
     matches!(waits, Some(Waits::Crashes { container, .. }) if container == SERVER)
 }
@@ -251,7 +251,7 @@ mod tests {
 
     use super::*;
 
-    /// A pod whose server's container is in this state, after so many restarts.
+    /// Returns a pod whose server container has this state and restart count.
     fn pod(state: Value, restarts: u64) -> Value {
         let ended = json!({"terminated": {"exitCode": 1, "finishedAt": "2026-11-29T22:56:20Z"}});
         json!({"metadata": {"name": "vault-1"}, "status": {"containerStatuses": [

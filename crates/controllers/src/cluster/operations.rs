@@ -1,4 +1,4 @@
-//! What unsealers tell of operations and of snapshots, written into the status when it is news.
+//! Copies the operations and snapshots that unsealers report into the status when they change.
 
 use std::collections::BTreeMap;
 
@@ -12,19 +12,19 @@ use vaultyard_target_kubernetes::cluster::ClusterObject;
 use super::MANAGER;
 use super::reports::Told;
 
-/// A status is no place for more.
+/// The maximum number of snapshots listed in the status.
 const MOST_SNAPSHOTS: usize = 100;
 
-/// What was written last, and what is known.
+/// The last written and the last reported operation state.
 pub(super) struct Operations {
     written: Option<Progress>,
     snapshots: Option<Vec<Listed>>,
-    /// What was last told by each server. Those of a server that cannot be asked are still there.
+    /// The snapshots that each server last reported. They are retained while a server is unreachable.
     on_volumes: BTreeMap<ServerName, Vec<Listed>>,
 }
 
 impl Operations {
-    /// What an earlier controller has written stands.
+    /// Starts from the status that a previous controller wrote.
     pub(super) fn new(declared: &Value) -> Self {
         let snapshots = serde_json::from_value(declared["status"][SNAPSHOTS].clone());
         Self {
@@ -34,7 +34,7 @@ impl Operations {
         }
     }
 
-    /// Writes what is news.
+    /// Writes the changes to the status.
     pub(super) async fn write(&mut self, object: &ClusterObject, told: &Told) {
         let reports = told.iter().filter_map(|(server, told)| Some((server, told.as_ref().ok()?)));
         let reports: Vec<_> = reports.collect();
@@ -43,7 +43,7 @@ impl Operations {
                 self.on_volumes.insert((*server).clone(), kept);
             }
         }
-        // Before all were asked once, those of an earlier controller stand.
+        // Keep the previous controller's list until every server has reported once.
         let all_known = told.keys().all(|server| self.on_volumes.contains_key(server));
         let snapshots = all_known.then(|| newest(self.on_volumes.values().flatten()));
         if let Some(snapshots) = snapshots.filter(|all| self.snapshots.as_ref() != Some(all)) {
@@ -63,9 +63,9 @@ impl Operations {
     }
 }
 
-/// The newest, the oldest of them first. Those that nobody asked for are left out before others are.
+/// Returns the newest snapshots, oldest first. Scheduled snapshots are dropped before manual ones.
 fn newest<'a>(all: impl Iterator<Item = &'a Listed>) -> Vec<Listed> {
-    // What lies in a bucket is told by every server.
+    // Every server reports the snapshots in a bucket.
     let all: BTreeMap<_, _> = all.map(|kept| ((&kept.name, &kept.bucket), kept)).collect();
     let mut all: Vec<_> = all.into_values().cloned().collect();
     all.sort_by(|one, other| (!one.scheduled, &one.name).cmp(&(!other.scheduled, &other.name)));

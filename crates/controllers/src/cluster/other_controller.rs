@@ -1,5 +1,5 @@
-//! What another controller says by its Lease: that it is at work, or why it cannot be. Nobody else would tell, for example before
-//! the certificates end.
+//! Reads another controller's health from its Lease. Without this, a failed certificates controller would go unnoticed
+//! until the certificates expire.
 
 use jiff::Timestamp;
 use serde_json::Value;
@@ -8,20 +8,20 @@ use vaultyard_api::report::KeepersTold;
 use vaultyard_model::port::keeper::{Report, Waiting};
 use vaultyard_target_kubernetes::{ApiError, lease};
 
-/// The Lease as it was seen last.
+/// The last observed state of a controller's Lease.
 pub(super) struct OtherController {
-    /// As in its command.
+    /// The controller's subcommand name.
     name: &'static str,
     lease: Option<Value>,
-    /// When it was seen to change; `None` when its last sign of life was old at the first look already.
+    /// When the Lease last changed, or `None` if it was already stale when first observed.
     heard: Option<Instant>,
-    /// What it says now, and what it has said twice in a row: a failure of a moment is no news, nor is
-    /// it when the next one that leads does not know yet whether he can work.
+    /// The current error, and the error that was reported twice in a row. This hides transient failures, and the gap
+    /// before a new leader knows whether it can work.
     says: Option<String>,
     told: Option<String>,
-    /// Why it cannot be looked at.
+    /// Why the Lease cannot be watched.
     unseen: Option<String>,
-    /// Where its pods are.
+    /// The namespace of the controller's pods.
     operations: String,
 }
 
@@ -38,7 +38,7 @@ impl OtherController {
         }
     }
 
-    /// Takes what the watch of the Lease says, at `now`, which by the clock on the wall is `time`.
+    /// Records a watch event of the Lease. `now` is the monotonic time and `time` the wall-clock time.
     pub(super) fn take(
         &mut self,
         seen: Result<Option<Value>, ApiError>,
@@ -66,27 +66,27 @@ impl OtherController {
         (self.says, self.lease) = (says, lease);
     }
 
-    /// How the keepers are that run there.
+    /// Returns the state of the controller's reconcilers.
     pub(super) fn keepers(&self) -> KeepersTold {
         let told = self.lease.as_ref().and_then(lease::keepers);
         told.and_then(|told| serde_json::from_str(told).ok()).unwrap_or_default()
     }
 
-    /// What keeps it from its work; `None` when nothing does.
+    /// Returns the error that blocks the controller, if any.
     pub(super) fn hindrance(&self, now: Instant) -> Option<Report> {
         let name = self.name;
         let silent = self.heard.is_none_or(|heard| now.duration_since(heard) > lease::DOUBTFUL);
         let reason = match (silent, &self.unseen) {
             (false, _) => self.told.clone()?,
             (true, Some(why)) => {
-                format!("it is not known whether the {name} controller runs: {why}")
+                format!("cannot determine whether the {name} controller is running: {why}")
             }
             (true, None) => {
                 let sign = self.lease.as_ref().and_then(lease::last_sign);
                 let since = sign.map(|sign| format!(" since {sign}")).unwrap_or_default();
                 format!(
-                    "no {name} controller has run{since}: look at its pods in the \
-                     namespace {}, and whether they reach the API server",
+                    "no {name} controller has run{since}: check its pods in the \
+                     namespace {} and whether they can reach the API server",
                     self.operations
                 )
             }
@@ -108,7 +108,7 @@ mod tests {
 
     const SIGN: &str = "2026-11-29T04:00:00.000000Z";
 
-    /// A controller that a test tells what its Lease is, so many seconds after the begin.
+    /// A controller whose Lease the test sets, at a given number of seconds after the start.
     struct Scene {
         began: Instant,
         controller: OtherController,
@@ -146,7 +146,7 @@ mod tests {
         let mut scene = Scene::new();
         assert_eq!(scene.reason(30), None);
         let silent = scene.reason(31).unwrap();
-        assert!(silent.contains("has run: look") && silent.contains("operations"), "{silent}");
+        assert!(silent.contains("has run: check") && silent.contains("operations"), "{silent}");
         scene.take("1", None, 40, 0);
         assert_eq!(scene.reason(70), None);
         scene.take("1", None, 69, 29);
@@ -160,7 +160,7 @@ mod tests {
         scene.take("1", None, 0, 31);
         assert!(scene.reason(0).is_some());
         scene.take("2", None, 4, 60);
-        assert_eq!(scene.reason(4), None, "it lives, whatever its clock says");
+        assert_eq!(scene.reason(4), None, "it is alive, regardless of its clock");
     }
 
     #[test]
@@ -171,17 +171,17 @@ mod tests {
         assert_eq!(
             scene.reason(0).as_deref(),
             gone,
-            "it has said so for long, for all that is known"
+            "the first observation is reported immediately"
         );
         scene.take("2", None, 4, 4);
-        assert_eq!(scene.reason(4).as_deref(), gone, "another leads, and does not know yet");
+        assert_eq!(scene.reason(4).as_deref(), gone, "a new leader has no result yet");
         scene.take("3", gone, 8, 8);
         assert_eq!(scene.reason(8).as_deref(), gone);
         scene.take("4", None, 12, 12);
         scene.take("5", None, 16, 16);
         assert_eq!(scene.reason(16), None);
         scene.take("6", gone, 20, 20);
-        assert_eq!(scene.reason(20), None, "it may be a matter of a moment");
+        assert_eq!(scene.reason(20), None, "the failure may be transient");
     }
 
     #[test]
@@ -193,7 +193,7 @@ mod tests {
         assert_eq!(scene.reason(30), None);
         let unseen = scene.reason(31).unwrap();
         assert!(
-            unseen.contains("it is not known") && unseen.contains("watch the Lease"),
+            unseen.contains("cannot determine whether") && unseen.contains("watch the Lease"),
             "{unseen}"
         );
     }

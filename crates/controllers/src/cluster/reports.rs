@@ -1,7 +1,7 @@
-//! Asks the unsealers how their servers are.
+//! Fetches the unsealers' reports on their servers.
 //!
-//! At the addresses of their pods, which the API server tells: who asks DNS for the name of a pod
-//! that has no address yet makes it keep for seconds that there is no such name.
+//! Uses pod IP addresses from the API server. A DNS query for a pod that has no address yet would be cached as a
+//! negative answer for several seconds.
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
@@ -20,27 +20,27 @@ use vaultyard_runtime::http1;
 use crate::leaving::LEFT;
 use crate::probes;
 
-/// An unsealer answers from memory; one that has not by then is not there.
+/// The report timeout. An unsealer responds from memory, so a slower one counts as down.
 const DEADLINE: Duration = Duration::from_millis(800);
 
 /// The report of every server, or why there is none.
 pub(super) type Told = BTreeMap<ServerName, Result<Report, String>>;
 
-/// The report of every server, asked at the address of its pod; or why there is none.
+/// Fetches every server's report from its pod's address.
 pub(super) async fn all(addresses: BTreeMap<ServerName, Option<IpAddr>>) -> Told {
     let each = addresses.into_iter().map(|(server, address)| async move {
         let Some(address) = address else {
             return (server, Err("its pod has no address".to_owned()));
         };
         let answer = timeout(DEADLINE, one(address)).await;
-        let late = |_| Err(format!("its unsealer did not answer within {DEADLINE:?}"));
+        let late = |_| Err(format!("its unsealer did not respond within {DEADLINE:?}"));
         (server, answer.unwrap_or_else(late))
     });
     join_all(each).await.into_iter().collect()
 }
 
 async fn one(address: IpAddr) -> Result<Report, String> {
-    let silent = |error: &dyn std::fmt::Display| format!("its unsealer cannot be asked: {error}");
+    let silent = |error: &dyn std::fmt::Display| format!("cannot query its unsealer: {error}");
     let address = SocketAddr::new(address, probes::PORT);
     let stream = TcpStream::connect(address).await.map_err(|error| silent(&error))?;
     let request = Request::get("/report").header(HOST, address.to_string()).body(Empty::new());
@@ -51,7 +51,7 @@ async fn one(address: IpAddr) -> Result<Report, String> {
     }
     if status != StatusCode::OK {
         let why = String::from_utf8_lossy(&bytes).trim().to_owned();
-        return Err(format!("its unsealer waits: {why}"));
+        return Err(format!("its unsealer is waiting: {why}"));
     }
     serde_json::from_slice(&bytes).map_err(|error| silent(&error))
 }

@@ -1,4 +1,4 @@
-//! Which pods there are, and in what they are not as their StatefulSet would make them now. Pure.
+//! Determines how the server pods differ from their StatefulSet's current template. Pure.
 
 use std::collections::BTreeMap;
 
@@ -8,21 +8,19 @@ use vaultyard_model::port::rollout::Stale;
 
 use crate::rollout::{REVISION, server_image};
 
-/// A pod that stays.
+/// A pod that is not being deleted.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Pod {
     /// Its `metadata.uid`.
     pub(super) uid: String,
-    /// Where it is.
+    /// The node that it runs on.
     pub(super) node: Option<String>,
-    /// In what it is not as it would be made now: in its server's image, which is another version, as far
-    /// as can be told, or in something else.
+    /// How it differs from the template: in the server image, which is assumed to be another version, or otherwise.
     pub(super) stale: Option<Stale>,
 }
 
-/// Those pods. `declared` is the generation in which the StatefulSet is what is declared; `None` while it
-/// is of another one, which somebody else wrote or its own controller has not seen yet. A pod that is
-/// going is not among them.
+/// Returns the pods that are not being deleted. `declared` is the StatefulSet generation that matches the document.
+/// Returns `None` if the StatefulSet has another generation, or its controller has not observed this one yet.
 pub(super) fn pods(
     set: &Value,
     declared: i64,

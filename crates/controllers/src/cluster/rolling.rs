@@ -1,5 +1,5 @@
-//! Replaces the pods of servers, one at a time, by evicting them: the StatefulSet makes each anew as it
-//! is declared. Before a pod goes its unsealer hands over what it leads, while the proxies hold requests.
+//! Replaces server pods one at a time by evicting them, so that the StatefulSet recreates them from its template.
+//! Before the leader's pod stops, its unsealer hands over leadership while the proxies hold requests.
 
 mod cordoned;
 pub mod points;
@@ -34,36 +34,36 @@ use crate::leaving::LEFT;
 use crate::snapshots::ASKED;
 use crate::{rollback, standing, version_change};
 
-/// What one look tells of the pods.
+/// One observation of the server pods.
 #[derive(Debug, Clone, PartialEq)]
 struct Pods {
-    /// Those that stay, and in what they are not as they would be made now.
+    /// The pods that are not being deleted, and how they differ from the template.
     stay: BTreeMap<ServerName, Pod>,
-    /// Why none may go now.
+    /// Why no pod may be replaced.
     hindrance: Option<String>,
-    /// How many there should be.
+    /// The expected number of servers.
     servers: usize,
-    /// What servers run, and what the one that leads does.
+    /// The version of each server, and of the leader.
     versions: BTreeMap<ServerName, Version>,
     leads: Option<Version>,
-    /// The snapshots that were asked for, and why none can be taken.
+    /// The requested snapshots, and why none can be taken.
     snapshots: Vec<AskedSnapshot>,
     no_snapshot: Option<String>,
-    /// The members of raft, as the leader tells them.
+    /// The Raft members, as reported by the leader.
     members: Option<BTreeSet<ServerName>>,
-    /// Those that have left for good, and those that tell nothing.
+    /// The servers that have left permanently, and those that do not respond.
     left: BTreeSet<ServerName>,
     silent: BTreeSet<ServerName>,
 }
 
-/// A rollout, from the first look at the servers.
+/// The handle that feeds observations to a rollout and reads its progress.
 pub(super) struct Rolling {
     observed: watch::Sender<Option<Observed>>,
     pods: watch::Sender<Option<Pods>>,
     report: watch::Receiver<Report>,
 }
 
-/// The rollout of what is declared now, and what carries it out for as long as it is polled.
+/// Returns the rollout of the current document, and the future that drives it.
 pub(super) fn begin(
     context: &Context,
     cluster: &Cluster,
@@ -102,7 +102,7 @@ pub(super) fn begin(
     let roller = Box::new(roller);
     let work = async move {
         let mut of_pods = of_pods;
-        // Before there is anything to look at a round would tell of nothing but that.
+        // Wait for the first observation, or the first reconcile would only report that there is none.
         of_pods.wait_for(Option::is_some).await.ok();
         let (clock, never) = (Arc::new(SystemClock), watch::channel(false).1);
         keeping::keep(ROLLOUT.name, roller, of_pods, publish, clock, never).await;
@@ -111,8 +111,7 @@ pub(super) fn begin(
 }
 
 impl Rolling {
-    /// Tells what a look has brought. What is not known of the pods any more is held to be as it was,
-    /// and none of them goes.
+    /// Publishes an observation. If the pods are unknown, their last state is retained and none is replaced.
     pub(super) fn look(
         &self,
         told: &Told,
@@ -120,12 +119,11 @@ impl Rolling {
         stay: Option<BTreeMap<ServerName, Pod>>,
         hindrance: Option<String>,
     ) {
-        // Whoever reads of the pods first, and then this, knows of a pod that goes no earlier than that
-        // it is not to be counted on.
+        // Publish this first: a reader that sees a pod terminating must also see that its server is unavailable.
         self.observed.send_replace(Some(observed.clone()));
         self.pods.send_if_modified(|last| {
             let before = last.as_ref().map(|last| last.stay.clone());
-            let put_back = || "the StatefulSet is not as it is declared".to_owned();
+            let put_back = || "the StatefulSet does not match the document".to_owned();
             let hindrance = if stay.is_some() { hindrance } else { Some(put_back()) };
             let next = stay.or(before).map(|it| Pods::of(told, observed, it, hindrance));
             let news = *last != next;
@@ -134,7 +132,7 @@ impl Rolling {
         });
     }
 
-    /// How far it is; `None` while the pods are not known.
+    /// Returns the progress, or `None` while the pods are unknown.
     pub(super) fn report(&self) -> Option<Report> {
         self.pods.borrow().is_some().then(|| self.report.borrow().clone())
     }
@@ -154,7 +152,7 @@ impl Pods {
         let leader = observed.leader();
         let answered = |(server, told): (&ServerName, &Result<report::Report, String>)| {
             let answered = told.as_ref().ok()?.snapshot.clone()?;
-            // It lies on the volume of that server.
+            // The snapshot is stored on that server's volume.
             Some(AskedSnapshot { name: format!("{server}/{}", answered.name), ..answered })
         };
         let of_leader = leader.and_then(|leader| told.get(leader)?.as_ref().ok());
@@ -176,16 +174,16 @@ impl Pods {
     }
 }
 
-/// The servers that tell nothing, for such a reason.
+/// Returns the servers whose report failed with an error that matches `because`.
 fn those(told: &Told, because: impl Fn(&str) -> bool) -> BTreeSet<ServerName> {
     let of_them =
         |told: &Result<report::Report, String>| told.as_ref().is_err_and(|error| because(error));
     told.iter().filter(|(_, told)| of_them(told)).map(|(server, _)| server.clone()).collect()
 }
 
-/// Why the server of this unsealer gives no snapshot.
+/// Returns why this unsealer cannot take a snapshot.
 fn no_snapshot(report: &report::Report) -> Option<String> {
     let Report { waiting, begun, .. } = report.keepers.of(&ASKED_SNAPSHOTS);
-    let earlier = "the leader's unsealer takes no snapshot: it may be of an earlier Vaultyard; run `up` with the old document and the new --image first";
+    let earlier = "the leader's unsealer does not take snapshots and may be an older Vaultyard version; run `up` with the old document and the new --image first";
     waiting.map(|waiting| waiting.reason).or_else(|| (!begun).then(|| earlier.to_owned()))
 }

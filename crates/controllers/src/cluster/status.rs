@@ -1,5 +1,5 @@
-//! Looks at a cluster again and again, and writes its status into the `VaultCluster`: from what the
-//! unsealers tell, from how the pods are and from the Lease of the certificates controller.
+//! Polls a cluster and writes the `VaultCluster` status from the unsealers' reports, the pods and the Lease of the
+//! certificates controller.
 
 use std::convert::Infallible;
 use std::time::Duration;
@@ -35,14 +35,13 @@ mod update_status;
 use update_status::Written;
 pub(super) use update_status::frozen;
 
-/// Between two looks while all is well, and while something changes.
+/// The poll intervals while the cluster is ready, and while it is changing.
 const CALM: Duration = Duration::from_secs(1);
 const BUSY: Duration = Duration::from_millis(200);
-/// How long the first status waits until everything that is watched was seen once, and then until it is
-/// known which servers are as declared.
+/// How long the first status waits for every watch to deliver, and then for the first rollout report.
 const FIRST_LOOK: Duration = Duration::from_secs(2);
 
-/// Writes why a `VaultCluster` is not followed of which nothing stands.
+/// Writes why a `VaultCluster` was rejected when no earlier document is in effect.
 pub(super) async fn refused(
     object: &ClusterObject,
     declared: &Value,
@@ -65,24 +64,24 @@ pub(super) async fn refused(
     object.patch_status(MANAGER, &status).await.map(drop)
 }
 
-/// What the status tells beside what is seen.
+/// The inputs of the status other than observations.
 #[derive(Clone, Copy)]
 pub(super) struct Beside<'a> {
-    /// Whether a person wants the cluster at rest.
+    /// Whether the user has stopped the cluster.
     pub(super) stopped: bool,
-    /// Why what is declared is not followed.
+    /// Why the document was rejected.
     pub(super) refused: Option<&'a str>,
-    /// What was put back last.
+    /// The last drift correction.
     pub(super) drift: &'a watch::Sender<Option<String>>,
-    /// Why optional objects cannot be applied; `None` while the document asks for none.
+    /// Why optional objects cannot be applied, or `None` if the document declares none.
     pub(super) optional: &'a watch::Sender<Option<Vec<String>>>,
-    /// The generation in which the StatefulSet of the servers is what is declared.
+    /// The StatefulSet generation that matches the document.
     pub(super) servers: &'a watch::Sender<Option<i64>>,
-    /// Where news are told too.
+    /// Records status changes as events.
     pub(super) events: &'a Recorder,
 }
 
-/// Looks, has servers follow what is declared, and writes, until it is dropped.
+/// Observes the cluster, drives the rollout and writes the status until the future is dropped.
 pub(super) async fn keep(
     context: &Context,
     cluster: &Cluster,
@@ -125,7 +124,7 @@ async fn look(
         history = history.after(&seen, quorum);
         let keys =
             build_status::of_leader(&told, &seen, &KEY_CHECK).waiting.map(|lost| lost.reason);
-        // Servers at rest are asked to follow nothing.
+        // A stopped cluster is not rolled out.
         let pods = (!beside.stopped).then(|| scene.standing(*beside.servers.borrow())).flatten();
         rolling.look(&told, &seen, pods, keys);
         let rollout = rolling.report();
@@ -135,7 +134,7 @@ async fn look(
         });
         let known = beside.stopped || rollout.as_ref().is_some_and(|report| report.begun);
         let mut pause = BUSY;
-        // A status that does not know yet whether servers follow would say too much.
+        // A status without the rollout state could wrongly report readiness.
         if known || Instant::now() > until {
             let status = build_status::status(Sources {
                 cluster,
@@ -162,7 +161,7 @@ async fn look(
         loop {
             tokio::select! {
                 changed = workloads.next() => {
-                    let ended = || failed(ControllerError::TaskEnded("the watch of the pods"));
+                    let ended = || failed(ControllerError::TaskEnded("the pod watch"));
                     let (workload, change) = changed.ok_or_else(ended)?;
                     scene.take(workload, change);
                 }
@@ -172,9 +171,9 @@ async fn look(
     }
 }
 
-/// While nobody knows which servers are as declared. Where the objects cannot be kept, that says more.
+/// Returns the report for an unknown rollout state. It counts as stuck if the objects cannot be reconciled.
 fn not_known(context: &Context) -> Report {
-    let reason = "it is not known yet which servers are as declared".to_owned();
+    let reason = "it is not known yet which servers are up to date".to_owned();
     let waiting = Some(Waiting { reason, stuck: context.hindrance.get().is_some() });
     Report { waiting, begun: true, ..Report::default() }
 }

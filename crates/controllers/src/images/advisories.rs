@@ -1,4 +1,4 @@
-//! The advisories of the images controller, kept up to date.
+//! Updates the advisories of the images controller.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -8,15 +8,15 @@ use vaultyard_images::advisories::{Source, UpdateError, update, update_from_expo
 use vaultyard_model::cluster::{ImageWatch, Page};
 use vaultyard_render::kubernetes::controllers::images::ADVISORIES_FOLDER;
 
-/// See above.
+/// The update state of the advisories.
 #[derive(Default)]
 pub(super) struct Advisories {
-    /// The export that was fetched last, and what its server calls that version.
+    /// The last fetched export and its version tag.
     export: Option<(Page, String)>,
 }
 
 impl Advisories {
-    /// Fetches what has changed of these sources. Those that can be fetched are, whatever becomes of the others.
+    /// Fetches updates from these sources. A failing source does not stop the others.
     pub(super) async fn update(
         &mut self,
         watch: &ImageWatch,

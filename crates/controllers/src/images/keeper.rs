@@ -1,4 +1,4 @@
-//! One round of the images controller: list what is new, fetch advisories, judge.
+//! One reconcile of the images controller: inventories new images, fetches advisories and evaluates the policy.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -25,13 +25,13 @@ use vaultyard_runtime::progress::Progress;
 
 use super::advisories::Advisories;
 
-/// After so long at most is tried again what could not be fetched.
+/// The longest delay before a failed fetch is retried.
 const AGAIN: Duration = Duration::from_secs(300);
 
-/// What is watched, and how.
+/// The watched images and their settings.
 #[derive(Clone, PartialEq)]
 pub(super) struct Watched {
-    /// The images of the servers: two while a rollout is under way.
+    /// The server images. There are two during a rollout.
     servers: BTreeSet<String>,
     watch: ImageWatch,
     policy: ImagePolicy,
@@ -39,12 +39,12 @@ pub(super) struct Watched {
 }
 
 impl Watched {
-    /// `None` while no server has a pod.
+    /// Returns `None` while no server has a pod.
     pub(super) fn of(cluster: &Cluster, status: vaultyard_api::Status) -> Option<Self> {
         let servers: BTreeSet<_> = status.servers.into_iter().filter_map(|it| it.image).collect();
         servers.first()?;
         let mut policy = cluster.images.policy.clone().unwrap_or_default();
-        // Signatures were checked before the images ran, and no advisory changes them.
+        // Signatures were verified before the images ran, and advisories do not affect them.
         policy.signers.clear();
         for file in &mut policy.statements {
             *file = Path::new(FILES_FOLDER).join(file.file_name().unwrap_or_default());
@@ -66,7 +66,7 @@ impl Watched {
     }
 }
 
-/// The keeper.
+/// The image policy reconciler.
 pub(super) struct ImageWatcher {
     /// Vaultyard's own image.
     own: String,
@@ -85,7 +85,7 @@ impl ImageWatcher {
         }
     }
 
-    /// What speaks against an image, if anything does.
+    /// Returns a policy violation, or why the policy cannot be evaluated.
     async fn look(
         &mut self,
         watched: &Watched,
@@ -98,9 +98,9 @@ impl ImageWatcher {
             sources.extend(listed.platforms.iter().flat_map(|it| Source::of(&it.inventory)));
             all.push((name, image.store, listed));
         }
-        // What is known already may refuse an image, and that says more.
+        // The cached advisories may already reject an image, which takes precedence over a fetch error.
         let lost = self.advisories.update(&watched.watch, sources, now).await.err();
-        let mut unknown = lost.map(|why| format!("advisories cannot be fetched: {}", chain(&why)));
+        let mut unknown = lost.map(|why| format!("cannot fetch advisories: {}", chain(&why)));
         let quiet = Progress::quiet();
         let gate = Gate::open(&watched.policy, Path::new(ADVISORIES_FOLDER), now, &quiet)?;
         for (name, store, listed) in all {
@@ -119,7 +119,7 @@ impl ImageWatcher {
     }
 }
 
-/// The command that replaces a refused image, as the end of a sentence.
+/// Returns a message suffix with the command that replaces a rejected image.
 fn way_out(own: &str, refused: &str, verdict: &Verdict, fixed: Option<Fixed>) -> Option<String> {
     let (version, image) = match fixed {
         Some(Fixed { image, .. }) if refused == own => {

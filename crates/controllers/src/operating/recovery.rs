@@ -28,9 +28,9 @@ use crate::error::ControllerError;
 use crate::leader_access::{LeaderAccess, Sound};
 use crate::throw_away::Asked;
 
-/// How long the pods of a new cluster may take.
+/// How long the pods of a new cluster may take to start.
 const ALL_COME: Duration = Duration::from_secs(180);
-/// How long sealed servers may take until they have taken the keys or refused them.
+/// How long sealed servers may take to accept or reject the keys.
 const UNSEALED: Duration = Duration::from_secs(60);
 
 impl OperationKeeper {
@@ -50,7 +50,7 @@ impl OperationKeeper {
         })
     }
 
-    /// The same, known once each server has been asked to take the keys: until then none leads, and no data is lost.
+    /// Waits until every server has been offered the keys, and returns whether the data is lost.
     pub(super) async fn turns_out_lost(&self) -> bool {
         let began = Instant::now();
         while !self.is_lost() {
@@ -62,7 +62,7 @@ impl OperationKeeper {
         true
     }
 
-    /// Gives this server the data of a snapshot; the others then join it.
+    /// Restores a snapshot onto this server. The others then join it.
     pub(super) async fn bring_back(&self, name: &str, now: Timestamp) -> Result<Value, Failure> {
         let sound = self.leader_access.sound(name).await?;
         self.restore_tests.program_for(&sound.verified.header.version)?;
@@ -86,7 +86,7 @@ impl OperationKeeper {
         Ok(json!({"taken": header.taken.to_string()}))
     }
 
-    /// The same with the data of another cluster, whose keys were put into the store: nobody of ours can log in there yet.
+    /// Restores another cluster's snapshot, whose keys are already in the store, and sets up Vaultyard's auth methods.
     pub(super) async fn import(&self, name: &str) -> Result<Value, Failure> {
         self.all_are_empty().await?;
         let sound = self.leader_access.sound(name).await?;
@@ -107,7 +107,7 @@ impl OperationKeeper {
         Ok(Value::Null)
     }
 
-    /// Waits until every server of a new cluster has come and says that it has no data.
+    /// Waits until every server of a new cluster has started and reports that it has no data.
     async fn all_are_empty(&self) -> Result<(), Failure> {
         let began = Instant::now();
         while !self.is_lost() {
@@ -123,7 +123,7 @@ impl OperationKeeper {
         Ok(())
     }
 
-    /// Gives this server what `work` makes of a throw-away one that is to have a snapshot of so many bytes.
+    /// Runs `work` on a temporary server sized for a snapshot of `bytes`, then moves its data to this server.
     async fn give(
         &self,
         bytes: u64,
@@ -133,7 +133,7 @@ impl OperationKeeper {
         system::remove_folder(&paths.recovered())?;
         let work = async |asked: &Asked| {
             work(asked).await?;
-            // It is killed next, which its files outlive as ever.
+            // The temporary server is killed next. Its files survive that, as they survive any crash.
             durable::rename(&paths.throw_away_folder().join("data"), &paths.recovered())
                 .map_err(cannot("keep", paths.recovered()))
         };

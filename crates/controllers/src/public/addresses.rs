@@ -1,4 +1,4 @@
-//! Where clients of the cluster's host name go: what the Service, the Ingress or the Gateway says of itself.
+//! Derives the DNS records of the cluster's host name from the addresses of its Service, Ingress or Gateway.
 
 use std::collections::BTreeSet;
 use std::future::Future;
@@ -17,11 +17,10 @@ use vaultyard_target_kubernetes::Reference;
 use crate::error::ControllerError;
 use crate::leader_election::Context;
 
-/// The records of the host name; why there are none yet. Only what an object says of itself is one: an empty status
-/// takes no record away.
+/// The records of the host name, or why there are none yet. An empty status never removes a record.
 pub(super) type Known = watch::Receiver<Result<Vec<Wanted>, String>>;
 
-/// Follows them as long as the future runs.
+/// Watches the addresses while the returned future runs.
 pub(super) fn follow(
     context: &Context,
     cluster: &Cluster,
@@ -34,7 +33,7 @@ pub(super) fn follow(
     let kind = resource.kind.to_ascii_lowercase();
     let resource = format!("{kind}/{}/{name}", context.names.namespace());
     let (title, host) = (object.to_string(), RecordName::of(&cluster.dns.host));
-    let (publish, known) = watch::channel(Err(format!("{title} was not read yet")));
+    let (publish, known) = watch::channel(Err(format!("{title} has not been read yet")));
     let mut changes =
         Box::pin(vaultyard_target_kubernetes::watch::watch(context.api.clone(), object));
     let following = async move {
@@ -48,9 +47,9 @@ pub(super) fn follow(
                         Ok(records)
                     }
                 }
-                Ok(None) => Err(format!("{title} is not there")),
+                Ok(None) => Err(format!("{title} does not exist")),
                 Err(error) => {
-                    // What was known of it still holds.
+                    // Keep the last known addresses.
                     tracing::warn!("{title}: {error}");
                     continue;
                 }
@@ -65,7 +64,7 @@ pub(super) fn follow(
     Ok((known, following))
 }
 
-/// What it says of itself, as records of this name.
+/// Returns the object's addresses as records for `host`.
 fn records(object: &Value, host: &RecordName, resource: &str) -> Vec<Wanted> {
     let (status, spec) = (&object["status"], &object["spec"]);
     let balancer = texts(&status["loadBalancer"]["ingress"], &["ip", "hostname"]);
@@ -75,7 +74,7 @@ fn records(object: &Value, host: &RecordName, resource: &str) -> Vec<Wanted> {
     of(&said.unwrap_or_default(), host, resource)
 }
 
-/// The texts of a list: its own, or the first of these fields that an entry has. A Service without an address says `None`.
+/// Returns each list entry, or the first of `fields` that it has. Skips the `None` of a headless Service.
 pub(super) fn texts(list: &Value, fields: &[&str]) -> Vec<String> {
     let text = |entry: &Value| {
         let field = fields.iter().find_map(|field| entry[field].as_str());
@@ -84,7 +83,7 @@ pub(super) fn texts(list: &Value, fields: &[&str]) -> Vec<String> {
     list.as_array().into_iter().flatten().filter_map(text).collect()
 }
 
-/// The records by which a name leads there: addresses, or else another name.
+/// Returns the A and AAAA records for these targets, or else a CNAME record.
 pub(super) fn of(targets: &[String], name: &RecordName, resource: &str) -> Vec<Wanted> {
     let of = |kind: RecordKind| {
         let fits = |text: &&String| match text.parse::<IpAddr>() {
@@ -112,8 +111,8 @@ mod tests {
         records.into_iter().map(|it| (it.kind, it.values.into_iter().collect())).collect()
     }
 
-    /// The formats of Service and Ingress (<https://kubernetes.io/docs/reference/kubernetes-api/service-resources/>) and
-    /// of Gateway (<https://gateway-api.sigs.k8s.io/reference/spec/>).
+    /// The formats of Service and Ingress (<https://kubernetes.io/docs/reference/kubernetes-api/service-resources/>)
+    /// and of Gateway (<https://gateway-api.sigs.k8s.io/reference/spec/>).
     #[test]
     fn each_kind_of_object_tells_its_address_in_its_own_way() {
         let service =

@@ -1,4 +1,4 @@
-//! What an object of another application asks for in DNS, as external-dns reads it (its `source` package). Pure.
+//! Reads the DNS records that another application's object requests, like the `source` package of external-dns. Pure.
 
 use std::collections::BTreeSet;
 
@@ -11,12 +11,12 @@ use vaultyard_model::port::zone::{RecordKind, RecordName};
 
 use super::addresses;
 
-/// The prefixes of annotations, the one that wins first: external-dns has read the other one up to 0.21.
+/// The annotation prefixes, in order of precedence. external-dns read the second one up to 0.21.
 const PREFIXES: [&str; 2] = ["external-dns.kubernetes.io/", "external-dns.alpha.kubernetes.io/"];
-/// Who is meant by an annotation `controller`.
+/// The value of the `controller` annotation that selects this controller.
 const CONTROLLER: &str = "dns-controller";
 
-/// Names that an object asks for, and where they are to lead. There may be thousands of objects: no more is kept of them.
+/// The host names that an object requests, and their targets. Nothing else is stored, as there may be thousands.
 #[derive(Debug)]
 pub(super) struct Asked {
     names: Vec<RecordName>,
@@ -25,12 +25,12 @@ pub(super) struct Asked {
     resource: String,
 }
 
-/// Where names are to lead.
+/// The targets of DNS records.
 #[derive(Debug)]
 enum Targets {
-    /// There.
+    /// These addresses or host names.
     Known(Vec<String>),
-    /// To where these Gateways are.
+    /// The addresses of these Gateways.
     Through(Vec<Key>),
 }
 
@@ -38,8 +38,8 @@ enum Targets {
 pub(super) type Key = (String, String);
 
 impl Asked {
-    /// The records; `gateway` gives the addresses of a Gateway. A name whose object has no address yet has no value: it is neither
-    /// made nor taken away.
+    /// Returns the records, using `gateway` to look up Gateway addresses. If the object has no address yet, its records
+    /// have no value and are neither created nor deleted.
     pub(super) fn records<'a>(&self, gateway: &dyn Fn(&Key) -> &'a [String]) -> Vec<Wanted> {
         let through: Vec<String>;
         let targets = match &self.targets {
@@ -63,7 +63,7 @@ impl Asked {
     }
 }
 
-/// What an object asks for within this zone.
+/// Returns the host names that an object requests within this zone.
 pub(super) fn read(kind: SourceKind, object: &Value, zone: &DnsName) -> Vec<Asked> {
     if annotation(object, "controller").is_some_and(|who| who != CONTROLLER) {
         return Vec::new();
@@ -95,13 +95,13 @@ pub(super) fn read(kind: SourceKind, object: &Value, zone: &DnsName) -> Vec<Aske
     asked.filter(|asked| !asked.names.is_empty()).collect()
 }
 
-/// What an object is called.
+/// Returns an object's namespace and name.
 pub(super) fn key(object: &Value) -> Key {
     let part = |name: &str| object["metadata"][name].as_str().unwrap_or_default().to_owned();
     (part("namespace"), part("name"))
 }
 
-/// What is written in this annotation. Where both prefixes are there, the newer one counts.
+/// Returns the value of an annotation. The newer prefix takes precedence.
 fn annotation<'a>(object: &'a Value, key: &str) -> Option<&'a str> {
     let all = &object["metadata"]["annotations"];
     let found = PREFIXES.map(|prefix| all[format!("{prefix}{key}")].as_str());
@@ -110,7 +110,7 @@ fn annotation<'a>(object: &'a Value, key: &str) -> Option<&'a str> {
     {
         let name = object["metadata"]["name"].as_str().unwrap_or_default();
         tracing::warn!(
-            "{name}: both prefixes of {key} are there and differ: {newer} counts, not {older}"
+            "{name}: the annotation {key} differs between its two prefixes: using {newer}, not {older}"
         );
     }
     found.into_iter().flatten().next()
@@ -166,7 +166,7 @@ fn targets(kind: SourceKind, object: &Value) -> Targets {
     })
 }
 
-/// Seconds, or a duration as Go writes it: `300`, `5m`, `1h30m`.
+/// Parses seconds or a Go duration: `300`, `5m`, `1h30m`.
 fn seconds(text: &str) -> Option<u32> {
     let written = || u32::try_from(duration::parse(text).ok()?.as_secs()).ok();
     text.parse().ok().or_else(written).filter(|seconds| *seconds > 0)
@@ -210,7 +210,7 @@ mod tests {
                 "www.example.com AAAA 2001:db8::1 Some(90) ingress/shop/web",
             ]
         );
-        // An empty status asks for nothing new and takes nothing away.
+        // An empty status neither adds nor removes records.
         ingress["status"] = json!({});
         assert_eq!(
             asked(SourceKind::Ingress, &ingress)[0],

@@ -1,5 +1,5 @@
-//! Proofs for an authority that comes to port 80 (HTTP-01). Who leads there to the cluster, such as an Ingress, leads it to the
-//! proxies, and those answer for the account: no order needs anything to be written.
+//! Answers ACME HTTP-01 challenges. The Ingress or Gateway forwards port 80 to the proxies, which answer statelessly
+//! for the account, so nothing is written per order.
 
 use std::time::Duration;
 
@@ -21,21 +21,21 @@ use vaultyard_target_kubernetes::{Api, Reference};
 
 use super::store::IN_A_ROW;
 
-/// Where the Service answers.
+/// The port of the Service.
 const PORT: u16 = 443;
-/// Kubelet brings the account into the proxies' pods after up to two minutes.
+/// Kubelet takes up to two minutes to deliver the account to the proxy pods.
 const PATIENCE: Duration = Duration::from_secs(180);
 const PAUSE: Duration = Duration::from_millis(500);
 const ANSWER: Duration = Duration::from_secs(5);
 
-/// See above.
+/// The HTTP-01 solver that relies on the proxies.
 pub(super) struct ByProxies {
     pub(super) api: Api,
-    /// The root of the proxies.
+    /// The ConfigMap with the proxies' root certificate.
     pub(super) root: Reference,
     /// The name of their Service.
     pub(super) host: String,
-    /// Given the account.
+    /// Receives the account thumbprint.
     pub(super) account: watch::Sender<Option<String>>,
 }
 
@@ -53,12 +53,12 @@ impl Challenges for ByProxies {
         let mut right = 0;
         while right < IN_A_ROW {
             let answered = timeout(ANSWER, self.ask(&proof.token)).await;
-            let answered = answered.unwrap_or_else(|_| Err("no answer in time".to_owned()));
+            let answered = answered.unwrap_or_else(|_| Err("timed out".to_owned()));
             match answered {
                 Ok(answer) if answer == proof.authorization => right += 1,
                 said if Instant::now() > until => {
-                    let why = said.err().unwrap_or_else(|| "a proxy has another answer".to_owned());
-                    let what = format!("the proxies do not answer the authority yet: {why}");
+                    let why = said.err().unwrap_or_else(|| "a proxy gave a wrong response".to_owned());
+                    let what = format!("the proxies do not answer the ACME challenge yet: {why}");
                     return Err(ChallengeError::Retryable(what));
                 }
                 _ => {
@@ -70,14 +70,14 @@ impl Challenges for ByProxies {
         Ok(())
     }
 
-    /// It says nothing of a certain order, and stays.
+    /// Does nothing, because the thumbprint is not specific to an order.
     async fn withdraw(&self, _: &[Proof]) -> Result<(), ChallengeError> {
         Ok(())
     }
 }
 
 impl ByProxies {
-    /// What a proxy answers, on a connection of its own.
+    /// Fetches the challenge response from a proxy over a new connection.
     async fn ask(&self, token: &str) -> Result<String, String> {
         let trust = self.api.get(&self.root).await.map_err(|error| error.to_string())?;
         let trust = trust.unwrap_or_default();
@@ -94,7 +94,7 @@ impl ByProxies {
         let (status, body) = asked.map_err(|error| chain(&error))?;
         match status {
             StatusCode::OK => Ok(String::from_utf8_lossy(&body).into_owned()),
-            status => Err(format!("{} answers {status}", self.host)),
+            status => Err(format!("{} returned {status}", self.host)),
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Follows the objects of other applications whose names are published.
+//! Watches the objects of other applications whose DNS records are published.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -16,12 +16,12 @@ use vaultyard_target_kubernetes::{Api, ApiError, Kind};
 use super::addresses;
 use super::asked::{self, Asked, Key};
 
-/// For so long the names of a deleted object stay: who replaces it deletes it first.
+/// How long the records of a deleted object remain, because replacing an object deletes it first.
 const HOLD_DOWN: Duration = Duration::from_secs(30);
-/// Changes often come together.
+/// The window in which changes are batched.
 const TOGETHER: Duration = Duration::from_millis(50);
 
-/// What is followed: the sources, and the Gateways to which routes lead.
+/// A watched kind: a source, or the Gateways that routes attach to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Followed {
     Source(SourceKind),
@@ -41,30 +41,30 @@ impl Followed {
     }
 }
 
-/// What is known of an object.
+/// The cached state of an object.
 struct Kept {
     says: Says,
     /// When it was deleted.
     gone: Option<Instant>,
 }
 
-/// What matters of an object.
+/// The relevant part of an object.
 enum Says {
-    /// A source asks for these.
+    /// The records that a source requests.
     Asks(Vec<Asked>),
-    /// A Gateway is there.
+    /// The addresses of a Gateway.
     Addresses(Vec<String>),
 }
 
-/// All that is known.
+/// The cache of all watched objects.
 #[derive(Default)]
 struct Seen {
     objects: BTreeMap<(Followed, Key), Kept>,
-    /// Why a kind is not known; nothing once it was read.
+    /// Why a kind has not been listed. The entry is removed once it has.
     lacks: BTreeMap<Followed, String>,
 }
 
-/// Publishes the cluster's own records and those of the sources, for ever.
+/// Publishes the desired records of the cluster and the sources forever.
 pub(super) async fn follow(
     api: Api,
     cluster: Cluster,
@@ -80,7 +80,7 @@ pub(super) async fn follow(
     }
     for followed in kinds {
         let Some(kind) = followed.kind() else { continue };
-        seen.lacks.insert(followed, format!("the {} were not read yet", kind.plural));
+        seen.lacks.insert(followed, format!("the {} have not been listed yet", kind.plural));
         let zone = cluster.dns.zone.clone();
         let all = collection::follow(api.clone(), kind, move |object| {
             let says = match followed {
@@ -148,7 +148,7 @@ impl Seen {
                     kept.gone = Some(Instant::now());
                 }
             }
-            // What was seen still holds; what was never seen is missed.
+            // Keep the cached objects. Report the error only if the kind was never listed.
             Err(error) => {
                 if let Some(why) = self.lacks.get_mut(&followed) {
                     *why = error.to_string();
@@ -178,7 +178,7 @@ impl Seen {
             Says::Addresses(_) => Vec::new(),
         };
         let host = vaultyard_model::port::zone::RecordName::of(&cluster.dns.host);
-        // The cluster's own name is its own.
+        // Sources cannot claim the cluster's own host name.
         let records: Vec<Wanted> =
             self.objects.values().flat_map(of).filter(|one| one.name != host).collect();
         Desired { records, lacks: self.lacks.values().next().cloned(), leaving: false }

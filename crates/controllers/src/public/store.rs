@@ -1,4 +1,4 @@
-//! Where the public certificate of a cluster on Kubernetes lies, and how clients are seen to get it.
+//! Stores the public certificate of a cluster on Kubernetes, and verifies that clients receive it.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -29,22 +29,22 @@ const RECORD: &str = "record";
 /// The entries of a Secret of the type `kubernetes.io/tls`.
 const CHAIN: &str = "tls.crt";
 const KEY: &str = "tls.key";
-/// The entry that says that the certificate is the proxies' own, and that another one is to come.
+/// The entry that marks the certificate as the proxies' private one, used until the public one is issued.
 const PROVISIONAL: &str = "provisional";
-/// So many right answers in a row, each of any proxy, are taken for all of them.
+/// The number of consecutive correct responses, from arbitrary proxies, after which all count as updated.
 pub(super) const IN_A_ROW: u32 = 10;
-/// Where clients come to the Service, the Ingress or the Gateway.
+/// The client port of the Service, the Ingress or the Gateway.
 const HTTPS: u16 = 443;
 
-/// See above.
+/// The Secrets with the ACME account and the public certificate.
 pub(super) struct KubernetesStore {
     account: SecretMap,
     certificate: SecretMap,
-    /// The proxies' own, where the authority comes to port 80: load balancers are made, and answer there, only with a certificate.
+    /// The proxies' private certificate, for HTTP-01: load balancers need a certificate before they serve port 80.
     first: Option<SecretMap>,
     addresses: Known,
     host: DnsName,
-    /// The serial number of what every proxy has been seen to show.
+    /// The serial number of the certificate that every proxy is known to serve.
     everywhere: Mutex<String>,
 }
 
@@ -70,7 +70,7 @@ impl KubernetesStore {
     }
 }
 
-/// Where the name leads, or will.
+/// Returns the address that the host name resolves to, or will once it is published.
 async fn address(addresses: &Known) -> Result<SocketAddr, String> {
     let known = addresses.borrow().clone()?;
     let first = known.first().and_then(|one| Some((one.kind, one.values.first()?.clone())));
@@ -99,7 +99,7 @@ async fn read(secret: &SecretMap) -> Result<Option<Contents>, String> {
 }
 
 impl KubernetesStore {
-    /// Has the proxies' own certificate stand where that of the authority will be.
+    /// Copies the proxies' private certificate into the public certificate's Secret as a placeholder.
     async fn provide_first(&self, before: Option<&Contents>) -> Result<(), String> {
         let Some(first) = &self.first else { return Ok(()) };
         let Some(mut own) = read(first).await? else { return Ok(()) };
@@ -146,7 +146,7 @@ impl PublicStore for KubernetesStore {
         write(&self.certificate, both).await
     }
 
-    /// Kubelet brings it into the proxies' pods after up to two minutes, into some sooner than into others.
+    /// Checks that the proxies serve the certificate. Kubelet updates each pod separately, within two minutes.
     async fn shown(&self, issued: &Issued, certificate: &Certificate) -> Result<(), String> {
         let is_known =
             *self.everywhere.lock().unwrap_or_else(PoisonError::into_inner) == certificate.serial;
@@ -160,7 +160,7 @@ impl PublicStore for KubernetesStore {
     }
 }
 
-/// A certificate in a Secret that somebody else writes. Its key is never looked at here.
+/// A certificate in an externally managed Secret. Its private key is never used here.
 pub(super) struct ExistingSecret {
     pub(super) api: Api,
     pub(super) object: Reference,

@@ -1,6 +1,6 @@
-//! A server whose volume lies on a node that takes no pods is not replaced: it could not come back.
+//! Prevents replacing a server whose volume is on a cordoned node, because its pod could not be rescheduled.
 //!
-//! Nodes and volumes stand in no namespace. The account that may look at them does nothing else, and no pod has it.
+//! Nodes and PersistentVolumes are cluster-scoped. They are read with a dedicated service account that no pod runs as.
 
 use serde_json::Value;
 use tokio::sync::Mutex;
@@ -16,11 +16,11 @@ use vaultyard_target_kubernetes::{Api, Reference};
 
 use crate::reviewer::{LIFETIME, Span};
 
-/// What looks at nodes.
+/// A reader of nodes and their volumes.
 pub(super) struct Nodes {
     api: Api,
     names: Names,
-    /// The API server for that account, while its token is young.
+    /// The API client for that account, cached while its token is fresh.
     reader: Mutex<Option<(Api, Span)>>,
 }
 
@@ -29,16 +29,17 @@ impl Nodes {
         Self { api, names, reader: Mutex::default() }
     }
 
-    /// Why this server, whose pod is on this node, could not come back; nothing where that cannot be told.
+    /// Returns why this server's pod could not be rescheduled on `node`. Returns `None` if it could, or if that is
+    /// unknown.
     pub(super) async fn in_the_way(&self, server: &ServerName, node: &str) -> Option<String> {
         let cordoned = self.is_cordoned_with_volume(server, node).await;
         let cordoned = cordoned.unwrap_or_else(|failure| {
-            debug!("it cannot be told whether {node} takes pods: {}", failure.message());
+            debug!("cannot determine whether {node} is schedulable: {}", failure.message());
             false
         });
         cordoned.then(|| {
             format!(
-                "its volume lies on the node {node}, which is cordoned, so it could not be scheduled again; run `kubectl uncordon {node}`"
+                "its volume is on the node {node}, which is cordoned, so its pod could not be rescheduled; run `kubectl uncordon {node}`"
             )
         })
     }
@@ -76,7 +77,7 @@ impl Nodes {
     }
 }
 
-/// Whether only one node can have this volume.
+/// Returns whether the volume is bound to a single node.
 fn lies_on_one_node(volume: &Value) -> bool {
     let terms = &volume["spec"]["nodeAffinity"]["required"]["nodeSelectorTerms"];
     let by_name = |rule: &Value| {

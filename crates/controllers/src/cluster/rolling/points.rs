@@ -1,5 +1,5 @@
-//! The named steps of a rollout on Kubernetes. Each is a fault point before and after it, as those on one machine are:
-//! `rollout/STEP/before`, `rollout/STEP/after`.
+//! The named steps of a rollout on Kubernetes. As on the local target, each has the fault points
+//! `rollout/STEP/before` and `rollout/STEP/after`.
 
 use std::sync::Arc;
 
@@ -12,11 +12,11 @@ use vaultyard_runtime::faults::around;
 
 use super::port::PodRollout;
 
-/// In the order in which a change of version or of the number of servers comes to them.
+/// The steps, in the order in which an upgrade or a scaling operation reaches them.
 #[cfg(feature = "fault-injection")]
 pub const STEPS: [&str; 4] = ["take-snapshot", "evict", "remove", "add"];
 
-/// The pods of the servers, with these points around what is done to them.
+/// A [`PodRollout`] with fault points around each step.
 pub(super) struct Pointed {
     pub(super) pods: PodRollout,
     pub(super) faults: Arc<dyn FaultHook>,

@@ -1,4 +1,4 @@
-//! Evicts the pods of servers, and has the leader's unsealer take the snapshot before.
+//! Evicts server pods, after requesting a snapshot from the leader's unsealer.
 
 use std::collections::BTreeSet;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -29,46 +29,45 @@ use super::{MANAGER, Pods};
 use crate::snapshots::{ASKED, bound_in, question};
 use crate::{standing, version_change};
 
-/// How long a pod that comes may take to get an address, and how long after that it has its name in DNS at the
-/// latest, as a rule.
+/// How long a new pod may take to get an address, and the usual upper bound for its DNS record to appear after that.
 const COMES: Duration = Duration::from_secs(60);
 const NAMED: Duration = Duration::from_secs(2);
-/// How long a server may take to leave, and after what time one that tells nothing is held to be gone for good:
-/// an unsealer that begins anew takes less.
+/// How long a server may take to leave, and how long it must be unresponsive to count as permanently down. An
+/// unsealer restart takes less than that.
 const LEAVES: Duration = Duration::from_secs(60);
 const GONE: Duration = Duration::from_secs(20);
-/// Its budget counts a server as ready only after kubelet has asked, each second: how long that may take, and how
-/// soon an eviction is tried again meanwhile.
+/// How long to retry an eviction, and how often. The PodDisruptionBudget counts a server as ready only after kubelet's
+/// next probe, which runs every second.
 const COUNTED: Duration = Duration::from_secs(3);
 const SOON: Duration = Duration::from_millis(100);
-/// How long the server that leads may take for a snapshot.
+/// How long the leader may take for a snapshot.
 const SNAPSHOT: Duration = Duration::from_secs(60);
 
-/// The pods of the servers, as what replaces them.
+/// The rollout port for server pods.
 pub(super) struct PodRollout {
     pub(super) api: Api,
     pub(super) names: Names,
-    /// Whether a server could come back to its own.
+    /// Checks whether a pod could be rescheduled on its node.
     pub(super) nodes: Nodes,
     pub(super) software: Software,
-    /// What is declared, and how often.
+    /// The declared version and servers.
     pub(super) version: Version,
     pub(super) servers: BTreeSet<ServerName>,
-    /// How many stand, and whether one more comes.
+    /// The current number of servers, and whether another is joining.
     pub(super) standing: u8,
     pub(super) comes: bool,
     pub(super) generation: u64,
-    /// Whether a snapshot comes before another version.
+    /// Whether to take a snapshot before a version change.
     pub(super) wants_snapshot: bool,
-    /// The rollback in progress, which is complete once the declared version leads.
+    /// The rollback in progress, which is complete once the leader runs the declared version.
     pub(super) rollback: Option<Restore>,
-    /// What the last look has told.
+    /// The last observation.
     pub(super) pods: watch::Receiver<Option<Pods>>,
-    /// Where changes of version are kept.
+    /// The object that records version changes.
     pub(super) object: ClusterObject,
-    /// The one that is under way, or was the last.
+    /// The current or most recent version change.
     pub(super) change: Mutex<Option<VersionChange>>,
-    /// The question for a snapshot that stands in the status.
+    /// The pending snapshot request in the status.
     pub(super) asked: Mutex<Option<String>>,
 }
 
@@ -78,11 +77,11 @@ fn lock<T>(of: &Mutex<T>) -> MutexGuard<'_, T> {
 
 impl PodRollout {
     fn pods(&self, what: &str) -> Result<Pods, HostError> {
-        let not_seen = || refused(what, "they are not all known yet");
+        let not_seen = || refused(what, "not all pods have been observed yet");
         self.pods.borrow().clone().ok_or_else(not_seen)
     }
 
-    /// The change to the version that is declared, if there was one.
+    /// Returns the change to the declared version, if any.
     fn change(&self) -> Option<VersionChange> {
         let change = lock(&self.change).clone();
         change.filter(|change| change.towards == self.version)
@@ -97,7 +96,7 @@ impl PodRollout {
         Ok(())
     }
 
-    /// Asks for a snapshot, which may be this one if it is whole; unless that is asked already. The question.
+    /// Requests a snapshot, unless the same request is pending, and returns the request. `bound` is reused if intact.
     async fn ask(&self, what: &str, bound: Option<&str>) -> Result<String, HostError> {
         let asked = lock(&self.asked).clone();
         if let Some(asked) = asked.filter(|asked| bound_in(asked) == bound) {
@@ -110,19 +109,19 @@ impl PodRollout {
         Ok(asked)
     }
 
-    /// Takes back a question that nobody needs answered any more.
+    /// Withdraws the pending snapshot request.
     async fn ask_no_more(&self) -> Result<(), HostError> {
         if lock(&self.asked).is_none() {
             return Ok(());
         }
         let nothing = self.object.patch_status(MANAGER, &json!({ASKED: null})).await;
-        nothing.map_err(|error| refused("take back a question", &error.to_string()))?;
+        nothing.map_err(|error| refused("withdraw the snapshot request", &error.to_string()))?;
         *lock(&self.asked) = None;
         Ok(())
     }
 
-    /// Once another version leads, only the snapshot leads back: one that was cut, swapped or removed since it was
-    /// taken is made up for while the old version still leads.
+    /// Replaces the rollback snapshot if it was truncated, swapped or removed, while the leader still runs the old
+    /// version. After that, the snapshot is the only way to roll back.
     async fn keep_way_back(&self, what: &str) -> Result<(), HostError> {
         let Some(change) = self.change().filter(|change| !change.led) else { return Ok(()) };
         let Some(bound) = &change.snapshot else { return Ok(()) };
@@ -130,22 +129,22 @@ impl PodRollout {
         if name == *bound {
             return Ok(());
         }
-        info!(lost = bound, snapshot = %name, "the change is bound to another snapshot");
+        info!(lost = bound, snapshot = %name, "replaced the rollback snapshot");
         self.keep(what, VersionChange { snapshot: Some(name), taken, ..change }).await
     }
 
-    /// From here on only the snapshot leads back.
+    /// Records that the new version has become the leader. From then on, a rollback requires the snapshot.
     async fn note_led(&self) -> Result<(), HostError> {
         match self.change().filter(|change| !change.led) {
             Some(change) => {
                 let led = VersionChange { led: true, ..change };
-                self.keep("note that the new version leads", led).await
+                self.keep("record that the leader runs the new version", led).await
             }
             None => Ok(()),
         }
     }
 
-    /// Evicts this pod as soon as the budget counts the others as ready.
+    /// Evicts this pod as soon as the PodDisruptionBudget allows it.
     async fn evict(&self, pod: &Reference, uid: &str) -> Result<(), ApiError> {
         let began = Instant::now();
         loop {
@@ -158,7 +157,7 @@ impl PodRollout {
         }
     }
 
-    /// Returns when the pod of this server has one.
+    /// Waits until this server's pod has an IP address.
     async fn has_an_address(&self, server: &ServerName) {
         let pod = Reference::within(POD, self.names.namespace(), server.as_str());
         let mut changes = std::pin::pin!(watch_object(self.api.clone(), pod));
@@ -170,7 +169,7 @@ impl PodRollout {
         }
     }
 
-    /// Whether it is no member any more, and its data is removed or out of reach.
+    /// Returns whether the server has left Raft and its data is removed or unreachable.
     async fn has_left(&self, server: &ServerName, stands: bool) -> bool {
         let is_out = |pods: &Pods| pods.members.as_ref().is_some_and(|it| !it.contains(server));
         let is_gone = |pods: &Pods| !stands || pods.left.contains(server);
@@ -187,18 +186,18 @@ impl PodRollout {
         timeout(GONE, tells).await.is_err()
     }
 
-    /// Has the server that leads take one, unless this one is whole.
+    /// Requests a snapshot from the leader, unless `bound` is intact.
     async fn answered(&self, what: &str, bound: Option<&str>) -> Result<AskedSnapshot, HostError> {
         let asked = self.ask(what, bound).await?;
         if let Some(answered) = self.answer(&asked).await {
             return Ok(answered);
         }
         let why = self.pods(what)?.no_snapshot;
-        let late = || format!("the server that leads gave none within {SNAPSHOT:?}");
+        let late = || format!("the leader did not provide a snapshot within {SNAPSHOT:?}");
         Err(refused(what, &why.unwrap_or_else(late)))
     }
 
-    /// What the server that leads answers to this question for a snapshot.
+    /// Waits for the leader's response to this snapshot request.
     async fn answer(&self, asked: &str) -> Option<AskedSnapshot> {
         let find = |pods: &Option<Pods>| {
             let mut answers = pods.iter().flat_map(|pods| &pods.snapshots);
@@ -213,7 +212,7 @@ impl PodRollout {
 #[async_trait]
 impl Rollout for PodRollout {
     async fn standing(&self) -> Result<Standing, HostError> {
-        let pods = self.pods("tell which pods are as declared")?;
+        let pods = self.pods("determine which pods are up to date")?;
         if pods.leads.as_ref() == Some(&self.version) {
             if let Some(rollback) = self.rollback.as_ref().filter(|_| self.change().is_none()) {
                 self.keep("record the rollback", rollback.record(None, SystemClock.now())).await?;
@@ -243,24 +242,24 @@ impl Rollout for PodRollout {
     }
 
     async fn take_snapshot(&self) -> Result<(), HostError> {
-        const WHAT: &str = "take a snapshot before servers change";
+        const WHAT: &str = "take a snapshot before the rollout";
         let pods = self.pods(WHAT)?;
         let (snapshot, taken) = if self.wants_snapshot {
             let AskedSnapshot { name, taken, .. } = self.answered(WHAT, None).await?;
-            info!(snapshot = %name, "the change is bound to this snapshot");
+            info!(snapshot = %name, "recorded the rollback snapshot");
             (Some(name), taken)
         } else {
-            info!("no snapshot is wanted before the change");
+            info!("skipping the snapshot before the version change");
             (None, SystemClock.now())
         };
         let from = pods.versions.into_values().filter(|version| *version != self.version);
         let (from, towards) = (from.collect(), self.version.clone());
-        // What a server of that version has written once is there.
+        // Data that a leader of that version has already written remains.
         let led = self.change().is_some_and(|change| change.led);
         self.keep(WHAT, VersionChange { from, towards, snapshot, taken, led }).await
     }
 
-    /// Whether it leads is for the unsealer to see when it goes: by then another one may.
+    /// Evicts the server's pod. Its unsealer checks for leadership at termination, because the leader may change.
     async fn replace(
         &self,
         server: &ServerName,
@@ -269,7 +268,7 @@ impl Rollout for PodRollout {
     ) -> Result<(), HostError> {
         let what = format!("replace {server}");
         let pods = self.pods(&what)?;
-        let pod = pods.stay.get(server).ok_or_else(|| refused(&what, "it goes already"))?;
+        let pod = pods.stay.get(server).ok_or_else(|| refused(&what, "its pod is terminating"))?;
         if let Some(node) = &pod.node
             && let Some(why) = self.nodes.in_the_way(server, node).await
         {
@@ -283,11 +282,12 @@ impl Rollout for PodRollout {
         self.evict(&object, &pod.uid).await.map_err(|error| refused(&what, &error.to_string()))
     }
 
-    /// The StatefulSet gets one more pod as soon as it is noted that it comes; it stands once that has a name.
+    /// Marks the server as joining, which scales up the StatefulSet. Counts it as a member once its pod resolves in
+    /// DNS.
     async fn add(&self, server: &ServerName) -> Result<(), HostError> {
         let what = format!("add {server}");
         if server.ordinal() != self.standing {
-            return Err(refused(&what, "it is not the next one"));
+            return Err(refused(&what, "it does not have the next ordinal"));
         }
         let status = if self.comes {
             if timeout(COMES, self.has_an_address(server)).await.is_err() {
@@ -302,18 +302,18 @@ impl Rollout for PodRollout {
         noted.map(drop).map_err(|error| refused(&what, &error.to_string()))
     }
 
-    /// The unsealers do it: the leader's takes it out of raft, its own removes its data. One whose pod is gone
-    /// for good has no data to be removed.
+    /// Marks the server as leaving. The unsealers then remove it from Raft and delete its data, unless its pod is
+    /// permanently down.
     async fn remove(&self, server: &ServerName) -> Result<(), HostError> {
         let what = format!("remove {server}");
         let failed = |error: ApiError| refused(&what, &error.to_string());
         let stands = server.ordinal() < self.standing;
         if stands && server.ordinal() + 1 != self.standing {
-            return Err(refused(&what, "it is not the last one"));
+            return Err(refused(&what, "it does not have the highest ordinal"));
         }
         let leaves = standing::leaves(server, self.generation);
         self.object.patch_status(MANAGER, &leaves).await.map_err(failed)?;
-        // Of one that does not stand only raft knows still.
+        // A server outside the current count exists only in the Raft configuration.
         if !self.has_left(server, stands).await {
             return Err(refused(&what, "it has not left yet"));
         }
@@ -321,7 +321,7 @@ impl Rollout for PodRollout {
         self.object.patch_status(MANAGER, &stands).await.map(drop).map_err(failed)
     }
 
-    /// What a pod was made of is told by its StatefulSet.
+    /// Does nothing, because the StatefulSet tracks each pod's revision.
     async fn note_well(&self, _: &ServerName) -> Result<(), HostError> {
         Ok(())
     }

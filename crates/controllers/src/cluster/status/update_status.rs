@@ -1,4 +1,4 @@
-//! The status in the `VaultCluster`: written when it tells something new.
+//! Writes the `VaultCluster` status when it changes.
 
 use std::time::Duration;
 
@@ -13,13 +13,13 @@ use vaultyard_target_kubernetes::event::Severity;
 use crate::cluster::MANAGER;
 use crate::declared::RESUMED;
 
-/// The field that says why a rollout is frozen: whichever pod of the controller leads next touches nothing either.
+/// The status field that records why a rollout is frozen, so that it stays frozen when the controller fails over.
 const FROZEN: &str = "frozen";
 
-/// How often a status is written in which only numbers have changed.
+/// How often the status is written if only counters and timestamps have changed.
 const NUMBERS_EVERY: Duration = Duration::from_secs(120);
 
-/// Why the rollout of this document is frozen, if a controller has written so and no person has let it go on since.
+/// Returns why the rollout of this generation is frozen, unless the user has resumed it since.
 pub(in crate::cluster) fn frozen(declared: &Value) -> Option<String> {
     let (metadata, status) = (&declared["metadata"], &declared["status"]);
     let of_this = status["observedGeneration"] == metadata["generation"]
@@ -27,18 +27,18 @@ pub(in crate::cluster) fn frozen(declared: &Value) -> Option<String> {
     status[FROZEN]["why"].as_str().filter(|_| of_this).map(str::to_owned)
 }
 
-/// What was written last.
+/// The last written status.
 pub(super) struct Written {
     status: Value,
-    /// When, unless somebody else wrote it.
+    /// When it was written, or `None` if a previous controller wrote it.
     at: Option<Instant>,
     generation: Value,
-    /// When a person has let a frozen rollout go on, in the words of the annotation.
+    /// The value of the annotation that resumes a frozen rollout.
     resumed: Value,
 }
 
 impl Written {
-    /// What an earlier controller has written stands.
+    /// Starts from the status that a previous controller wrote.
     pub(super) fn new(declared: &Value) -> Self {
         let metadata = &declared["metadata"];
         let resumed = metadata["annotations"][RESUMED].clone();
@@ -46,9 +46,9 @@ impl Written {
         Self { status: declared["status"].clone(), at: None, generation, resumed }
     }
 
-    /// Writes a status that tells something new, and returns what is new in it for people. One that
-    /// differs in numbers only can wait. `frozen` says why the rollout is, and `None` that this is not known: then it stays
-    /// as it was.
+    /// Writes the status if it has changed, and returns the event to record. Changes to counters alone are
+    /// rate-limited. `frozen` is why the rollout is frozen; an outer `None` means unknown and leaves the field
+    /// unchanged.
     pub(super) async fn write(
         &mut self,
         object: &ClusterObject,
@@ -81,18 +81,18 @@ impl Written {
     }
 }
 
-/// What is worth an event.
+/// A status change that warrants an event.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct News {
     pub(super) severity: Severity,
     /// The phase.
     pub(super) reason: String,
-    /// The reason of the phase, in words.
+    /// The human-readable reason for the phase.
     pub(super) message: String,
 }
 
 impl News {
-    /// Another phase, or another reason why it is not `Ready`.
+    /// Returns an event if the phase has changed, or the reason of a phase other than `Ready`.
     fn between(before: &Value, after: &Value) -> Option<Self> {
         let text =
             |status: &Value, field: &str| status[field].as_str().unwrap_or_default().to_owned();
@@ -108,8 +108,7 @@ impl News {
     }
 }
 
-/// The fields of `status --output json`, and what readers of Kubernetes objects expect beside: of which
-/// document it is the status, and since when each condition is as it is.
+/// Returns the fields of `status --output json`, plus `observedGeneration` and each condition's `lastTransitionTime`.
 fn whole(status: &Status, generation: &Value, before: &Value, now: Timestamp) -> Value {
     let mut json = serde_json::to_value(api::Status::from(status)).unwrap_or_default();
     json["observedGeneration"] = generation.clone();
@@ -124,7 +123,7 @@ fn whole(status: &Status, generation: &Value, before: &Value, now: Timestamp) ->
     json
 }
 
-/// The status without what changes all the time and tells nothing.
+/// Returns the status without the fields that change constantly.
 fn without_numbers(status: &Value) -> Value {
     let mut status = status.clone();
     let servers = status["servers"].as_array_mut().into_iter().flatten();
