@@ -1,5 +1,4 @@
-//! Whether the one who asks may do something (`SelfSubjectAccessReview`): every authoriser of the API
-//! server has its say, not only Roles.
+//! Checks the caller's permissions with `SelfSubjectAccessReview`, which consults every authoriser, not only RBAC.
 
 use http::Method;
 use serde_json::{Value, json};
@@ -8,29 +7,29 @@ use crate::client::{Api, Call};
 use crate::error::{ApiError, Reason};
 use crate::kind::Kind;
 
-/// Something that takes a right.
+/// An action that requires a permission.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Act {
     /// `get`, `patch`, ...
     pub verb: String,
-    /// The API group; empty for the oldest one.
+    /// The API group, or empty for the core group.
     pub group: String,
-    /// The resource, with a subresource behind a slash: `vaultclusters/status`.
+    /// The resource, optionally with a subresource: `vaultclusters/status`.
     pub resource: String,
-    /// Where; everywhere when there is none.
+    /// The namespace, or `None` for all namespaces.
     pub namespace: Option<String>,
-    /// On which object; on each when there is none.
+    /// The object name, or `None` for all objects.
     pub name: Option<String>,
 }
 
 impl Act {
-    /// Everything there is to do.
+    /// Returns the action that matches every verb on every resource.
     pub fn everything() -> Self {
         let all = || "*".to_owned();
         Self { verb: all(), group: all(), resource: all(), namespace: None, name: None }
     }
 
-    /// This verb on objects of a kind.
+    /// Returns the action of this verb on objects of a kind.
     pub fn on(verb: &str, kind: Kind, namespace: Option<&str>, name: Option<&str>) -> Self {
         Self {
             verb: verb.to_owned(),
@@ -43,14 +42,14 @@ impl Act {
 }
 
 impl Api {
-    /// Whether we may do this.
+    /// Returns whether the caller may perform this action.
     ///
     /// # Errors
     /// [`ApiError`].
     pub async fn may(&self, act: &Act) -> Result<bool, ApiError> {
         let review = review(act);
         let call = Call {
-            act: format!("ask whether we may {} {}", act.verb, act.resource),
+            act: format!("check the permission to {} {}", act.verb, act.resource),
             kind: "authorization.k8s.io/v1 SelfSubjectAccessReview".to_owned(),
             method: Method::POST,
             path: "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews".to_owned(),
@@ -60,7 +59,7 @@ impl Api {
         let answer = self.call(call).await?.body;
         answer["status"]["allowed"].as_bool().ok_or_else(|| ApiError {
             act: asked,
-            reason: Reason::Strange { what: "it does not say whether".to_owned() },
+            reason: Reason::Strange { what: "status.allowed is missing".to_owned() },
         })
     }
 }

@@ -1,4 +1,4 @@
-//! Server-side apply of whole objects, which says what it changed and takes nothing over.
+//! Server-side apply that reports the changed fields and refuses to take over other owners' objects.
 
 use std::time::Duration;
 
@@ -15,50 +15,49 @@ mod difference;
 
 pub use difference::Difference;
 
-/// How often an object is read and written once more that others change at the same moment. A
-/// Deployment that rolls is changed some times a second, by its own controller.
+/// The number of attempts when the object is modified concurrently. A Deployment's controller updates it several times
+/// a second during a rollout.
 const TRIES: u32 = 5;
-/// The pause before the second of them; each further one is longer by it.
+/// The delay before the second attempt. Each further delay grows by this amount.
 const PAUSE: Duration = Duration::from_millis(20);
 
-/// How to apply.
+/// Options for an apply.
 #[derive(Debug, Clone, Copy)]
 pub struct Options<'a> {
-    /// Who owns the fields afterwards.
+    /// The field manager.
     pub manager: &'a str,
     /// Whether to take fields from other managers.
     pub force: bool,
-    /// Whether only to be told what would happen.
+    /// Whether to only report what would happen.
     pub dry_run: bool,
-    /// Whose an object that stands there already must be.
+    /// The owner that an existing object must have.
     pub owner: Owner<'a>,
 }
 
-/// Whose an object must be that is applied to.
+/// The required owner of an existing object.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Owner<'a> {
-    /// This cluster's, by its name.
+    /// The cluster with this name.
     Cluster(&'a str),
-    /// Vaultyard's, whichever cluster's: what all clusters share.
+    /// Any Vaultyard cluster, for shared objects.
     Vaultyard,
-    /// Anybody's: it is taken over (`--adopt`).
+    /// Any owner: the object is adopted (`--adopt`).
     Anybody,
 }
 
-/// What applying did, or would do.
+/// The result of an apply or a dry run.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Applied {
-    /// There was none.
+    /// The object did not exist.
     Created,
-    /// These fields have other values now: `.spec.replicas`. The values are not told: of a Secret
-    /// they are secret.
+    /// These fields changed, such as `.spec.replicas`. Values are omitted because the object may be a Secret.
     Changed(Vec<String>),
-    /// It was so already.
+    /// The object already matched.
     Unchanged,
 }
 
 impl Applied {
-    /// Both, one after the other.
+    /// Combines two consecutive results.
     fn and(self, next: Self) -> Self {
         match (self, next) {
             (Self::Unchanged, other) | (other, Self::Unchanged) => other,
@@ -71,40 +70,40 @@ impl Applied {
     }
 }
 
-/// What applying would do, with the values.
+/// The result of a dry run, with field values.
 pub enum Rehearsal {
-    /// There is none.
+    /// The object does not exist.
     Create,
-    /// These fields would have other values; none when it is so already.
+    /// These fields would change. Empty if the object already matches.
     Change(Vec<Difference>),
 }
 
 /// Why an object was not applied.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ApplyError {
-    /// Others own fields of it.
+    /// Other field managers own some of its fields.
     #[error(
-        "cannot apply {object}: {}; let them give these fields up, or take them with --adopt",
+        "cannot apply {object}: {}; remove these fields from their managers, or take them over with --adopt",
         owners(fields)
     )]
     Conflict {
         /// The object.
         object: String,
-        /// Who owns which field.
+        /// The conflicting fields and their managers.
         fields: Vec<FieldConflict>,
     },
-    /// An object with this name belongs to somebody else.
+    /// An object with this name has another owner.
     #[error(
-        "{object} is there already and belongs to {whose}; choose another name or namespace. \
-         It is never taken over without --adopt"
+        "{object} already exists and belongs to {whose}; choose another name or namespace, \
+         or take it over with --adopt"
     )]
     Foreign {
         /// The object.
         object: String,
-        /// Whose it is, as far as its labels say.
+        /// The owner, according to its labels.
         whose: String,
     },
-    /// Anything else.
+    /// Any other API error.
     #[error(transparent)]
     Api(#[from] ApiError),
 }
@@ -116,20 +115,20 @@ fn owners(fields: &[FieldConflict]) -> String {
 }
 
 impl Owner<'_> {
-    /// Whose the object is, when it is not whose it must be.
+    /// Returns the object's owner if it is not the required one.
     pub fn foreign(self, object: &Value) -> Option<String> {
         let label = |name: &str| object["metadata"]["labels"][name].as_str();
         if self == Self::Anybody {
             return None;
         }
         if label(MANAGED_BY) != Some(VAULTYARD) {
-            let whose = label(MANAGED_BY).unwrap_or("somebody else (it has no label of ours)");
+            let whose = label(MANAGED_BY).unwrap_or("an unknown owner (it has no managed-by label)");
             return Some(whose.to_owned());
         }
         match self {
             Self::Cluster(name) if label(INSTANCE) != Some(name) => {
-                let other = label(INSTANCE).unwrap_or("without a name");
-                Some(format!("another cluster of Vaultyard ({other})"))
+                let other = label(INSTANCE).unwrap_or("unnamed");
+                Some(format!("another Vaultyard cluster ({other})"))
             }
             _ => None,
         }
@@ -137,8 +136,8 @@ impl Owner<'_> {
 }
 
 impl Options<'_> {
-    /// Whether this manager has applied the object before, for the same owner: then somebody has
-    /// taken its labels off since, and it is ours all the same.
+    /// Returns whether this manager has applied the object before for the same owner. If so, the object is ours even if
+    /// its labels were removed.
     fn made(&self, object: &Value) -> bool {
         let metadata = &object["metadata"];
         let applied =
@@ -152,11 +151,10 @@ impl Options<'_> {
 }
 
 impl Api {
-    /// Applies the whole object: fields that this manager applied before and that are not in `body`
-    /// any more go away.
+    /// Applies the whole object. Fields that this manager applied before and that are missing from `body` are removed.
     ///
     /// # Errors
-    /// [`ApplyError`]; nothing has changed then, unless the API server could not be reached.
+    /// [`ApplyError`]. Nothing has changed, unless the API server was unreachable.
     pub async fn apply(
         &self,
         object: &Reference,
@@ -166,10 +164,10 @@ impl Api {
         self.apply_and_see(object, body, options).await.map(|(applied, _)| applied)
     }
 
-    /// [`Api::apply`], and the object as it was written, with all that others say of it.
+    /// Like [`Api::apply`], but also returns the resulting object, including other managers' fields.
     ///
     /// # Errors
-    /// As of [`Api::apply`].
+    /// See [`Api::apply`].
     pub async fn apply_and_see(
         &self,
         object: &Reference,
@@ -193,11 +191,11 @@ impl Api {
         })
     }
 
-    /// [`Api::apply_and_see`] for an object that is nobody else's: also what others have added to it goes. Labels and
-    /// annotations of theirs stay, and a restart of pods that `kubectl rollout restart` asks for.
+    /// Like [`Api::apply_and_see`], but also removes fields that other managers added, except for labels, annotations
+    /// and the marker of `kubectl rollout restart`.
     ///
     /// # Errors
-    /// As of [`Api::apply`].
+    /// See [`Api::apply`].
     pub async fn apply_alone(
         &self,
         object: &Reference,
@@ -221,11 +219,11 @@ impl Api {
         Ok((all, now))
     }
 
-    /// What [`Api::apply`] would do: the API server computes it with all its defaults and all that
-    /// is asked about it, and keeps nothing. Not for Secrets, whose values are nobody's to see.
+    /// Returns what [`Api::apply`] would change, from a server-side dry run with defaulting and admission. Do not use
+    /// this for Secrets, because the result contains values.
     ///
     /// # Errors
-    /// [`ApplyError`]: applying would be refused the same way.
+    /// The [`ApplyError`] that a real apply would return.
     pub async fn dry_run(
         &self,
         object: &Reference,
@@ -242,8 +240,8 @@ impl Api {
         })
     }
 
-    /// Which fields of `body` have other values now, for an object whose rehearsal is refused; none
-    /// when the object may not be read or is not there.
+    /// Returns the fields of `body` that differ from the live object, for use when a dry run is refused. Returns `None`
+    /// if the object does not exist or may not be read.
     ///
     /// # Errors
     /// [`ApiError`].
@@ -259,9 +257,8 @@ impl Api {
         }
     }
 
-    /// Between reading and writing somebody else may change the object; then both are done again, so
-    /// that what is told as changed is what this write changed, and nothing that others did. Where they
-    /// never cease, to write counts for more than to tell.
+    /// Reads and writes the object, retrying on concurrent modification so that only this write's changes are reported.
+    /// The last attempt is unconditional, because the write matters more than an exact report.
     async fn write(
         &self,
         object: &Reference,
@@ -279,7 +276,7 @@ impl Api {
         self.write_over(object, body, options, false).await
     }
 
-    /// `alone`: only if nobody else has written since it was read.
+    /// Reads and writes the object once. If `alone`, the write is conditional on the version that was read.
     async fn write_over(
         &self,
         object: &Reference,
@@ -313,7 +310,7 @@ impl Api {
     }
 }
 
-/// How an object was written, and what it is now.
+/// The outcome of a write, with the resulting object.
 enum Written {
     New(Value),
     Same(Value),
@@ -333,10 +330,10 @@ mod tests {
         let ours = Owner::Cluster("vault");
         assert_eq!(ours.foreign(&labelled("vaultyard", "vault")), None);
         let none = ours.foreign(&json!({"metadata": {}})).unwrap();
-        assert!(none.contains("no label of ours"), "{none}");
+        assert!(none.contains("no managed-by label"), "{none}");
         assert_eq!(ours.foreign(&labelled("Helm", "vault")).as_deref(), Some("Helm"));
         let other = ours.foreign(&labelled("vaultyard", "other")).unwrap();
-        assert!(other.contains("another cluster of Vaultyard (other)"), "{other}");
+        assert!(other.contains("another Vaultyard cluster (other)"), "{other}");
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! How long to wait before the next attempt.
+//! Exponential backoff for API requests.
 
 use std::time::Duration;
 
@@ -7,23 +7,23 @@ use crate::error::ApiError;
 const FIRST: Duration = Duration::from_millis(200);
 const LONGEST: Duration = Duration::from_secs(10);
 
-/// Waits that double with every failure in a row.
+/// A delay that doubles with each consecutive failure.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Backoff {
     failures: u32,
 }
 
 impl Backoff {
-    /// The wait after one more failure; at least for as long as the API server asked to.
+    /// Records a failure and returns the delay, which is at least what the API server requested.
     pub(crate) fn after(&mut self, error: Option<&ApiError>) -> Duration {
         let asked = error.and_then(ApiError::again_after).unwrap_or_default();
-        // Ten doublings are beyond the longest wait.
+        // Ten doublings already exceed the maximum.
         let wait = FIRST.saturating_mul(1 << self.failures.min(10)).min(LONGEST);
         self.failures = self.failures.saturating_add(1);
         wait.max(asked)
     }
 
-    /// Something has succeeded.
+    /// Resets the delay after a success.
     pub(crate) fn reset(&mut self) {
         self.failures = 0;
     }

@@ -16,39 +16,38 @@ use vaultyard_model::{Secret, chain};
 
 use crate::error::{ApiError, Reason};
 
-/// For so long an answer that is no stream may take, body included. The API server itself gives
-/// up after a minute.
+/// The timeout for a non-streaming response, including its body. The API server's own timeout is one minute.
 pub(crate) const ANSWER: Duration = Duration::from_secs(30);
 
-/// The API server, for one identity. Clones share the connections.
+/// An API server client for one identity. Clones share connections.
 #[derive(Clone)]
 pub struct Api {
     client: Client,
     address: String,
 }
 
-/// What an API server of a test answers.
+/// The response body of a mock API server.
 #[cfg(test)]
 pub(crate) type AnyBody = http_body_util::combinators::UnsyncBoxBody<bytes::Bytes, Infallible>;
 
-/// Why there is no connection to try.
+/// Why a client cannot be configured.
 #[derive(Debug, thiserror::Error)]
 pub enum ConnectError {
-    /// No kubeconfig was named, or none of those that were named is there.
-    #[error("there is no kubeconfig ({}); name one with --kubeconfig or $KUBECONFIG", list(looked))]
+    /// No kubeconfig was specified, or none of the specified files exists.
+    #[error("found no kubeconfig ({}); specify one with --kubeconfig or $KUBECONFIG", list(looked))]
     NoKubeconfig {
-        /// Where it was looked.
+        /// The paths that were checked.
         looked: Vec<PathBuf>,
     },
-    /// A file cannot be read or understood.
-    #[error("the kubeconfig {} cannot be used; mend it, or name another", path.display())]
+    /// A file cannot be read or parsed.
+    #[error("cannot load the kubeconfig {}; fix it, or specify another", path.display())]
     Kubeconfig {
         /// The file.
         path: PathBuf,
-        /// Why.
+        /// The cause.
         source: Box<KubeconfigError>,
     },
-    /// The context that was asked for is not in it.
+    /// The requested context does not exist.
     #[error(
         "the kubeconfig {} has no context {wanted}; it has: {}",
         list(paths), contexts.join(", ")
@@ -58,77 +57,77 @@ pub enum ConnectError {
         paths: Vec<PathBuf>,
         /// The context.
         wanted: String,
-        /// Those that it has.
+        /// The available contexts.
         contexts: Vec<String>,
     },
-    /// No context was asked for, and the kubeconfig prefers none.
+    /// No context was requested, and the kubeconfig has no current context.
     #[error(
-        "the kubeconfig {} names no current context; name one with --context: {}",
+        "the kubeconfig {} has no current context; choose one with --context: {}",
         list(paths), contexts.join(", ")
     )]
     NoContext {
         /// The files.
         paths: Vec<PathBuf>,
-        /// Those that it has.
+        /// The available contexts.
         contexts: Vec<String>,
     },
-    /// A context that leads nowhere: no cluster, a certificate that cannot be read, ...
+    /// The context is unusable, for example because its cluster is missing or a certificate is unreadable.
     #[error(
-        "the context of the kubeconfig {} cannot be used; mend it, or name another",
+        "cannot use the context of the kubeconfig {}; fix it, or choose another with --context",
         list(paths)
     )]
     Context {
         /// The files.
         paths: Vec<PathBuf>,
-        /// Why.
+        /// The cause.
         source: Box<KubeconfigError>,
     },
-    /// The pod has no account, or this is no pod.
+    /// The pod has no service account, or the process is not in a pod.
     #[error(
-        "the service account of this pod cannot be used; it needs a token and ca.crt in \
+        "cannot use this pod's service account; it needs a token and ca.crt in \
          /var/run/secrets/kubernetes.io/serviceaccount, and the variables KUBERNETES_SERVICE_*"
     )]
     InCluster {
-        /// Why.
+        /// The cause.
         source: Box<kube::config::InClusterError>,
     },
-    /// Certificates, keys, or the command that gives credentials.
-    #[error("the credentials cannot be used; log in anew")]
+    /// A certificate, key or credential plugin is unusable.
+    #[error("cannot use the Kubernetes credentials; log in again")]
     Credentials {
-        /// Why.
+        /// The cause.
         source: Box<kube::Error>,
     },
 }
 
 fn list(paths: &[PathBuf]) -> String {
     let names: Vec<_> = paths.iter().map(|path| path.display().to_string()).collect();
-    if names.is_empty() { "none was named".to_owned() } else { names.join(", ") }
+    if names.is_empty() { "none was specified".to_owned() } else { names.join(", ") }
 }
 
-/// An answer that was not an error.
+/// A successful response.
 pub(crate) struct ApiResponse {
-    /// Whether the object was made by this request.
+    /// Whether this request created the object.
     pub(crate) created: bool,
-    /// What it says.
+    /// The response body.
     pub(crate) body: Value,
 }
 
-/// What is asked for.
+/// An API request.
 pub(crate) struct Call<'a> {
-    /// In words, with the object: `read the Secret a in the namespace b`.
+    /// The description for error messages: `read the Secret a in the namespace b`.
     pub(crate) act: String,
-    /// Version and kind of the object, in case that the server does not know it.
+    /// The object's API version and kind, for the error if the server does not know it.
     pub(crate) kind: String,
     pub(crate) method: Method,
-    /// With the query.
+    /// The path, including the query.
     pub(crate) path: String,
-    /// Its media type, and what is sent.
+    /// The media type and the body.
     pub(crate) body: Option<(&'static str, &'a Value)>,
 }
 
 impl Api {
-    /// The API server of a kubeconfig. Several files are read as one, as `$KUBECONFIG` may name them;
-    /// files that are not there are passed over. Nothing is sent yet.
+    /// Creates a client from kubeconfig files, which are merged as for `$KUBECONFIG`. Missing files are skipped. Sends
+    /// no request.
     ///
     /// # Errors
     /// [`ConnectError`].
@@ -142,7 +141,7 @@ impl Api {
             KubeConfigOptions { context: context.map(str::to_owned), ..Default::default() };
         let config = Config::from_custom_kubeconfig(kubeconfig, &options).await;
         let config = config.map_err(|error| match error {
-            // An empty name is how tools write that there is none.
+            // Tools write an empty name when there is no current context.
             KubeconfigError::LoadContext(wanted) if wanted.is_empty() => {
                 ConnectError::NoContext { paths: paths.to_vec(), contexts }
             }
@@ -157,7 +156,7 @@ impl Api {
         Self::with(config)
     }
 
-    /// The API server of the cluster whose pod this is, as the pod's account.
+    /// Creates an in-cluster client with the pod's service account.
     ///
     /// # Errors
     /// [`ConnectError`].
@@ -167,7 +166,7 @@ impl Api {
         Self::with(config)
     }
 
-    /// The same as another account, which this token is of.
+    /// Creates an in-cluster client with another account's token.
     ///
     /// # Errors
     /// [`ConnectError`].
@@ -180,7 +179,7 @@ impl Api {
     }
 
     fn with(mut config: Config) -> Result<Self, ConnectError> {
-        // Whoever asks knows best whether and when to ask again; and a watch may be silent.
+        // Callers decide whether and when to retry, and a watch may be idle for a long time.
         config.default_retry = false;
         config.read_timeout = None;
         config.connect_timeout = Some(Duration::from_secs(10));
@@ -194,18 +193,18 @@ impl Api {
         &self.client
     }
 
-    /// Where the API server is.
+    /// Returns the address of the API server.
     pub fn address(&self) -> &str {
         &self.address
     }
 
-    /// The version of the API server. The credentials are looked at, too.
+    /// Returns the version of the API server. This also checks the credentials.
     ///
     /// # Errors
     /// [`ApiError`].
     pub async fn version(&self) -> Result<String, ApiError> {
         let call = Call {
-            act: "ask the API server for its version".to_owned(),
+            act: "get the API server's version".to_owned(),
             kind: "version".to_owned(),
             method: Method::GET,
             path: "/version".to_owned(),
@@ -221,7 +220,7 @@ impl Api {
         }
     }
 
-    /// Asks, and reads the whole answer.
+    /// Sends a request and reads the whole response.
     pub(crate) async fn call(&self, call: Call<'_>) -> Result<ApiResponse, ApiError> {
         let act = call.act.clone();
         let answer = tokio::time::timeout(ANSWER, async {
@@ -235,22 +234,22 @@ impl Api {
             })?;
             Ok(ApiResponse { created, body })
         });
-        let late = || format!("no answer within {} s", ANSWER.as_secs());
+        let late = || format!("no response within {} s", ANSWER.as_secs());
         answer.await.unwrap_or_else(|_| Err(self.unreachable(&act, late())))
     }
 
-    /// Asks; the answer is a stream. Its head has to come in time, what follows may take for ever.
+    /// Sends a request and returns the response as a stream. The timeout applies only to the headers.
     pub(crate) async fn stream(&self, call: Call<'_>) -> Result<Body, ApiError> {
         let act = call.act.clone();
         let response = tokio::time::timeout(ANSWER, self.send(call)).await;
-        let late = || format!("no answer within {} s", ANSWER.as_secs());
+        let late = || format!("no response within {} s", ANSWER.as_secs());
         let response = response.unwrap_or_else(|_| Err(self.unreachable(&act, late())))?;
         Ok(response.into_body())
     }
 
     async fn send(&self, call: Call<'_>) -> Result<Response<Body>, ApiError> {
         let Call { act, kind, method, path, body } = call;
-        // Compressed answers would have to be unpacked, and streams of them cannot be.
+        // Disable compression, because compressed streams cannot be decoded here.
         let mut request = Request::builder()
             .method(method)
             .uri(path)
@@ -284,7 +283,7 @@ impl Api {
         Err(ApiError::from_answer(act, kind, head.status, wait, &body))
     }
 
-    /// One that is a function.
+    /// Creates a client whose requests are answered by a function.
     #[cfg(test)]
     pub(crate) fn answered_by<F>(
         answer: impl Fn(Request<Body>) -> F + Clone + Send + 'static,
@@ -302,7 +301,7 @@ impl Api {
     }
 }
 
-/// The files that are there, as one.
+/// Reads and merges the files that exist.
 fn read(paths: &[PathBuf]) -> Result<Kubeconfig, ConnectError> {
     let mut whole: Option<Kubeconfig> = None;
     for path in paths.iter().filter(|path| path.exists()) {

@@ -1,4 +1,4 @@
-//! The `VaultCluster`: the document as it stands in the cluster, and the status beside it.
+//! Reads and updates a `VaultCluster`, which holds the document and the status.
 
 use futures_util::Stream;
 use serde_json::{Value, json};
@@ -10,7 +10,7 @@ use crate::error::ApiError;
 use crate::kind::VAULT_CLUSTER;
 use crate::reference::Reference;
 
-/// How often a status is sent before an API server that has something against it is believed.
+/// The number of attempts for a status update.
 const ATTEMPTS: u32 = 5;
 
 /// One `VaultCluster`.
@@ -21,13 +21,13 @@ pub struct ClusterObject {
 }
 
 impl ClusterObject {
-    /// The one of the cluster with these names.
+    /// Creates a handle to the `VaultCluster` of the cluster with these names.
     pub fn new(api: Api, names: &Names) -> Self {
         let object = Reference::within(VAULT_CLUSTER, names.namespace(), names.cluster());
         Self { api, object }
     }
 
-    /// The whole object; `None` when there is none.
+    /// Reads the object, or returns `None` if it does not exist.
     ///
     /// # Errors
     /// [`ApiError`].
@@ -35,7 +35,7 @@ impl ClusterObject {
         self.api.get(&self.object).await
     }
 
-    /// The object now and whenever it changes, as [`watch`](crate::watch::watch) does it.
+    /// Watches the object. See [`watch`](crate::watch::watch).
     pub fn watch(&self) -> impl Stream<Item = Result<Option<Value>, ApiError>> + Send + use<> {
         crate::watch::watch(self.api.clone(), self.object.clone())
     }
@@ -54,7 +54,7 @@ impl ClusterObject {
         self.api.merge(&self.object, "", manager, &patch).await
     }
 
-    /// Writes these fields of the status, as [`Api::patch_status`] does it.
+    /// Patches the status. See [`Api::patch_status`].
     ///
     /// # Errors
     /// [`ApiError`].
@@ -64,10 +64,10 @@ impl ClusterObject {
 }
 
 impl Api {
-    /// Writes these fields of an object's status; `null` removes one. Others stay.
+    /// Writes these fields of an object's status and leaves the others unchanged. `null` removes a field.
     ///
     /// # Errors
-    /// [`ApiError`], when it did not pass after some attempts.
+    /// [`ApiError`], if it is permanent or persists after several attempts.
     pub async fn patch_status(
         &self,
         object: &Reference,

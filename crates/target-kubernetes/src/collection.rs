@@ -1,7 +1,7 @@
-//! The objects of a kind, as they are and whenever one changes.
+//! Lists and watches the objects of a kind.
 //!
-//! While nothing changes there is one request every three minutes at most: bookmarks of the API server keep the place from
-//! which the next watch goes on.
+//! While nothing changes, this sends at most one request every three minutes. Bookmarks record the version from which
+//! the next watch resumes.
 
 use std::time::Duration;
 
@@ -18,33 +18,33 @@ use crate::kind::Kind;
 use crate::object::{query, version};
 use crate::reference::Reference;
 
-/// How many objects the API server sends at once.
+/// The page size for lists.
 const PAGE: &str = "250";
-/// After so many seconds the API server ends a watch, and the next one begins.
+/// The server-side timeout of a watch in seconds, after which a new watch starts.
 const LASTS: &str = "3600";
-/// When nothing at all comes for so long, the watch begins anew: the connection may be dead, though nobody has said so. An API
-/// server that has seen no change of a kind since its start sends no bookmarks either.
+/// How long a watch may be idle before it is restarted, in case the connection has died silently. An API server that
+/// has seen no change to a kind since it started sends no bookmarks either.
 const SILENCE: Duration = Duration::from_secs(180);
-/// A watch that ends sooner, without having brought anything, counts as a failure.
+/// A watch that closes sooner than this without an event counts as a failure.
 const SHORT: Duration = Duration::from_secs(10);
 
-/// What became of the objects.
+/// A change to the watched objects.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Change<T> {
-    /// These are all that there are. More of what was known before are gone.
+    /// The complete list. Any previously known object that is not in it was deleted.
     All(Vec<T>),
-    /// This one is new, or is other than before.
+    /// This object was added or modified.
     Now(T),
-    /// This one was deleted.
+    /// This object was deleted.
     Gone(T),
 }
 
-/// Follows the objects of a kind everywhere. It begins with all. An error is told once each time that it occurs, and then all are
-/// read again: the stream never ends.
+/// Watches the objects of a kind in all namespaces, starting with the complete list. Each error is yielded and followed
+/// by a re-list, so the stream never ends.
 ///
-/// Of each object only what `read` makes of it is kept: there may be many.
+/// Only the result of `read` is retained for each object, because there may be many.
 ///
-/// Needs the rights to list and watch them.
+/// Requires the `list` and `watch` permissions.
 pub fn follow<T: Send + 'static>(
     api: Api,
     kind: Kind,
@@ -59,7 +59,7 @@ pub fn follow<T: Send + 'static>(
     changes(api, followed, read)
 }
 
-/// The same for one object.
+/// Like [`follow`], but for one object.
 pub(crate) fn follow_one(
     api: Api,
     object: &Reference,
@@ -72,14 +72,14 @@ pub(crate) fn follow_one(
         selector: Some(format!("metadata.name={}", object.name())),
     };
     changes(api, followed, move |mut object| {
-        // Items of lists do not name their version and kind.
+        // List items omit their API version and kind.
         object["apiVersion"] = kind.api_version.into();
         object["kind"] = kind.kind.into();
         object
     })
 }
 
-/// Which objects are meant.
+/// The selection of objects to watch.
 struct Followed {
     title: String,
     kind: Kind,
@@ -105,7 +105,7 @@ struct Follower<R> {
     api: Api,
     followed: Followed,
     read: R,
-    /// From where the next watch goes on; `None`: all are read first.
+    /// The version from which the next watch resumes, or `None` to list first.
     version: Option<String>,
     events: Option<Events>,
     backoff: Backoff,
@@ -122,7 +122,7 @@ impl<T, R: Fn(Value) -> T> Follower<R> {
                 Ok(None) => {}
                 Ok(Some(change)) => return Ok(change),
                 Err(error) => {
-                    // The version may be what is wrong: an API server that was put back to an older state knows of no such one.
+                    // Discard the version too: an API server that was restored from a backup does not know it.
                     (self.events, self.version) = (None, None);
                     self.wait = Some(self.backoff.after(Some(&error)));
                     return Err(error);
@@ -184,7 +184,7 @@ impl<T, R: Fn(Value) -> T> Follower<R> {
         })
     }
 
-    /// Reads all, page after page.
+    /// Lists all objects page by page.
     async fn all(&mut self) -> Result<Change<T>, ApiError> {
         let mut all = Vec::new();
         let mut place = String::new();
@@ -223,7 +223,7 @@ impl<T, R: Fn(Value) -> T> Follower<R> {
     }
 }
 
-/// What an event of the type `ERROR` says.
+/// Converts an `ERROR` watch event into an error.
 fn failure(act: String, kind: &str, status: &Value) -> ApiError {
     let code = status["code"].as_u64().and_then(|code| u16::try_from(code).ok());
     let code = code.and_then(|code| StatusCode::from_u16(code).ok());
@@ -245,7 +245,7 @@ mod tests {
     use super::*;
     use crate::kind::SECRET;
 
-    /// As an API server does that has seen no change of this kind since its start: not even a bookmark comes.
+    /// An API server that has seen no change to a kind since it started sends nothing, not even bookmarks.
     #[tokio::test(start_paused = true)]
     async fn a_watch_in_which_nothing_comes_begins_anew_without_an_error() {
         let watches = Arc::new(AtomicUsize::new(0));

@@ -1,4 +1,4 @@
-//! What the API server answers when it does not do what it was asked, kinds apart.
+//! Classifies the errors of the API server.
 
 use std::fmt;
 use std::time::Duration;
@@ -6,104 +6,104 @@ use std::time::Duration;
 use http::StatusCode;
 use serde_json::Value;
 
-/// A request that failed: what was to be done, and why it was not.
+/// A failed API request.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("cannot {act}: {reason}")]
 pub struct ApiError {
-    /// The act and its object: `apply the StatefulSet vault in the namespace vault`.
+    /// The action and its object: `apply the StatefulSet vault in the namespace vault`.
     pub act: String,
-    /// Why.
+    /// The cause.
     pub reason: Reason,
 }
 
 /// Why a request failed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Reason {
-    /// No answer: no route, no name, TLS that does not fit, a deadline.
+    /// No response, because of a routing, DNS or TLS error or a timeout.
     #[error(
-        "the API server {address} cannot be reached: {error}; check the network and the address in the kubeconfig"
+        "the API server {address} is unreachable: {error}; check the network and the address in the kubeconfig"
     )]
     Unreachable {
-        /// Where it should be.
+        /// The address of the API server.
         address: String,
-        /// What the system said.
+        /// The underlying error.
         error: String,
     },
     /// 401.
     #[error(
-        "the API server does not accept the credentials ({message}); they may have expired: log in anew"
+        "the API server rejected the credentials ({message}); they may have expired, so log in again"
     )]
     Credentials {
-        /// What the server said.
+        /// The server's message.
         message: String,
     },
-    /// 403, by whichever of the server's guards.
+    /// 403, from authorisation or admission.
     #[error("{message}; {refused}")]
     Forbidden {
-        /// What the server said.
+        /// The server's message.
         message: String,
-        /// Which guard refused.
+        /// The check that refused the request.
         refused: Refused,
     },
-    /// 404 of an object.
-    #[error("there is none")]
+    /// 404 for the object.
+    #[error("not found")]
     NotFound,
-    /// 404 of the namespace that the object would stand in.
-    #[error("there is no namespace {name}; create it, or choose another")]
+    /// 404 for the object's namespace.
+    #[error("the namespace {name} does not exist; create it, or choose another")]
     NoNamespace {
         /// The namespace.
         name: String,
     },
-    /// 404 of the kind itself.
+    /// 404 for the kind.
     #[error(
-        "this cluster does not know the kind {kind}; its definition is missing, or of another version: `vaultyard up` installs it"
+        "the API server does not serve the kind {kind}; its CRD is missing or has a different version: `vaultyard up` installs it"
     )]
     UnknownKind {
         /// Version and kind.
         kind: String,
     },
-    /// 409: somebody else changed it, or owns fields of it.
-    #[error("{message}; somebody else changed it at the same time")]
+    /// 409: the object was modified concurrently, or another manager owns some of its fields.
+    #[error("{message}; it was modified concurrently")]
     Conflict {
-        /// What the server said.
+        /// The server's message.
         message: String,
-        /// Who owns which field, when that is why.
+        /// The conflicting fields and their managers, if any.
         fields: Vec<FieldConflict>,
     },
-    /// 410: a watch or list continues from a version that the server has forgotten.
-    #[error("its history is gone from the API server; it has to be read anew")]
+    /// 410: a watch or list resumed from a resource version that has expired.
+    #[error("the resource version has expired; it must be listed again")]
     Expired,
-    /// 400, 413, 415 and 422: it will not do, whoever asks.
-    #[error("the API server finds it invalid: {message}")]
+    /// 400, 413, 415 and 422: the request is invalid.
+    #[error("the API server rejected it as invalid: {message}")]
     Invalid {
-        /// What the server said, fields named.
+        /// The server's message, which names the fields.
         message: String,
     },
     /// 429.
-    #[error("the API server has too much to do; it asks to wait for {} s", retry_after.as_secs())]
+    #[error("the API server is overloaded; retry in {} s", retry_after.as_secs())]
     TooMany {
-        /// For how long it asks to wait.
+        /// The requested delay.
         retry_after: Duration,
     },
-    /// 429 of an eviction: too few other pods are ready.
-    #[error("{message}; it goes when more of the others are ready")]
+    /// 429 for an eviction: too few other pods are ready.
+    #[error("{message}; it can be evicted once more of the other pods are ready")]
     Budget {
-        /// Which budget keeps it, and why.
+        /// Which PodDisruptionBudget blocks the eviction, and why.
         message: String,
     },
     /// 5xx.
-    #[error("the API server failed ({code}): {message}; it may pass")]
+    #[error("the API server failed ({code}): {message}; this may be temporary")]
     Server {
         /// The status code.
         code: u16,
-        /// What it said.
+        /// The server's message.
         message: String,
-        /// For how long it asks to wait, when it does.
+        /// The requested delay, if any.
         retry_after: Option<Duration>,
     },
-    /// An answer that no API server gives.
+    /// A response that is not from a Kubernetes API server.
     #[error(
-        "the answer is not that of a Kubernetes API server ({what}); check the address in the kubeconfig"
+        "the response is not from a Kubernetes API server ({what}); check the address in the kubeconfig"
     )]
     Strange {
         /// What is wrong with it.
@@ -111,7 +111,7 @@ pub enum Reason {
     },
 }
 
-/// Which guard of the API server refused, and so what to do.
+/// The API server check that refused a request. Its `Display` output is the remedy.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Refused {
     /// Role-based access control.
@@ -130,14 +130,14 @@ impl fmt::Display for Refused {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::Rights => {
-                "`vaultyard check --target kubernetes` lists the rights that a person lacks, and \
-                 `vaultyard up` gives controllers theirs"
+                "`vaultyard check --target kubernetes` lists your missing permissions, and \
+                 `vaultyard up` grants the controllers theirs"
             }
-            Self::Quota => "raise the namespace's quota, or ask for less in the document",
-            Self::PodSecurity => "Vaultyard's pods meet the level `restricted`; find out what changes them, or let the \
-                 namespace's level be wider",
-            Self::Terminating => "wait until the namespace is gone, then try again",
-            Self::Admission => "ask the cluster's administrators which policy refuses, and why",
+            Self::Quota => "raise the namespace's quota, or request fewer resources in the document",
+            Self::PodSecurity => "Vaultyard's pods meet the `restricted` level; find out what mutates them, or relax the \
+                namespace's Pod Security level",
+            Self::Terminating => "wait until the namespace is deleted, then try again",
+            Self::Admission => "ask the cluster's administrators which admission policy denies it, and why",
         })
     }
 }
@@ -161,7 +161,7 @@ impl Refused {
     }
 }
 
-/// A field that somebody else owns.
+/// A field that another manager owns.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct FieldConflict {
     /// The field manager that owns it.
@@ -171,18 +171,17 @@ pub struct FieldConflict {
 }
 
 impl ApiError {
-    /// Whether the object is not there.
+    /// Returns whether the object does not exist.
     pub fn is_not_found(&self) -> bool {
         matches!(self.reason, Reason::NotFound)
     }
 
-    /// Whether somebody else was faster.
+    /// Returns whether the request conflicted with another write.
     pub fn is_conflict(&self) -> bool {
         matches!(self.reason, Reason::Conflict { .. })
     }
 
-    /// When the same request may succeed without anybody changing anything, the least time to wait
-    /// before it; `None` when that is not to be hoped for.
+    /// Returns the minimum delay before a retry if the error is transient, or `None` if it is permanent.
     pub fn again_after(&self) -> Option<Duration> {
         match &self.reason {
             Reason::Unreachable { .. } => Some(Duration::ZERO),
@@ -192,8 +191,7 @@ impl ApiError {
         }
     }
 
-    /// The error of an answer with this status: its body is a `Status`, or what a proxy between
-    /// wrote.
+    /// Builds the error for a response. The body is a `Status`, or the output of an intermediate proxy.
     pub(crate) fn from_answer(
         act: String,
         kind: String,
@@ -217,14 +215,14 @@ impl ApiError {
                 let name = body["details"]["name"].as_str().unwrap_or_default().to_owned();
                 Reason::NoNamespace { name }
             }
-            // An object that is missing is named; the answer for an unknown path names none.
+            // The response names a missing object, but not an unknown path.
             404 if body["details"]["name"].is_string() => Reason::NotFound,
             404 => Reason::UnknownKind { kind },
             409 => Reason::Conflict { message, fields: conflicts(body) },
             410 => Reason::Expired,
             429 if let Some(message) = budget(body) => Reason::Budget { message },
             429 => Reason::TooMany { retry_after: wait.unwrap_or(Duration::from_secs(1)) },
-            // So it answers an apply with a field that it does not know.
+            // The API server returns this for an apply with an unknown field.
             500 if message.starts_with("failed to create typed patch object") => {
                 Reason::Invalid { message }
             }
@@ -236,7 +234,7 @@ impl ApiError {
     }
 }
 
-/// Why one thing of this kind was refused, as the details of the answer name it.
+/// Returns the causes with this reason from the details of a `Status`.
 fn causes<'a>(status: &'a Value, reason: &'static str) -> impl Iterator<Item = &'a Value> {
     let causes = status["details"]["causes"].as_array().map(Vec::as_slice).unwrap_or_default();
     causes.iter().filter(move |cause| cause["reason"] == reason)
@@ -246,12 +244,12 @@ fn text(value: &Value) -> String {
     value.as_str().unwrap_or_default().to_owned()
 }
 
-/// What a PodDisruptionBudget says of an eviction that it refuses.
+/// Returns the message of the PodDisruptionBudget that blocked an eviction.
 fn budget(status: &Value) -> Option<String> {
     causes(status, "DisruptionBudget").map(|cause| text(&cause["message"])).next()
 }
 
-/// The fields that others own, as a refused apply names them.
+/// Returns the conflicting fields of a refused apply.
 fn conflicts(status: &Value) -> Vec<FieldConflict> {
     let field = |cause: &Value| {
         // `conflict with "kubectl" using apps/v1`

@@ -1,6 +1,5 @@
-//! Events about one object, as `kubectl describe` shows them: what was last is kept in a few events of
-//! fixed names, so that a Role can name them and they never pile up. Kubernetes forgets each an hour
-//! after it was written.
+//! Records events about one object for `kubectl describe`. It rotates through a few fixed event names, so that a Role
+//! can list them and they never accumulate. Kubernetes deletes each an hour after its last write.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 
@@ -13,15 +12,15 @@ use crate::kind::EVENT;
 use crate::object::Apply;
 use crate::reference::Reference;
 
-/// The longest message, in characters: the API server refuses longer ones in the newer form of events.
+/// The maximum message length in characters, as enforced by the newer events API.
 const LONGEST: usize = 1024;
 
-/// Whether people should look at it.
+/// The type of an event.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Severity {
-    /// It is as it should be.
+    /// An expected event.
     Normal,
-    /// It is not.
+    /// An event that needs attention.
     Warning,
 }
 
@@ -36,8 +35,7 @@ pub struct Recorder {
 }
 
 impl Recorder {
-    /// For this object, under these names, one after the other and again from the first. `manager` is
-    /// whose field they are and who is named as their source.
+    /// Creates a recorder that rotates through `names`. `manager` is the events' field manager and source.
     pub fn new(api: Api, manager: &'static str, object: &Value, names: Vec<String>) -> Self {
         let metadata = &object["metadata"];
         let namespace = metadata["namespace"].as_str().unwrap_or_default().to_owned();
@@ -51,10 +49,9 @@ impl Recorder {
         Self { api, manager, about, namespace, names, next: AtomicUsize::new(0) }
     }
 
-    /// Tells it. That it cannot be told is logged and nothing more: what happened stands in the status
-    /// too.
+    /// Records an event. A failure is only logged, because the status has the same information.
     ///
-    /// Needs the rights to create and patch the events by their names.
+    /// Requires the `create` and `patch` permissions on the named events.
     pub async fn tell(&self, severity: Severity, reason: &str, message: &str, now: Timestamp) {
         let turn = self.next.fetch_add(1, Ordering::Relaxed);
         let Some(name) = turn.checked_rem(self.names.len()).and_then(|at| self.names.get(at))

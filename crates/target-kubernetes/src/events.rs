@@ -1,4 +1,4 @@
-//! What the API server sends while something is watched.
+//! Parses the event stream of a watch.
 
 use bytes::{Buf, BytesMut};
 use http_body_util::BodyExt;
@@ -7,11 +7,11 @@ use serde_json::Value;
 use tokio::time::Instant;
 use vaultyard_model::chain;
 
-/// The events of one watch, a line each.
+/// The events of one watch, one per line.
 pub(crate) struct Events {
     body: Body,
     read: BytesMut,
-    /// When it began.
+    /// When the watch started.
     pub(crate) since: Instant,
 }
 
@@ -20,7 +20,7 @@ impl Events {
         Self { body, read: BytesMut::new(), since: Instant::now() }
     }
 
-    /// The next event; `None` when the watch has ended.
+    /// Returns the next event, or `None` when the watch has closed.
     pub(crate) async fn next(&mut self) -> Result<Option<Value>, String> {
         loop {
             if let Some(event) = line(&mut self.read)? {
@@ -39,13 +39,13 @@ impl Events {
     }
 }
 
-/// Takes one whole line off the front.
+/// Removes and parses the first complete line.
 fn line(read: &mut BytesMut) -> Result<Option<Value>, String> {
     let Some(end) = read.iter().position(|byte| *byte == b'\n') else { return Ok(None) };
     let line = read.split_to(end);
     read.advance(1);
     let event = serde_json::from_slice(&line);
-    event.map(Some).map_err(|_| "an event is not JSON".to_owned())
+    event.map(Some).map_err(|_| "a watch event is not valid JSON".to_owned())
 }
 
 #[cfg(test)]

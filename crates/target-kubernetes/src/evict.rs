@@ -1,4 +1,4 @@
-//! Evictions: a pod goes as it does when its node is drained.
+//! Evicts pods, as a node drain does.
 
 use http::Method;
 use serde_json::json;
@@ -9,12 +9,12 @@ use crate::object::call;
 use crate::reference::Reference;
 
 impl Api {
-    /// Has this pod deleted, within its grace period, and only the one with this `metadata.uid`. It stays
-    /// where a PodDisruptionBudget keeps it. Returns when the API server has begun with it.
+    /// Evicts the pod with this `metadata.uid`, respecting its grace period and any PodDisruptionBudget. Returns once
+    /// the API server has accepted the eviction.
     ///
     /// # Errors
-    /// [`ApiError`]; [`Reason::Budget`](crate::Reason::Budget) when it has to stay, a conflict when
-    /// another pod has that name now.
+    /// [`ApiError`]: [`Reason::Budget`](crate::Reason::Budget) if a budget blocks it, or a conflict if another pod has
+    /// taken its name.
     pub async fn evict(&self, pod: &Reference, uid: &str) -> Result<(), ApiError> {
         let eviction = json!({
             "apiVersion": "policy/v1",

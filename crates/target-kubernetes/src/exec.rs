@@ -1,5 +1,5 @@
-//! A program that is run once in a container, through the API server. That goes by a WebSocket, which is a GET: it takes the
-//! right to `get` `pods/exec`, and since Kubernetes 1.35 the one to `create` it too
+//! Runs a command in a container through the API server. The WebSocket upgrade is a GET, so this requires `get` on
+//! `pods/exec`, and since Kubernetes 1.35 also `create`
 //! (kubernetes/kubernetes, feature gate `AuthorizePodWebsocketUpgradeCreatePermission`).
 
 use std::future::pending;
@@ -15,25 +15,25 @@ use crate::client::{ANSWER, Api};
 use crate::error::ApiError;
 use crate::reference::Reference;
 
-/// As much is sent at a time, in bytes.
+/// The chunk size for standard input, in bytes.
 const PIECE: usize = 1 << 16;
 
-/// What became of it.
+/// The result of a command.
 pub struct Ran {
-    /// Whether it ended well.
+    /// Whether it succeeded.
     pub done: bool,
-    /// What it wrote to its standard output.
+    /// Its standard output.
     pub said: Secret,
-    /// What it wrote to its standard error.
+    /// Its standard error.
     pub complaint: String,
 }
 
 impl Api {
-    /// Runs the command in this container, to its end. What it is given to read it must know the end of by itself: not every API
-    /// server tells it.
+    /// Runs a command in this container and waits for it to exit. The command must know the length of its input,
+    /// because not every API server forwards end-of-file.
     ///
     /// # Errors
-    /// [`ApiError`] when it could not be begun, or what became of it is not known.
+    /// [`ApiError`] if the command could not be started or its result is unknown.
     pub async fn run_in(
         &self,
         pod: &Reference,
@@ -48,10 +48,10 @@ impl Api {
         let how = how.max_stdin_buf_size(PIECE);
         let begun =
             tokio::time::timeout(ANSWER, pods.exec(pod.name(), command.to_vec(), &how)).await;
-        let late = || self.unreachable(&act, format!("no answer within {} s", ANSWER.as_secs()));
+        let late = || self.unreachable(&act, format!("no response within {} s", ANSWER.as_secs()));
         let mut process = begun.map_err(|_| late())?.map_err(|error| self.refused(&act, error))?;
         let (to, out, err) = (process.stdin(), process.stdout(), process.stderr());
-        // One that has ended reads no more, and says itself why.
+        // Ignore write errors: a command that has exited reports the reason in its output.
         let ended = tokio::select! {
             error = give(given, to) => Err(error),
             said = async { tokio::try_join!(all_of(out), all_of(err)) } => said,
@@ -75,8 +75,8 @@ async fn all_of(stream: Option<impl AsyncRead + Unpin>) -> io::Result<Vec<u8>> {
     Ok(all)
 }
 
-/// Returns only why it cannot be read. While nobody can be told that this was all, the stream stays open: closing it would end the
-/// connection, and with it what the program still has to say.
+/// Copies the file to the command's input, and returns only on a read error. The stream stays open afterwards, because
+/// closing it would close the connection and lose the remaining output.
 async fn give(given: Option<File>, to: Option<impl AsyncWrite + Unpin>) -> io::Error {
     if let (Some(mut given), Some(mut to)) = (given, to) {
         let mut piece = vec![0; PIECE];

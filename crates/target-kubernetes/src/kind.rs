@@ -1,4 +1,4 @@
-//! The kinds that Vaultyard uses, so that nothing has to be asked of the API server about them.
+//! The kinds that Vaultyard uses, listed statically to avoid API discovery.
 
 /// A kind of object.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -7,9 +7,9 @@ pub struct Kind {
     pub api_version: &'static str,
     /// `kind`.
     pub kind: &'static str,
-    /// As it stands in paths.
+    /// The resource name in API paths.
     pub plural: &'static str,
-    /// Whether its objects stand in namespaces.
+    /// Whether its objects are namespaced.
     pub namespaced: bool,
 }
 
@@ -21,41 +21,41 @@ const fn everywhere(api_version: &'static str, kind: &'static str, plural: &'sta
     Kind { api_version, kind, plural, namespaced: false }
 }
 
-/// Small texts, among them the document.
+/// The `ConfigMap` kind.
 pub const CONFIG_MAP: Kind = namespaced("v1", "ConfigMap", "configmaps");
-/// Equal pods, of which it does not matter which is which.
+/// The `Deployment` kind.
 pub const DEPLOYMENT: Kind = namespaced("apps/v1", "Deployment", "deployments");
-/// One address for several pods.
+/// The `Service` kind.
 pub const SERVICE: Kind = namespaced("v1", "Service", "services");
-/// Where a Service leads.
+/// The `EndpointSlice` kind.
 pub const ENDPOINT_SLICE: Kind =
     namespaced("discovery.k8s.io/v1", "EndpointSlice", "endpointslices");
-/// What happened to an object.
+/// The `Event` kind.
 pub const EVENT: Kind = namespaced("v1", "Event", "events");
-/// Who leads.
+/// The `Lease` kind.
 pub const LEASE: Kind = namespaced("coordination.k8s.io/v1", "Lease", "leases");
-/// What others stand in.
+/// The `Namespace` kind.
 pub const NAMESPACE: Kind = everywhere("v1", "Namespace", "namespaces");
-/// A machine.
+/// The `Node` kind.
 pub const NODE: Kind = everywhere("v1", "Node", "nodes");
-/// A disk.
+/// The `PersistentVolume` kind.
 pub const VOLUME: Kind = everywhere("v1", "PersistentVolume", "persistentvolumes");
-/// The volume of a pod.
+/// The `PersistentVolumeClaim` kind.
 pub const VOLUME_CLAIM: Kind = namespaced("v1", "PersistentVolumeClaim", "persistentvolumeclaims");
-/// What runs.
+/// The `Pod` kind.
 pub const POD: Kind = namespaced("v1", "Pod", "pods");
-/// Who a pod is to the API server.
+/// The `ServiceAccount` kind.
 pub const SERVICE_ACCOUNT: Kind = namespaced("v1", "ServiceAccount", "serviceaccounts");
-/// Small texts that not everybody may read.
+/// The `Secret` kind.
 pub const SECRET: Kind = namespaced("v1", "Secret", "secrets");
-/// Pods that keep their names and volumes.
+/// The `StatefulSet` kind.
 pub const STATEFUL_SET: Kind = namespaced("apps/v1", "StatefulSet", "statefulsets");
-/// How volumes are made.
+/// The `StorageClass` kind.
 pub const STORAGE_CLASS: Kind = everywhere("storage.k8s.io/v1", "StorageClass", "storageclasses");
-/// Who has rights everywhere.
+/// The `ClusterRoleBinding` kind.
 pub const CLUSTER_ROLE_BINDING: Kind =
     everywhere(RBAC, "ClusterRoleBinding", "clusterrolebindings");
-/// The document as the cluster controller reads it.
+/// The `VaultCluster` kind, which holds the document.
 pub const VAULT_CLUSTER: Kind =
     namespaced("vaultyard.dev/v1alpha1", "VaultCluster", "vaultclusters");
 
@@ -92,7 +92,7 @@ const KINDS: &[Kind] = &[
     everywhere("apiextensions.k8s.io/v1", "CustomResourceDefinition", "customresourcedefinitions"),
     everywhere(ADMISSION, "ValidatingAdmissionPolicy", "validatingadmissionpolicies"),
     everywhere(ADMISSION, "ValidatingAdmissionPolicyBinding", "validatingadmissionpolicybindings"),
-    // Not Kubernetes' own: there only where somebody installed them, used only when asked for.
+    // Third-party CRDs, which may not be installed. They are used only if the document requests them.
     namespaced("cloud.google.com/v1", "BackendConfig", "backendconfigs"),
     namespaced("networking.gke.io/v1beta1", "FrontendConfig", "frontendconfigs"),
     namespaced(GATEWAY, "Gateway", "gateways"),
@@ -109,17 +109,17 @@ const KINDS: &[Kind] = &[
 ];
 
 impl Kind {
-    /// The kind with these two names; `None` when Vaultyard does not use it.
+    /// Returns the kind with this API version and name, or `None` if Vaultyard does not use it.
     pub fn find(api_version: &str, kind: &str) -> Option<Self> {
         KINDS.iter().find(|known| known.api_version == api_version && known.kind == kind).copied()
     }
 
-    /// The group of [`Self::api_version`]; empty for the oldest one.
+    /// Returns the group of [`Self::api_version`], which is empty for the core group.
     pub fn group(&self) -> &'static str {
         self.api_version.split_once('/').map_or("", |(group, _)| group)
     }
 
-    /// The path of all its objects, in one namespace when they stand in one.
+    /// Returns the collection path, within `namespace` if one is given.
     pub(crate) fn path(&self, namespace: Option<&str>) -> String {
         let root = if self.api_version.contains('/') { "apis" } else { "api" };
         let (version, plural) = (self.api_version, self.plural);

@@ -1,4 +1,4 @@
-//! Which of several equal processes leads, agreed upon through a Lease.
+//! Leader election through a Lease.
 
 use std::collections::BTreeMap;
 use std::future::Future;
@@ -29,25 +29,24 @@ pub use pulse::{DOUBTFUL, Pulse, is_doubtful, last_sign, pulse};
 
 use decide::{Decision, ObservedLease, Record, decide};
 
-/// So long others wait after the last sign of life. With the time that a watch takes to tell, that
-/// is less than 15 s after the leader's death.
+/// The lease duration. Including watch latency, another candidate takes over within 15 s of the leader's death.
 const LASTS: Duration = Duration::from_secs(13);
-/// How often the leader gives a sign of life.
+/// How often the leader renews the Lease.
 const RENEW_EVERY: Duration = Duration::from_secs(4);
-/// After so long without having given one it leads no more, well before others may.
+/// How long after its last renewal the leader steps down, well before others may take over.
 const GIVE_UP: Duration = Duration::from_secs(9);
-/// How long giving the Lease back may take when the process ends.
+/// The timeout for releasing the Lease at shutdown.
 const RELEASE: Duration = Duration::from_secs(2);
 
-/// Who runs for a Lease.
+/// A candidate in an election.
 pub struct Candidate {
-    /// What nobody else is called: the pod's name.
+    /// The unique identity, which is the pod's name.
     pub identity: String,
-    /// The labels with which the Lease is made when there is none.
+    /// The labels for creating the Lease.
     pub labels: BTreeMap<String, String>,
-    /// Why the work of the leader cannot be done, which each sign of life says.
+    /// The leader's blocking error, published with each renewal.
     pub hindrance: Receiver<Option<String>>,
-    /// How its keepers are, as JSON, which each sign of life says too.
+    /// The state of its reconcilers as JSON, published with each renewal.
     pub keepers: Receiver<Option<String>>,
 }
 
@@ -61,7 +60,7 @@ pub struct Election {
 }
 
 impl Election {
-    /// The receiver tells whether this candidate leads.
+    /// Creates the election, and a receiver that reports whether this candidate is the leader.
     pub fn new(
         api: Api,
         lease: Reference,
@@ -76,10 +75,10 @@ impl Election {
         &self.candidate.identity
     }
 
-    /// Runs for the Lease, and keeps it, until `stop`; then gives it back, so that the next one leads
-    /// at once. Whoever stops it has ended the leader's work before.
+    /// Acquires and renews the Lease until `stop`, then releases it so that another candidate takes over immediately.
+    /// The caller must stop the leader's work first.
     ///
-    /// Needs the rights to list, watch, get, create and patch the Lease by its name.
+    /// Requires the `list`, `watch`, `get`, `create` and `patch` permissions on the named Lease.
     pub async fn run(self, stop: impl Future<Output = ()> + Send) {
         let mut stop = pin!(stop);
         loop {
@@ -87,7 +86,7 @@ impl Election {
                 () = &mut stop => return,
                 held = self.wait_for_turn() => held,
             };
-            info!(lease = %self.lease, identity = self.identity(), "leads");
+            info!(lease = %self.lease, identity = self.identity(), "became the leader");
             self.leads.send_replace(true);
             let mut held = held;
             tokio::select! {
@@ -99,11 +98,11 @@ impl Election {
                 () = self.keep(&mut held) => {}
             }
             self.leads.send_replace(false);
-            warn!(lease = %self.lease, identity = self.identity(), "leads no more");
+            warn!(lease = %self.lease, identity = self.identity(), "lost leadership");
         }
     }
 
-    /// Returns the Lease as it is once this candidate holds it.
+    /// Waits until this candidate has acquired the Lease.
     async fn wait_for_turn(&self) -> HeldLease {
         let mut changes = pin!(crate::watch::watch(self.api.clone(), self.lease.clone()));
         let mut backoff = Backoff::default();
@@ -119,7 +118,7 @@ impl Election {
             }
             match self.claim(seen.as_ref().map(|seen| &seen.record)).await {
                 Ok(held) => return held,
-                // Somebody was faster. The watch says who, though perhaps not at once.
+                // Another candidate won. Wait for the watch to report it.
                 Err(error) if error.is_conflict() => seen = self.next(&mut changes).await,
                 Err(error) => {
                     warn!("{error}");
@@ -181,7 +180,7 @@ impl Election {
         if answer.created {
             return Ok(answer.body);
         }
-        let message = "it was created in this moment".to_owned();
+        let message = "another candidate created it first".to_owned();
         let reason = Reason::Conflict { message, fields: Vec::new() };
         Err(ApiError { act: format!("create {}", self.lease), reason })
     }
@@ -190,7 +189,7 @@ impl Election {
         self.api.merge(&self.lease, "", self.identity(), patch).await
     }
 
-    /// Returns when the Lease is not held any more, or cannot be known to be.
+    /// Renews the Lease until it is lost or cannot be confirmed in time.
     async fn keep(&self, held: &mut HeldLease) {
         let mut wait = RENEW_EVERY;
         let mut backoff = Backoff::default();
@@ -215,7 +214,7 @@ impl Election {
         }
     }
 
-    /// `None` when somebody else holds the Lease.
+    /// Renews the Lease once. Returns `None` if it has been lost.
     async fn renew(&self, record: &Record) -> Result<Option<HeldLease>, ApiError> {
         match self.claim(Some(record)).await {
             Err(error) if error.is_conflict() || error.is_not_found() => {}
@@ -227,8 +226,8 @@ impl Election {
         }
     }
 
-    /// The Lease as it is now; `None` when somebody else holds it. Who writes something else on it does
-    /// not take it; who deletes it does.
+    /// Reads the Lease, or returns `None` if it has another holder or was deleted. Other changes do not affect
+    /// leadership.
     async fn still_held(&self) -> Result<Option<Record>, ApiError> {
         let now = self.api.get(&self.lease).await?.map(|lease| Record::read(&lease));
         Ok(now.filter(|now| now.holder == self.identity()))
@@ -237,10 +236,10 @@ impl Election {
     async fn release(&self, held: &HeldLease) {
         match tokio::time::timeout(RELEASE, self.give_back(&held.record)).await {
             Ok(Ok(())) => {
-                info!(lease = %self.lease, identity = self.identity(), "gave the lead back")
+                info!(lease = %self.lease, identity = self.identity(), "released the Lease")
             }
             Ok(Err(error)) => warn!("{error}"),
-            Err(_) => warn!("the lead was not given back in time; it ends by itself"),
+            Err(_) => warn!("timed out releasing the Lease; it will expire"),
         }
     }
 
@@ -258,6 +257,6 @@ impl Election {
 
 struct HeldLease {
     record: Record,
-    /// When the last sign of life that arrived was sent.
+    /// When the last successful renewal was sent.
     last_sign: Instant,
 }

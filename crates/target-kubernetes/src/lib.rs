@@ -1,7 +1,7 @@
-//! The outside world "Kubernetes": the API server, and the inside of a server's pod.
+//! The Kubernetes adapters: an API server client, and access to the processes and files in a server's pod.
 //!
-//! Nothing here decides what a cluster looks like: objects come from `vaultyard-render`, and who
-//! applies them when is wired elsewhere.
+//! This crate makes no decisions about a cluster. `vaultyard-render` builds the objects, and other crates decide when
+//! to apply them.
 
 pub mod access_review;
 pub mod apply;

@@ -1,4 +1,4 @@
-//! What containers write.
+//! Reads container logs.
 
 use bytes::BytesMut;
 use futures_util::stream::{self, Stream};
@@ -13,11 +13,10 @@ use crate::object::{call, query};
 use crate::reference::Reference;
 
 impl Api {
-    /// The last `tail` lines of a container, and with `follow` those that it goes on to write, until it
-    /// ends.
+    /// Streams the last `tail` lines of a container's log. With `follow`, continues until the container exits.
     ///
     /// # Errors
-    /// [`ApiError`], also when the container has not been started yet.
+    /// [`ApiError`], including when the container has not started yet.
     pub async fn log(
         &self,
         pod: &Reference,
@@ -49,7 +48,7 @@ struct Lines {
 }
 
 impl Lines {
-    /// The next line; `None` after the last.
+    /// Returns the next line, or `None` at the end.
     async fn next(&mut self) -> Result<Option<String>, ApiError> {
         loop {
             if let Some(end) = self.read.iter().position(|byte| *byte == b'\n') {

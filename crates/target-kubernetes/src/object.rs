@@ -1,4 +1,4 @@
-//! Objects read, listed, changed and deleted.
+//! Reads, lists, patches and deletes objects.
 
 use http::Method;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
@@ -11,17 +11,17 @@ use crate::reference::Reference;
 
 /// RFC 7396.
 const MERGE_PATCH: &str = "application/merge-patch+json";
-/// What is applied may be JSON: that is YAML.
+/// The media type for server-side apply. JSON is valid YAML.
 const APPLY_PATCH: &str = "application/apply-patch+yaml";
 
-/// How an object is applied.
+/// The parameters of a server-side apply.
 pub(crate) struct Apply<'a> {
     pub(crate) manager: &'a str,
     pub(crate) force: bool,
     pub(crate) dry_run: bool,
 }
 
-/// A query of these keys and values, `?` included.
+/// Encodes a query string, including the leading `?`.
 pub(crate) fn query(pairs: &[(&str, &str)]) -> String {
     let encode = |text| utf8_percent_encode(text, NON_ALPHANUMERIC);
     let pairs = pairs.iter().map(|(key, value)| format!("{key}={}", encode(value)));
@@ -29,7 +29,7 @@ pub(crate) fn query(pairs: &[(&str, &str)]) -> String {
     if pairs.is_empty() { String::new() } else { format!("?{}", pairs.join("&")) }
 }
 
-/// `metadata.resourceVersion`: another text whenever the object was changed.
+/// Returns `metadata.resourceVersion`, which changes with every write.
 pub(crate) fn version(object: &Value) -> Option<&str> {
     object["metadata"]["resourceVersion"].as_str()
 }
@@ -52,7 +52,7 @@ pub(crate) fn call<'a>(
 }
 
 impl Api {
-    /// Reads the object; `None` when there is none.
+    /// Reads the object, or returns `None` if it does not exist.
     ///
     /// # Errors
     /// [`ApiError`].
@@ -64,8 +64,8 @@ impl Api {
         }
     }
 
-    /// All objects of a kind, in one namespace or everywhere, narrowed by a query such as
-    /// `labelSelector` or `fieldSelector`.
+    /// Lists the objects of a kind in one or all namespaces, filtered by a query such as `labelSelector` or
+    /// `fieldSelector`.
     ///
     /// # Errors
     /// [`ApiError`].
@@ -89,7 +89,7 @@ impl Api {
         }
     }
 
-    /// What happened to the object, as the cluster has noted it; events are kept for an hour.
+    /// Lists the events about an object. Kubernetes retains them for an hour.
     ///
     /// # Errors
     /// [`ApiError`].
@@ -102,24 +102,24 @@ impl Api {
         self.list(crate::kind::EVENT, object.namespace(), &[("fieldSelector", &selector)]).await
     }
 
-    /// Deletes the object, and only the one with this `metadata.uid`: another of the same name stays.
-    /// Returns whether there was any. What it owns goes after it.
+    /// Deletes the object if it has this `metadata.uid`, and its dependents in the background. Returns whether it
+    /// existed.
     ///
     /// # Errors
-    /// [`ApiError`]; a conflict when another one has that name now.
+    /// [`ApiError`], which is a conflict if another object has taken its name.
     pub async fn delete(&self, object: &Reference, uid: &str) -> Result<bool, ApiError> {
         self.delete_and(object, uid, "Background").await
     }
 
-    /// The same, but what it owns stays: whoever is made in its place and selects it owns it then.
+    /// Deletes the object but orphans its dependents, so that a replacement with a matching selector adopts them.
     ///
     /// # Errors
-    /// As [`delete`](Self::delete).
+    /// See [`delete`](Self::delete).
     pub async fn delete_alone(&self, object: &Reference, uid: &str) -> Result<bool, ApiError> {
         self.delete_and(object, uid, "Orphan").await
     }
 
-    /// `policy` is what becomes of what it owns: `propagationPolicy` of `DeleteOptions`.
+    /// Deletes the object with `policy` as the `propagationPolicy`.
     async fn delete_and(
         &self,
         object: &Reference,
@@ -136,7 +136,7 @@ impl Api {
         }
     }
 
-    /// Changes an object that is there, and that somebody else writes otherwise, by a merge patch (RFC 7396).
+    /// Updates an existing object that is otherwise managed elsewhere, with a merge patch (RFC 7396).
     ///
     /// # Errors
     /// [`ApiError`].
@@ -149,7 +149,7 @@ impl Api {
         self.merge(object, "", manager, patch).await
     }
 
-    /// Changes an object that is there by a merge patch (RFC 7396), with a subresource in `ending`.
+    /// Updates an existing object, or the subresource in `ending`, with a merge patch (RFC 7396).
     /// A `metadata.resourceVersion` in the patch makes it a compare-and-swap.
     pub(crate) async fn merge(
         &self,
@@ -160,7 +160,7 @@ impl Api {
     ) -> Result<Value, ApiError> {
         let ending = format!("{ending}{}", query(&[("fieldManager", manager)]));
         let body = Some((MERGE_PATCH, patch));
-        Ok(self.call(call("change", object, Method::PATCH, &ending, body)).await?.body)
+        Ok(self.call(call("patch", object, Method::PATCH, &ending, body)).await?.body)
     }
 
     pub(crate) async fn apply_patch(
@@ -173,7 +173,7 @@ impl Api {
         let mut options = vec![
             ("fieldManager", apply.manager),
             ("force", force),
-            // A field that the server does not know is a mistake of ours, not to be dropped.
+            // An unknown field is a bug in Vaultyard and must not be dropped silently.
             ("fieldValidation", "Strict"),
         ];
         if apply.dry_run {

@@ -1,5 +1,4 @@
-//! The inside of a server's pod, as the containers of Vaultyard see it: the processes that they
-//! share with the server, and the folders.
+//! The processes and directories that Vaultyard's containers share with the server in its pod.
 
 pub mod files;
 pub mod host;
@@ -10,10 +9,10 @@ mod process;
 pub use host::{Looker, PodHost, watch_server};
 pub use paths::Paths;
 
-/// The id of the server's process, while it runs.
+/// Returns the PID of the server, if it is running.
 ///
 /// # Errors
-/// The system's, when the processes of the pod cannot be looked at.
+/// Fails if the pod's processes cannot be listed.
 pub fn server_process(paths: &Paths) -> std::io::Result<Option<u32>> {
     process::with_argument(&host::marker(paths))?.next().transpose()
 }

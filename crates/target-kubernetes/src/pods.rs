@@ -1,5 +1,4 @@
-//! Pods in words: why one is not ready, and how its containers live. Pure: from what the API server
-//! says.
+//! Explains from API objects why a pod is not ready, and what state its containers are in. Pure.
 
 use std::fmt;
 
@@ -18,30 +17,30 @@ pub use scheduling::NoRoom;
 /// Why a pod is not ready.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Waits {
-    /// It could not even be made.
+    /// It could not be created.
     NotCreated {
-        /// What the API server said.
+        /// The API server's message.
         message: String,
-        /// Which guard refused, and so what to do.
+        /// The check that refused it.
         refused: Refused,
     },
-    /// It is on its way out.
+    /// It is terminating.
     Deleted,
-    /// The node threw it out, or was shut down.
+    /// The node evicted it or was shut down.
     Evicted {
-        /// Why.
+        /// The reason.
         message: String,
     },
-    /// No node takes it; how many, and why.
+    /// It is unschedulable, for these reasons.
     NoNode(Vec<NoRoom>),
-    /// An image cannot be had.
+    /// An image cannot be pulled.
     Image {
         /// The image.
         image: String,
-        /// What the registry or the node said.
+        /// The message of the registry or the node.
         message: String,
     },
-    /// A Secret or ConfigMap that it needs is not there.
+    /// A required Secret or ConfigMap does not exist.
     Missing {
         /// `Secret` or `ConfigMap`.
         kind: &'static str,
@@ -50,28 +49,28 @@ pub enum Waits {
     },
     /// A volume cannot be mounted.
     Volume {
-        /// What the node said.
+        /// The node's message.
         message: String,
     },
     /// A container cannot be started.
     NotStarted {
         /// The container.
         container: String,
-        /// What the node said.
+        /// The node's message.
         message: String,
     },
-    /// A container ends again and again.
+    /// A container is in a crash loop.
     Crashes {
         /// The container.
         container: String,
-        /// How it last ended.
+        /// How it last exited.
         end: String,
-        /// How often it was started again.
+        /// The restart count.
         restarts: u64,
     },
-    /// The node prepares it.
+    /// The node is starting it.
     Starting,
-    /// A container runs and does not say that it is ready.
+    /// A container is running but not ready.
     NotReady {
         /// The container.
         container: String,
@@ -85,34 +84,34 @@ impl fmt::Display for Waits {
                 write!(f, "cannot be created: {message}; {refused}")
             }
             Self::Deleted => f.write_str("is being deleted"),
-            Self::Evicted { message } => write!(f, "was ended by its node: {message}"),
+            Self::Evicted { message } => write!(f, "was terminated by its node: {message}"),
             Self::NoNode(reasons) => {
                 let claim = |reason: &NoRoom| matches!(reason, NoRoom::Claim { .. });
                 let do_this = match reasons.iter().all(claim) {
-                    true => "see to the StorageClass of its claim",
-                    false => "make room on one, or add one",
+                    true => "check the StorageClass of its claim",
+                    false => "free up capacity on a node, or add one",
                 };
                 let reasons: Vec<_> = reasons.iter().map(NoRoom::to_string).collect();
-                write!(f, "waits: no node takes it ({}); {do_this}", reasons.join("; "))
+                write!(f, "cannot be scheduled ({}); {do_this}", reasons.join("; "))
             }
             Self::Image { image, message } => {
                 write!(
                     f,
-                    "waits: the image {image} cannot be pulled: {message}; see that its registry \
-                     has it and lets the nodes have it"
+                    "cannot pull the image {image}: {message}; check that the registry has it and \
+                     that the nodes may pull it"
                 )
             }
-            Self::Missing { kind, name } => write!(f, "waits for the {kind} {name}"),
-            Self::Volume { message } => write!(f, "waits for its volume: {message}"),
+            Self::Missing { kind, name } => write!(f, "is waiting for the {kind} {name}"),
+            Self::Volume { message } => write!(f, "is waiting for its volume: {message}"),
             Self::NotStarted { container, message } => {
-                write!(f, "waits: its container {container} cannot be started: {message}")
+                write!(f, "cannot start its container {container}: {message}")
             }
             Self::Crashes { container, end, restarts } => {
-                write!(f, "fails: its container {container} {end}, after {restarts} restarts")
+                write!(f, "is failing: its container {container} {end}, after {restarts} restarts")
             }
-            Self::Starting => f.write_str("is being started"),
+            Self::Starting => f.write_str("is starting"),
             Self::NotReady { container } => {
-                write!(f, "runs; its container {container} is not ready yet")
+                write!(f, "is running, but its container {container} is not ready yet")
             }
         }
     }
@@ -126,7 +125,7 @@ fn items(value: &Value) -> &[Value] {
     value.as_array().map(Vec::as_slice).unwrap_or_default()
 }
 
-/// The states of its containers, in the order in which they start.
+/// Returns the container statuses in startup order.
 fn containers(pod: &Value) -> impl Iterator<Item = &Value> {
     let of = |list| items(&pod["status"][list]).iter();
     of("initContainerStatuses").chain(of("containerStatuses"))
@@ -136,8 +135,8 @@ fn condition<'a>(pod: &'a Value, name: &str) -> Option<&'a Value> {
     items(&pod["status"]["conditions"]).iter().find(|condition| condition["type"] == name)
 }
 
-/// Why the pod is not ready; `None` when it is. `events` are those about the pod and about its volume
-/// claims; without them less is known.
+/// Returns why the pod is not ready, or `None` if it is. The optional `events` about the pod and its volume claims add
+/// detail.
 pub fn waits(pod: &Value, events: &[Value]) -> Option<Waits> {
     if pod["metadata"]["deletionTimestamp"].is_string() {
         return Some(Waits::Deleted);
@@ -172,7 +171,7 @@ pub fn waits(pod: &Value, events: &[Value]) -> Option<Waits> {
     }
 }
 
-/// Why there is no such pod, from the events about the StatefulSet that should make it.
+/// Returns why this pod was not created, from the events about its StatefulSet.
 pub fn not_created(pod: &str, events: &[Value]) -> Option<Waits> {
     let quoted = [format!("\"{pod}\" is"), format!("Pod {pod} ")];
     refused(events, |event| {
@@ -181,7 +180,7 @@ pub fn not_created(pod: &str, events: &[Value]) -> Option<Waits> {
     })
 }
 
-/// Why a Deployment has no pod, from the events about its ReplicaSets.
+/// Returns why a Deployment has no pod, from the events about its ReplicaSets.
 pub fn none_created(deployment: &str, events: &[Value]) -> Option<Waits> {
     let own = format!("{deployment}-");
     refused(events, |event| {
@@ -200,20 +199,19 @@ fn refused(events: &[Value], about: impl Fn(&Value) -> bool) -> Option<Waits> {
     Some(Waits::NotCreated { message, refused })
 }
 
-/// How one of the pod's containers lives. The ids that processes have on their nodes are not known
-/// here: one that runs is `Elsewhere`.
+/// Returns the state of one of the pod's containers. PIDs are not known here, so a running one is `Elsewhere`.
 pub fn process(pod: &Value, container: &str) -> ProcessSeen {
     let status = containers(pod).find(|it| it["name"] == container);
     container::process(status, pod["metadata"]["deletionTimestamp"].is_string())
 }
 
-/// How one of the pod's containers last ended, as long as the pod lives.
+/// Returns the last exit of one of this pod's containers.
 pub fn last_end(pod: &Value, container: &str) -> Option<LastEnd> {
     let status = containers(pod).find(|it| it["name"] == container)?;
     container::last_end(status)
 }
 
-/// What keeps this container from running, if anything does.
+/// Returns what prevents this container from running, if anything.
 fn container_waits(status: &Value) -> Option<Waits> {
     let waiting = &status["state"]["waiting"];
     let container = text(&status["name"]);
@@ -228,7 +226,7 @@ fn container_waits(status: &Value) -> Option<Waits> {
         "CreateContainerError" | "RunContainerError" => {
             Some(Waits::NotStarted { container, message })
         }
-        // Kubelet ends a container whose hook has failed; what that said last is shorter than kubelet's account.
+        // Kubelet stops a container whose hook failed. The container's last output is shorter than kubelet's message.
         "CrashLoopBackOff" | "PostStartHookError" => Some(Waits::Crashes {
             container,
             end: crash(status),
@@ -242,7 +240,7 @@ fn mounting_waits(message: &str) -> Waits {
     missing(message).unwrap_or_else(|| Waits::Volume { message: message.to_owned() })
 }
 
-/// `secret "a" not found`, wherever it stands in the message.
+/// Parses `secret "a" not found` anywhere in the message.
 fn missing(message: &str) -> Option<Waits> {
     let named = |before: &str| {
         let (_, rest) = message.split_once(before)?;
@@ -253,7 +251,7 @@ fn missing(message: &str) -> Option<Waits> {
     secret.or_else(|| named("configmap \"").map(|name| Waits::Missing { kind: "ConfigMap", name }))
 }
 
-/// The message of the last of the pod's own events with one of these reasons.
+/// Returns the message of the pod's latest event with one of these reasons.
 fn last_event(pod: &Value, events: &[Value], reasons: &[&str]) -> Option<String> {
     let uid = &pod["metadata"]["uid"];
     let about = |event: &&Value| {
@@ -264,7 +262,7 @@ fn last_event(pod: &Value, events: &[Value], reasons: &[&str]) -> Option<String>
     Some(text(&last["message"]))
 }
 
-/// When an event last happened. Which field holds it depends on who noted it.
+/// Returns when an event last occurred. The field depends on the component that recorded it.
 fn when(event: &Value) -> Option<Timestamp> {
     let fields =
         [&event["series"]["lastObservedTime"], &event["lastTimestamp"], &event["eventTime"]];

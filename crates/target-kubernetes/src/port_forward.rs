@@ -15,14 +15,14 @@ use crate::client::{ANSWER, Api};
 use crate::error::{ApiError, Reason};
 use crate::reference::Reference;
 
-/// An open connection. What carries it ends with it.
+/// An open connection to a pod. Dropping it stops the port forward.
 pub struct PodConnection {
     stream: DuplexStream,
     carrier: Portforwarder,
 }
 
 impl Api {
-    /// Connects to a port of a pod. That nobody listens there shows at the first read, which ends.
+    /// Connects to a port of a pod. If nothing listens there, the first read returns end-of-file.
     ///
     /// # Errors
     /// [`ApiError`].
@@ -31,7 +31,7 @@ impl Api {
         let pods: kube::Api<Pod> =
             kube::Api::namespaced(self.client().clone(), pod.namespace().unwrap_or_default());
         let opened = tokio::time::timeout(ANSWER, pods.portforward(pod.name(), &[port])).await;
-        let late = || self.unreachable(&act, format!("no answer within {} s", ANSWER.as_secs()));
+        let late = || self.unreachable(&act, format!("no response within {} s", ANSWER.as_secs()));
         let mut carrier = opened.map_err(|_| late())?.map_err(|error| self.refused(&act, error))?;
         let strange = || {
             let reason = Reason::Strange { what: "there is no stream for the port".to_owned() };

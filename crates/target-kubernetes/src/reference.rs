@@ -1,4 +1,4 @@
-//! The name of one object.
+//! References to Kubernetes objects.
 
 use std::fmt;
 
@@ -14,7 +14,7 @@ pub struct Reference {
     name: String,
 }
 
-/// An object of a kind that Vaultyard does not use, or in a namespace where its kind has none.
+/// An object of a kind that Vaultyard does not use, or whose namespace does not match the kind's scope.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{api_version} {kind} {name} is of a kind that this version of Vaultyard does not handle")]
 pub struct UnknownKind {
@@ -24,16 +24,16 @@ pub struct UnknownKind {
 }
 
 impl Reference {
-    /// An object in a namespace. The kind's objects stand in one.
+    /// Creates a reference. `namespace` is ignored for cluster-scoped kinds.
     pub fn within(kind: Kind, namespace: &str, name: &str) -> Self {
         let namespace = kind.namespaced.then(|| namespace.to_owned());
         Self { kind, namespace, name: name.to_owned() }
     }
 
-    /// An object by the four texts that name it.
+    /// Creates a reference from an API version, kind, namespace and name.
     ///
     /// # Errors
-    /// [`UnknownKind`], also when there is a namespace and should be none, or the other way round.
+    /// [`UnknownKind`], including when `namespace` does not match the kind's scope.
     pub fn find(
         api_version: &str,
         kind: &str,
@@ -50,27 +50,27 @@ impl Reference {
         Ok(Self { kind: known, namespace: namespace.map(str::to_owned), name: name.to_owned() })
     }
 
-    /// Its kind.
+    /// Returns the kind.
     pub fn kind(&self) -> Kind {
         self.kind
     }
 
-    /// Its namespace, when its kind has one.
+    /// Returns the namespace, if the kind is namespaced.
     pub fn namespace(&self) -> Option<&str> {
         self.namespace.as_deref()
     }
 
-    /// Its name.
+    /// Returns the name.
     pub fn name(&self) -> &str {
         &self.name
     }
 
-    /// The path of all objects of its kind beside it.
+    /// Returns the API path of the object's collection.
     pub(crate) fn collection(&self) -> String {
         self.kind.path(self.namespace())
     }
 
-    /// Its own path.
+    /// Returns the API path of the object.
     pub(crate) fn path(&self) -> String {
         format!("{}/{}", self.collection(), self.name)
     }

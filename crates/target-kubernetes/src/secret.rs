@@ -1,4 +1,4 @@
-//! What Secrets hold, and Secrets that are created once.
+//! Encodes and decodes the data of Secrets, and creates Secrets without overwriting them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,10 +13,10 @@ use crate::error::ApiError;
 use crate::object::Apply;
 use crate::reference::Reference;
 
-/// The values of a Secret, by their keys. They are wiped when they are dropped.
+/// The values of a Secret by key. They are zeroed on drop.
 pub type Data = BTreeMap<String, Zeroizing<Vec<u8>>>;
 
-/// A Secret that is to be created.
+/// A Secret to create.
 pub(crate) struct New<'a> {
     pub(crate) labels: &'a BTreeMap<String, String>,
     /// `type`: `Opaque`, `kubernetes.io/tls`.
@@ -25,7 +25,7 @@ pub(crate) struct New<'a> {
     pub(crate) data: &'a Data,
 }
 
-/// Takes the values out of a Secret. One that is not base64, as no API server gives it, is left out.
+/// Moves the values out of a Secret. Skips invalid base64, which no API server returns.
 pub(crate) fn take_data(secret: &mut Value) -> Data {
     let Value::Object(data) = secret["data"].take() else { return Data::new() };
     let decode = |(key, value)| {
@@ -37,15 +37,14 @@ pub(crate) fn take_data(secret: &mut Value) -> Data {
     data.into_iter().filter_map(decode).collect()
 }
 
-/// The values as a Secret's `data`.
+/// Encodes the values as a Secret's `data`.
 pub(crate) fn encode(data: &Data) -> Map<String, Value> {
     data.iter()
         .map(|(key, value)| (key.clone(), STANDARD.encode(value.as_slice()).into()))
         .collect()
 }
 
-/// A field manager that nobody was before, so that applying never replaces what somebody else has
-/// applied.
+/// Returns a unique field manager name, so that an apply never replaces an earlier one's fields.
 pub(crate) fn new_manager(random: &dyn Random) -> Result<String, String> {
     let mut bytes = [0; 8];
     random.fill(&mut bytes)?;
@@ -53,7 +52,7 @@ pub(crate) fn new_manager(random: &dyn Random) -> Result<String, String> {
 }
 
 impl Api {
-    /// What the entries of a Secret are called; `None` when there is none.
+    /// Returns the entry names of a Secret, or `None` if it does not exist.
     ///
     /// # Errors
     /// [`ApiError`].
@@ -65,7 +64,7 @@ impl Api {
         Ok(secret.map(|mut secret| take_data(&mut secret).into_keys().collect()))
     }
 
-    /// The certificates (PEM) in a Secret, by their entries; `None` when there is none. Its keys are left behind.
+    /// Returns the PEM certificates in a Secret by entry name, without private keys, or `None` if it does not exist.
     ///
     /// # Errors
     /// [`ApiError`].
@@ -81,12 +80,11 @@ impl Api {
         Ok(Some(all.map(text).collect()))
     }
 
-    /// Creates the Secret where none is. Returns the new object, `None` when one is there already.
+    /// Creates the Secret and returns it, or returns `None` if it already exists.
     ///
-    /// Server-side apply is the only way of creating for which rights can be held to a name; but it
-    /// also changes what is there. So nothing is taken by force, and by a manager that owns nothing:
-    /// of an immutable Secret nothing can then be replaced. Callers look first whether there is one
-    /// that somebody else made.
+    /// Server-side apply is the only way to create an object that RBAC can restrict by name, but it also updates
+    /// existing objects. Applying without force and as a new manager ensures that nothing in an immutable Secret is
+    /// replaced. Callers first check whether a foreign Secret exists.
     pub(crate) async fn create_secret(
         &self,
         object: &Reference,
@@ -107,7 +105,8 @@ impl Api {
         let apply = Apply { manager, force: false, dry_run: false };
         match self.apply_patch(object, &apply, &body).await {
             Ok(answer) => Ok(answer.created.then_some(answer.body)),
-            // It may be refused for being there, or for what it holds: only the first is an answer.
+            // The apply may have failed because the Secret exists, or because it is invalid. Only the latter is an
+            // error.
             Err(error) if error.again_after().is_none() => match self.get(object).await {
                 Ok(Some(_)) => Ok(None),
                 Ok(None) | Err(_) => Err(error),

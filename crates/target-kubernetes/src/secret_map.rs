@@ -1,4 +1,4 @@
-//! A Secret read and written as a whole, by one who must not undo what others wrote.
+//! Reads and writes a whole Secret with optimistic concurrency.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -14,7 +14,7 @@ use crate::object::version;
 use crate::reference::Reference;
 use crate::secret::{Data, New, encode, new_manager, take_data};
 
-/// One Secret, and how it is made when there is none.
+/// A Secret, and the metadata for creating it.
 pub struct SecretMap {
     api: Api,
     object: Reference,
@@ -24,7 +24,7 @@ pub struct SecretMap {
     random: Arc<dyn Random>,
 }
 
-/// What the Secret held, and which state of it that was.
+/// The data of a Secret and the version that was read.
 pub struct Contents {
     /// Its values.
     pub data: Data,
@@ -32,36 +32,36 @@ pub struct Contents {
     keys: Vec<String>,
 }
 
-/// Why the Secret was not read or not written.
+/// Why a Secret could not be read or written.
 #[derive(Debug, thiserror::Error)]
 pub enum SecretMapError {
-    /// It belongs to somebody else, and nothing of it is touched.
+    /// The Secret has another owner and is left untouched.
     #[error(
-        "{object} is there already and belongs to {whose}; choose another name or namespace for the cluster"
+        "{object} already exists and belongs to {whose}; choose another name or namespace for the cluster"
     )]
     Foreign {
         /// The Secret.
         object: String,
-        /// Whose it is, as far as its labels say.
+        /// The owner, according to its labels.
         whose: String,
     },
-    /// It was changed since it was read: read it again, and decide anew.
-    #[error("{object} was changed by somebody else in the meantime")]
+    /// The Secret has changed since it was read. The caller must read it again.
+    #[error("{object} was modified concurrently")]
     Changed {
         /// The Secret.
         object: String,
     },
-    /// The operating system gives no randomness.
-    #[error("no randomness: {0}")]
+    /// The operating system's random number generator failed.
+    #[error("cannot generate random bytes: {0}")]
     Random(String),
-    /// Anything else.
+    /// Any other API error.
     #[error(transparent)]
     Api(#[from] ApiError),
 }
 
 impl SecretMap {
-    /// The Secret `object`. `kind` is its type, `Opaque` or `kubernetes.io/tls`; `manager` owns what
-    /// is changed in it.
+    /// Creates a handle to `object`. `kind` is its type, `Opaque` or `kubernetes.io/tls`, and `manager` is the field
+    /// manager for updates.
     pub fn new(
         api: Api,
         object: Reference,
@@ -73,12 +73,12 @@ impl SecretMap {
         Self { api, object, labels, kind, manager, random }
     }
 
-    /// Which Secret it is.
+    /// Returns the reference to the Secret.
     pub fn object(&self) -> &Reference {
         &self.object
     }
 
-    /// What it holds; `None` when there is none.
+    /// Reads the Secret, or returns `None` if it does not exist.
     ///
     /// # Errors
     /// [`SecretMapError`].
@@ -91,7 +91,7 @@ impl SecretMap {
         Ok(Some(contents(secret)))
     }
 
-    /// One of its values, as text.
+    /// Reads one value as text.
     ///
     /// # Errors
     /// [`SecretMapError`].
@@ -101,8 +101,8 @@ impl SecretMap {
         Ok(value.map(|value| String::from_utf8_lossy(&value).into_owned()))
     }
 
-    /// Writes all of it, if it still is as it was read; values that are not in `data` go. Without
-    /// `before` it is created, if there still is none. Returns what stands there now.
+    /// Replaces the Secret's data if it is unchanged since `before`. Without `before`, creates it if it does not exist.
+    /// Returns the new contents.
     ///
     /// # Errors
     /// [`SecretMapError`].
@@ -131,8 +131,8 @@ pub fn entry_of(secret: Value, name: &str) -> Option<String> {
     contents(secret).data.get(name).map(|value| String::from_utf8_lossy(value).into_owned())
 }
 
-/// Whose the Secret is, when it is not the cluster's. One that Vaultyard has written is, whatever
-/// somebody has done to its labels.
+/// Returns the Secret's owner if it is not the cluster. A Secret that Vaultyard has written belongs to the cluster,
+/// regardless of its labels.
 fn foreign(secret: &Value, cluster: &str) -> Option<String> {
     let ours = |manager: &str| manager.starts_with("vaultyard-");
     let written = |entry: &Value| entry["manager"].as_str().is_some_and(ours);
@@ -149,7 +149,7 @@ fn contents(mut secret: Value) -> Contents {
     Contents { keys: data.keys().cloned().collect(), data, version }
 }
 
-/// The merge patch that makes the Secret hold `data` and nothing else.
+/// Returns the merge patch that replaces the Secret's values with `data`.
 fn patch(before: &Contents, data: &Data) -> Value {
     let mut values = encode(data);
     for gone in before.keys.iter().filter(|key| !data.contains_key(*key)) {

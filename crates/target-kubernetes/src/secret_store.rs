@@ -1,4 +1,4 @@
-//! The key store of a cluster without a store elsewhere: each object is an immutable Secret.
+//! The default key store on Kubernetes, which stores each object as an immutable Secret.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -24,7 +24,7 @@ const PROBE: &str = "probe";
 /// Objects are never replaced, so each has one version.
 const VERSION: u64 = 1;
 
-/// Secrets as a key store.
+/// A key store backed by Secrets.
 pub struct SecretStore {
     api: Api,
     names: Names,
@@ -32,23 +32,23 @@ pub struct SecretStore {
     random: Arc<dyn Random>,
 }
 
-/// What stands where an object is to be.
+/// The state of the Secret for an object.
 enum Found {
     Nothing,
-    /// The object itself; `None` when its bytes are gone.
+    /// The requested object, or `None` if its bytes are missing.
     Same(Option<Vec<u8>>),
-    /// A probe that somebody did not discard, and its uid.
+    /// The UID of an earlier probe that was not discarded.
     Leftover(String),
 }
 
 impl SecretStore {
-    /// The store of the cluster with these names.
+    /// Creates the store of the cluster with these names.
     pub fn new(api: Api, names: Names, random: Arc<dyn Random>) -> Self {
         let labels = labels(&names, None);
         Self { api, names, labels, random }
     }
 
-    /// Where the object is; `None` beyond the last number that has a name.
+    /// Returns the object's Secret, or `None` if no Secret name is reserved for it.
     fn object(&self, name: &ObjectName) -> Option<Reference> {
         let numbered =
             |number: u32| u16::try_from(number).ok().filter(|it| (1..=ATTEMPTS).contains(it));
@@ -70,7 +70,7 @@ impl SecretStore {
     }
 }
 
-/// What a Secret is to one who looks for the object with this name.
+/// Interprets a Secret as the object with this name.
 fn look(mut secret: Value, name: &ObjectName) -> Found {
     let uid = secret["metadata"]["uid"].as_str().unwrap_or_default().to_owned();
     let mut data = take_data(&mut secret);
@@ -102,8 +102,8 @@ impl KeyStore for SecretStore {
         let object = self.object(name).ok_or_else(|| {
             CustodyError::Fatal(match name {
                 ObjectName::Rekey(_) | ObjectName::Rekeyed(_) => format!(
-                    "{name} cannot be kept: {ATTEMPTS} rekeys were made, for which there are names; the shares \
-                     stay as they are"
+                    "cannot store {name}: the limit of {ATTEMPTS} rekeys has been reached; the key shares \
+                     are unchanged"
                 ),
                 _ => format!(
                     "cannot store {name}: initialising has failed {ATTEMPTS} times, which is the limit; \
@@ -113,7 +113,7 @@ impl KeyStore for SecretStore {
         })?;
         match self.find(&object, name).await? {
             Found::Nothing => {}
-            // A probe is there to see the API server refuse. Everything else is left alone.
+            // A probe tests that the API server refuses the overwrite. Other objects are left alone.
             Found::Same(_) if matches!(name, ObjectName::Probe(_)) => {}
             Found::Same(_) => return Ok(Create::Exists),
             Found::Leftover(uid) => {
@@ -136,7 +136,7 @@ impl KeyStore for SecretStore {
             Found::Nothing | Found::Leftover(_) => Ok(None),
             Found::Same(Some(bytes)) => Ok(Some(Object { bytes, version: VERSION })),
             Found::Same(None) => Err(CustodyError::Fatal(format!(
-                "{object} has no value {OBJECT}, so somebody else made it; restore it from a backup"
+                "{object} has no entry {OBJECT}, so Vaultyard did not create it; restore it from a backup"
             ))),
         }
     }

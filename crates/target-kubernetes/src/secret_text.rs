@@ -1,4 +1,4 @@
-//! One small text that is made once and kept for ever: the key-encryption key.
+//! A write-once Secret with a single value, used for the key-encryption key.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -26,27 +26,27 @@ pub struct SecretText {
     random: Arc<dyn Random>,
 }
 
-/// Why there is no text.
+/// Why the text is unavailable.
 #[derive(Debug, thiserror::Error)]
 pub enum TextError {
-    /// The Secret is there, and what it should hold is not.
+    /// The Secret exists but lacks the text.
     #[error(
-        "{object} has no value {TEXT}; restore it from a backup. A new one is never made in its place"
+        "{object} has no entry {TEXT}; restore it from a backup. Vaultyard never generates a replacement"
     )]
     Damaged {
         /// The Secret.
         object: String,
     },
-    /// It was created, and is not there.
-    #[error("{object} was deleted in the moment in which it was created; find out by whom")]
+    /// The Secret was missing right after it was created.
+    #[error("{object} was deleted immediately after it was created; find out what deleted it")]
     Vanished {
         /// The Secret.
         object: String,
     },
-    /// No text could be made.
-    #[error("no randomness: {0}")]
+    /// The text could not be generated.
+    #[error("cannot generate random bytes: {0}")]
     Random(String),
-    /// Anything else.
+    /// Any other API error.
     #[error(transparent)]
     Api(#[from] ApiError),
 }
@@ -75,7 +75,7 @@ impl KeyText for SecretText {
 }
 
 impl SecretText {
-    /// The text in the Secret `object`, which is made with these labels.
+    /// Creates a handle to the Secret `object`, which gets these labels if it is created.
     pub fn new(
         api: Api,
         object: Reference,
@@ -85,7 +85,7 @@ impl SecretText {
         Self { api, object, labels, random }
     }
 
-    /// The text; `None` when there is none.
+    /// Reads the text, or returns `None` if the Secret does not exist.
     ///
     /// # Errors
     /// [`TextError`].
@@ -97,8 +97,8 @@ impl SecretText {
         }
     }
 
-    /// The text, made now when there is none. When somebody else is faster, his text is the one. The
-    /// caller has made sure that nothing is lost by a new one.
+    /// Reads the text, creating it if it does not exist. If another process wins the race, returns its text. The caller
+    /// must ensure that a new text does not replace a lost one.
     ///
     /// # Errors
     /// [`TextError`].
@@ -114,7 +114,7 @@ impl SecretText {
         let new = New { labels: &self.labels, kind: "Opaque", immutable: true, data: &data };
         let manager = new_manager(&*self.random).map_err(TextError::Random)?;
         self.api.create_secret(&self.object, &new, &manager).await?;
-        // What counts is what the API server gives back.
+        // Return the stored value, which may be another process's.
         let kept = self.text().await?;
         kept.ok_or_else(|| TextError::Vanished { object: self.location() })
     }

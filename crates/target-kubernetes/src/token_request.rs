@@ -1,4 +1,4 @@
-//! Tokens of service accounts, made when they are needed (`TokenRequest`).
+//! Requests service account tokens on demand (`TokenRequest`).
 
 use std::time::Duration;
 
@@ -13,24 +13,23 @@ use crate::kind::SERVICE_ACCOUNT;
 use crate::object::call;
 use crate::reference::Reference;
 
-/// The shortest life that Kubernetes gives a token.
+/// The shortest token lifetime that Kubernetes allows.
 pub const SHORTEST: Duration = Duration::from_secs(600);
 
 /// A token of a service account.
 pub struct AccountToken {
     /// The token, a JSON Web Token.
     pub token: Secret,
-    /// Until when it is accepted; the API server may give another time than was asked for.
+    /// When it expires, which may differ from the requested lifetime.
     pub until: Timestamp,
 }
 
 impl Api {
-    /// Asks for a token of a service account, which lives as long as the account does and
-    /// at most `lifetime`. It is meant for `audience`, and nobody else accepts it; without one, for
-    /// the API server itself.
+    /// Requests a service account token that is valid for at most `lifetime`, and only while the account exists. Only
+    /// `audience` accepts it, which defaults to the API server.
     ///
     /// # Errors
-    /// [`ApiError`]; [`Reason::NotFound`] when there is no such account.
+    /// [`ApiError`]; [`Reason::NotFound`] if the account does not exist.
     pub async fn request_token(
         &self,
         namespace: &str,
@@ -48,11 +47,11 @@ impl Api {
             },
         });
         let body = Some(("application/json", &request));
-        let call = call("ask for a token of", &object, Method::POST, "/token", body);
+        let call = call("request a token for", &object, Method::POST, "/token", body);
         let act = call.act.clone();
         let answer = self.call(call).await?.body;
         token(answer).ok_or_else(|| {
-            let reason = Reason::Strange { what: "it holds no token".to_owned() };
+            let reason = Reason::Strange { what: "it contains no token".to_owned() };
             ApiError { act, reason }
         })
     }

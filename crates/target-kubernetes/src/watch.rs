@@ -1,4 +1,4 @@
-//! One object, as it is and whenever it changes.
+//! Watches a single object.
 
 use futures_util::future::ready;
 use futures_util::stream::{Stream, StreamExt};
@@ -10,11 +10,10 @@ use crate::error::ApiError;
 use crate::object::version;
 use crate::reference::Reference;
 
-/// The object's state now and after each change; `None` while there is none. States may be passed
-/// over, but the last one never is. An error is told once each time that it occurs, and the watch goes
-/// on by itself: the stream never ends.
+/// Streams the object's current state and each change, with `None` while it does not exist. Intermediate states may be
+/// skipped, but never the latest. Each error is yielded and the watch then resumes, so the stream never ends.
 ///
-/// Needs the rights to list and watch the object by its name.
+/// Requires the `list` and `watch` permissions on the named object.
 pub fn watch(
     api: Api,
     object: Reference,
@@ -23,12 +22,12 @@ pub fn watch(
     follow_one(api, &object).filter_map(move |change| ready(told.news(change).transpose()))
 }
 
-/// The version that was told last: nothing yet, that there is no object, or this one.
+/// The last yielded state: nothing yet, no object, or a resource version.
 #[derive(Default)]
 struct Told(Option<Option<String>>);
 
 impl Told {
-    /// The state, if it is another than the one before.
+    /// Returns the state if it differs from the previous one.
     fn news(
         &mut self,
         change: Result<Change<Value>, ApiError>,

@@ -1,22 +1,23 @@
-//! Fields that others have added to an object. Server-side apply changes what we say and leaves everything else as it is,
-//! so that whoever adds a node affinity, or opens a policy that allows nothing, would have it stay. What is ours alone
-//! goes away when we do not say it any more: that is how `metadata.managedFields` make an addition go.
+//! Removes fields that other managers have added to an object.
+//!
+//! Server-side apply leaves undeclared fields alone, so an added node affinity or network policy rule would persist.
+//! Transferring those fields to our entry in `metadata.managedFields` makes the next apply remove them.
 
 use serde_json::{Map, Value, json};
 
-/// What is not ours to say: labels and annotations that others put there, and how the object is.
+/// The fields that stay with other managers: their labels and annotations, and the status.
 const OF_OTHERS: [&str; 2] = ["f:metadata", "f:status"];
-/// The annotation by which `kubectl rollout restart` asks for other pods, and where it stands. It changes nothing else.
+/// The path of the annotation that `kubectl rollout restart` sets. It only restarts the pods.
 const RESTART: [&str; 5] =
     ["f:spec", "f:template", "f:metadata", "f:annotations", "f:kubectl.kubernetes.io/restartedAt"];
 
-/// The `metadata.managedFields` of `object` with all that others have added being `manager`'s; `None` when nobody has
-/// added anything.
+/// Returns the object's `metadata.managedFields` with all additions transferred to `manager`, or `None` if there are
+/// none.
 pub(super) fn taken_over(object: &Value, manager: &str) -> Option<Value> {
     let mut entries = object["metadata"]["managedFields"].as_array()?.clone();
     let mut added = Map::new();
     for entry in &mut entries {
-        // What is written through a subresource (`status`, `scale`) is taken by applying, as far as we say it.
+        // The apply itself takes over any declared field that was written through a subresource (`status`, `scale`).
         if entry["manager"] == manager || entry["subresource"].is_string() {
             continue;
         }
@@ -41,12 +42,12 @@ pub(super) fn taken_over(object: &Value, manager: &str) -> Option<Value> {
     Some(Value::Array(entries))
 }
 
-/// Takes the field at `path` out, and those around it that only held it. Whether it was there.
+/// Removes the field at `path`, and any parents that become empty. Returns whether it existed.
 fn take_out(fields: &mut Map<String, Value>, path: &[&str]) -> bool {
     let [first, rest @ ..] = path else { return false };
     let Some(Value::Object(inner)) = fields.get_mut(*first) else { return false };
     let was_there = rest.is_empty() || take_out(inner, rest);
-    // The field "." is the one around them itself.
+    // The key "." refers to the enclosing field.
     if was_there && inner.keys().all(|name| name == ".") {
         fields.remove(*first);
     }
@@ -70,7 +71,7 @@ mod tests {
         json!({"manager": manager, "operation": operation, "fieldsV1": fields})
     }
 
-    /// What becomes of the entries of somebody else beside ours.
+    /// Returns the managed fields after taking over another manager's entry.
     fn taken(theirs: Value) -> Option<Value> {
         let ours = entry("us", "Apply", json!({"f:spec": {"f:replicas": {}}}));
         taken_over(&json!({"metadata": {"managedFields": [ours, theirs]}}), "us")

@@ -1,11 +1,10 @@
-//! Which fields of an object have other values than before.
+//! Computes the field-level differences between two versions of an object.
 
 use std::collections::BTreeSet;
 
 use serde_json::Value;
 
-/// What the API server keeps by itself, and what says how the object is rather than what it should
-/// be.
+/// The fields that the API server maintains, and the status.
 const NOT_OURS: &[&str] = &[
     ".metadata.managedFields",
     ".metadata.resourceVersion",
@@ -15,26 +14,25 @@ const NOT_OURS: &[&str] = &[
     ".status",
 ];
 
-/// A field that differs. Null stands for a field that is not there.
+/// A field that differs. Null represents a missing field.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Difference {
-    /// Where it is: `.spec.replicas`.
+    /// The field path, such as `.spec.replicas`.
     pub path: String,
-    /// Its value until now.
+    /// The old value.
     pub before: Value,
-    /// Its value from now on.
+    /// The new value.
     pub after: Value,
 }
 
-/// All fields that differ.
+/// Returns all fields that differ.
 pub(super) fn between(before: &Value, after: &Value) -> Vec<Difference> {
     let mut all = Vec::new();
     compare(String::new(), before, after, &mut all);
     all
 }
 
-/// The fields of `declared` that have another value in `before`: what applying it changes at least,
-/// with no word from the API server about its defaults.
+/// Returns the fields of `declared` that differ in `before`: the minimum that an apply changes, ignoring defaults.
 pub(super) fn of_declared(before: &Value, declared: &Value) -> Vec<Difference> {
     let mut all = between(before, declared);
     all.retain(|difference| !difference.after.is_null());
@@ -62,12 +60,12 @@ fn compare(path: String, before: &Value, after: &Value, all: &mut Vec<Difference
     }
 }
 
-/// `.spec`, and `["app.kubernetes.io/name"]` where a dot would mislead.
+/// Formats a path segment as `.spec`, or as `["app.kubernetes.io/name"]` if a dot would be ambiguous.
 fn segment(key: &str) -> String {
     if key.contains(['.', '/']) { format!("[{key:?}]") } else { format!(".{key}") }
 }
 
-/// Containers, ports and volumes have names, which say more than their places.
+/// Identifies a list item by its name if it has one, as containers, ports and volumes do, or else by its index.
 fn name(item: &Value, at: usize) -> String {
     item["name"].as_str().map_or_else(|| at.to_string(), str::to_owned)
 }

@@ -1,5 +1,5 @@
-//! Whose turn it is (pure). Clocks of different machines are never compared: a Lease counts as
-//! silent by the time that this process has seen it unchanged.
+//! Decides when to claim a Lease. Pure. Clocks of different machines are never compared: a Lease expires once this
+//! process has seen it unchanged for its duration.
 
 use std::time::{Duration, Instant};
 
@@ -8,32 +8,32 @@ use serde_json::{Value, json};
 
 use crate::object::version;
 
-/// What a Lease says.
+/// The contents of a Lease.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(super) struct Record {
-    /// Who holds it; empty when nobody does.
+    /// The holder, or empty if there is none.
     pub(super) holder: String,
-    /// How long it lasts after the holder's last sign of life.
+    /// How long it is valid after a renewal.
     lasts: Duration,
-    /// How often it went to another holder.
+    /// How often the holder has changed.
     transitions: u64,
-    /// Which state of the object this is.
+    /// The resource version.
     version: Option<String>,
 }
 
-/// A Lease, and since when it is known to be so.
+/// A Lease, and when this version of it was first observed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct ObservedLease {
     pub(super) record: Record,
     pub(super) since: Instant,
 }
 
-/// What to do.
+/// A candidate's next step.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Decision {
-    /// Take it, or keep it.
+    /// Acquire or renew the Lease.
     Claim,
-    /// Look again after this time, or when it changes.
+    /// Check again after this time, or when the Lease changes.
     Wait(Duration),
 }
 
@@ -60,14 +60,14 @@ pub(super) fn decide(seen: Option<&ObservedLease>, me: &str, now: Instant) -> De
     }
 }
 
-/// The patch by which `me` takes or keeps the Lease, if it still is as in `before`.
+/// Returns the patch that acquires or renews the Lease for `me`, conditional on the version in `before`.
 pub(super) fn claim(before: &Record, me: &str, lasts: Duration, now: Timestamp) -> Value {
     let now = micro_time(now);
     let mut spec = json!({
         "holderIdentity": me, "leaseDurationSeconds": lasts.as_secs(), "renewTime": now,
     });
     if before.holder != me {
-        // A Lease that has just been made was with nobody before.
+        // Creating the Lease is not a transition.
         let changes = u64::from(before.version.is_some());
         spec["acquireTime"] = now.into();
         spec["leaseTransitions"] = (before.transitions + changes).into();
@@ -75,7 +75,7 @@ pub(super) fn claim(before: &Record, me: &str, lasts: Duration, now: Timestamp) 
     json!({"metadata": {"resourceVersion": before.version}, "spec": spec})
 }
 
-/// The patch by which the holder gives the Lease back.
+/// Returns the patch that releases the Lease.
 pub(super) fn release(held: &Record) -> Value {
     json!({
         "metadata": {"resourceVersion": held.version},
@@ -83,7 +83,7 @@ pub(super) fn release(held: &Record) -> Value {
     })
 }
 
-/// `MicroTime`, which has six digits behind the point, no more and no fewer.
+/// Formats a `MicroTime`, which has exactly six fractional digits.
 fn micro_time(time: Timestamp) -> String {
     format!("{time:.6}")
 }

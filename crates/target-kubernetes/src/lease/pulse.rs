@@ -1,4 +1,4 @@
-//! Whether anybody leads, for one who only looks.
+//! Checks whether a Lease has a live holder, without joining the election.
 
 use std::time::Duration;
 
@@ -11,28 +11,27 @@ use crate::client::Api;
 use crate::error::ApiError;
 use crate::reference::Reference;
 
-/// A leader that has given no sign of life for so long is doubted: by then another would have taken over
-/// from one that is gone.
+/// The age at which a Lease looks stale. By then another candidate would have replaced a dead leader.
 pub const DOUBTFUL: Duration = Duration::from_secs(30);
-/// How long a second look waits for the next sign of life.
+/// How long to wait for a renewal before checking again.
 const PATIENCE: Duration = RENEW_EVERY.saturating_add(Duration::from_secs(2));
 
-/// What a Lease says of those who agree upon it.
+/// Whether a Lease has a live holder.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Pulse {
-    /// Somebody leads.
+    /// There is a leader.
     Beats,
-    /// Nobody does.
+    /// There is no leader.
     Still {
-        /// The last sign of life, by the clock of who gave it; `None` when there never was one.
+        /// The last renewal by the holder's clock, or `None` if there never was one.
         since: Option<Timestamp>,
     },
 }
 
-/// Looks at the Lease, and again some seconds later when its last sign of life seems to be old: clocks
-/// of different machines may differ, so only a Lease that does not change is one that nobody holds.
+/// Reads the Lease, and reads it again a few seconds later if it looks stale. Clocks may be skewed, so only a Lease
+/// that does not change counts as abandoned.
 ///
-/// Needs the right to get the Lease.
+/// Requires the `get` permission on the Lease.
 ///
 /// # Errors
 /// [`ApiError`].
@@ -45,23 +44,23 @@ pub async fn pulse(api: &Api, lease: &Reference, now: Timestamp) -> Result<Pulse
     Ok(Sign::of(api.get(lease).await?.as_ref()).judge(&first))
 }
 
-/// The last sign of life in this Lease, by the clock of who gave it.
+/// Returns the time of the last renewal, by the holder's clock.
 pub fn last_sign(lease: &Value) -> Option<Timestamp> {
     lease["spec"]["renewTime"].as_str()?.parse().ok()
 }
 
-/// Whether the last sign of life in this Lease is so old, by this clock, that its holder is doubted.
+/// Returns whether the Lease looks stale at `now`.
 pub fn is_doubtful(lease: &Value, now: Timestamp) -> bool {
     is_old(last_sign(lease), now)
 }
 
 fn is_old(sign: Option<Timestamp>, now: Timestamp) -> bool {
-    // A clock that is ahead of ours gives a negative age, which is young.
+    // A clock that is ahead of ours gives a negative age, which counts as fresh.
     let age = |at| Duration::try_from(now.duration_since(at)).unwrap_or_default();
     sign.is_none_or(|at| age(at) >= DOUBTFUL)
 }
 
-/// What one look at the Lease has shown.
+/// One observation of the Lease.
 #[derive(Debug, Default)]
 struct Sign {
     record: Record,
@@ -80,7 +79,7 @@ impl Sign {
         !self.record.holder.is_empty() && !is_old(self.at, now)
     }
 
-    /// What it means when `before` was seen so long ago that every leader has renewed it since.
+    /// Compares this observation with `before`, which is old enough that a live leader has renewed the Lease since.
     fn judge(&self, before: &Self) -> Pulse {
         if self.record.holder.is_empty() || self.record == before.record {
             Pulse::Still { since: self.at }
@@ -115,7 +114,7 @@ mod tests {
         assert!(sign("a", "1").is_fresh(after(29)));
         assert!(sign("a", "1").is_fresh(after(-3600)));
         assert!(!sign("a", "1").is_fresh(after(30)));
-        assert!(!sign("", "1").is_fresh(after(1)), "given back, and taken by nobody");
+        assert!(!sign("", "1").is_fresh(after(1)), "released and not acquired again");
         assert!(!Sign::of(None).is_fresh(after(1)));
     }
 

@@ -1,5 +1,4 @@
-//! The files that a server needs before it starts, put into the folder that its pod's containers
-//! share.
+//! Writes the files that a server needs at startup into the directory that the pod's containers share.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -11,45 +10,45 @@ use vaultyard_render::server_configuration::told_anew;
 use super::host::remove;
 use super::paths::Paths;
 
-/// Why a server's files do not let it start.
+/// Why a server's files cannot be prepared.
 #[derive(Debug, thiserror::Error)]
 pub enum FilesError {
-    /// The operating system refuses.
-    #[error("cannot use {}", path.display())]
+    /// An I/O error.
+    #[error("cannot access {}", path.display())]
     Unusable {
-        /// The file or folder.
+        /// The file or directory.
         path: PathBuf,
-        /// What the operating system said.
+        /// The underlying error.
         source: io::Error,
     },
-    /// The Secret of certificates does not hold this server's yet.
+    /// The certificates Secret does not hold this server's certificate yet.
     #[error(
-        "the Secret of server certificates holds no {file} yet; the certificates controller writes \
-         it, see its log"
+        "the server certificates Secret has no {file} yet; check the log of the certificates \
+         controller, which writes it"
     )]
     NoCertificate {
         /// The key within the Secret.
         file: String,
     },
-    /// The volume is that of another server, whose data would run, unseal, and never take part.
+    /// The volume belongs to another server. With that data, the server would start and unseal but never join.
     #[error(
-        "the volume belongs to {found}, not to {wanted}: give it back to {found}, or run \
+        "the volume belongs to {found}, not to {wanted}: reattach it to {found}, or run \
          `vaultyard replace {wanted}`, which first checks that the other servers have all data"
     )]
     OtherServer {
-        /// Whose it is.
+        /// The actual owner.
         found: String,
-        /// Whose it should be.
+        /// The expected owner.
         wanted: ServerName,
     },
-    /// A part of the data is gone. The server would look like a new one.
+    /// Part of the data is missing, so the server would appear uninitialised.
     #[error(
-        "the data in {} is incomplete: raft/ is there and vault.db is not; put it back, or run \
+        "the data in {} is incomplete: raft/ exists but vault.db is missing; restore it, or run \
          `vaultyard replace SERVER`, which first checks that the other servers have all data",
         path.display()
     )]
     Incomplete {
-        /// The data folder.
+        /// The data directory.
         path: PathBuf,
     },
 }
@@ -58,31 +57,31 @@ fn at(path: &Path) -> impl FnOnce(io::Error) -> FilesError {
     move |source| FilesError::Unusable { path: path.to_owned(), source }
 }
 
-/// Whether the server was given other certificates than before.
+/// Whether delivery changed the server's certificates.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Delivered {
-    /// What lay there was the same.
+    /// The files were already up to date.
     Unchanged,
-    /// The server has to load them.
+    /// The server must reload them.
     Changed,
 }
 
-/// Puts everything in place: the configuration is written last, and whole.
+/// Writes all of a server's files. The configuration is written last, atomically.
 ///
 /// # Errors
 /// [`FilesError`], before anything is written that the server reads.
 pub fn prepare(paths: &Paths, server: &ServerName, configuration: &str) -> Result<(), FilesError> {
     claim_volume(paths, server)?;
     look_at_data(&paths.data())?;
-    // OpenBao 2.6 and before ends where there is none.
+    // OpenBao 2.6 and earlier exits if the directory is missing.
     durable::make_private_folder(&paths.data()).map_err(at(&paths.data()))?;
     durable::make_private_folder(&paths.records()).map_err(at(&paths.records()))?;
-    // Mounted into the server's container, which is made after this.
+    // Mounted into the server's container, which is created later.
     durable::make_private_folder(&paths.reviewer()).map_err(at(&paths.reviewer()))?;
     deliver_certificates(paths, server)?;
     let file = paths.configuration();
     durable::replace(&file, configuration.as_bytes(), durable::PRIVATE).map_err(at(&file))?;
-    // A server that begins with it is told nothing else.
+    // A server that starts with this configuration needs no reload.
     note_told(paths)
 }
 
@@ -104,8 +103,8 @@ pub fn discard_once(paths: &Paths, snapshot: &[u8]) -> Result<(), FilesError> {
     durable::replace(&record, snapshot, durable::PRIVATE).map_err(at(&record))
 }
 
-/// Writes as much of the configuration as a server takes over without a new start where it reads it, if it was last told
-/// otherwise; whether it is to be told.
+/// Writes the reloadable part of `configuration` if it differs from what the server last loaded. Returns whether the
+/// server must be reloaded.
 ///
 /// # Errors
 /// [`FilesError::Unusable`]; the call can be repeated.
@@ -124,7 +123,7 @@ pub fn reconfigure(paths: &Paths, configuration: &str) -> Result<bool, FilesErro
         if anew.is_none() {
             return Ok(false);
         }
-        // Whoever goes on after this one has died knows that it was not told yet.
+        // Record the pending reload first, in case this process dies.
         durable::replace(&told, last.as_bytes(), durable::PRIVATE).map_err(at(&told))?;
     }
     let wanted = anew.unwrap_or(last);
@@ -132,10 +131,10 @@ pub fn reconfigure(paths: &Paths, configuration: &str) -> Result<bool, FilesErro
     Ok(true)
 }
 
-/// Notes that the server was told what [`reconfigure`] has written.
+/// Records that the server has reloaded what [`reconfigure`] wrote.
 ///
 /// # Errors
-/// [`FilesError::Unusable`]; the server is then told once more.
+/// [`FilesError::Unusable`]; the server is then reloaded again.
 pub fn note_told(paths: &Paths) -> Result<(), FilesError> {
     match std::fs::remove_file(paths.told()) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => Err(at(&paths.told())(error)),
@@ -147,7 +146,7 @@ pub fn note_told(paths: &Paths) -> Result<(), FilesError> {
 /// certificate together.
 ///
 /// # Errors
-/// [`FilesError`]; what the server reads is then as it was.
+/// [`FilesError`]; the server's files are then unchanged.
 pub fn deliver_certificates(paths: &Paths, server: &ServerName) -> Result<Delivered, FilesError> {
     let source = |file: String| {
         let path = paths.certificates().join(&file);
@@ -174,7 +173,7 @@ pub fn deliver_certificates(paths: &Paths, server: &ServerName) -> Result<Delive
     Ok(Delivered::Changed)
 }
 
-/// Writes whose volume it is when that does not stand there yet.
+/// Records this server as the volume's owner if it has none, and fails if it has another.
 fn claim_volume(paths: &Paths, server: &ServerName) -> Result<(), FilesError> {
     let file = paths.owner();
     durable::create(&file, server.as_str().as_bytes()).map_err(at(&file))?;
@@ -205,7 +204,7 @@ mod tests {
         ClusterName::new("vault").unwrap().server(ordinal)
     }
 
-    /// The volumes of a pod, the Secret with the certificates of two servers among them.
+    /// Creates the volumes of a pod, including the Secret with two servers' certificates.
     fn mounted(folder: &Path) -> Paths {
         let paths = Paths::below(folder.to_owned());
         for mount in ["data", "run", "certificates"] {
@@ -232,7 +231,7 @@ mod tests {
         assert_eq!(read(paths.served_authority()), "ca.crt");
     }
 
-    /// A configuration with this log level and longest lease, as it is written.
+    /// Returns a formatted configuration with this log level and maximum lease TTL.
     fn configuration(level: &str, lease: &str) -> String {
         let all = serde_json::json!({
             "storage": {"raft": {}}, "log_level": level, "max_lease_ttl": lease,
@@ -248,7 +247,7 @@ mod tests {
         assert!(!reconfigure(&paths, &info).unwrap(), "there is no server yet");
         prepare(&paths, &server(0), &info).unwrap();
         assert!(!reconfigure(&paths, &info).unwrap());
-        // Whoever wrote it has died before the server was told.
+        // The writer died before reloading the server.
         for _ in 0..2 {
             assert!(reconfigure(&paths, &debug).unwrap());
             assert_eq!(read(paths.configuration()), debug);
@@ -256,17 +255,17 @@ mod tests {
         note_told(&paths).unwrap();
         note_told(&paths).unwrap();
         assert!(!reconfigure(&paths, &debug).unwrap());
-        // Another document, and back again, before it was told: it may have been told all the same.
+        // Changed and changed back before the reload was recorded. The server may have reloaded in between.
         assert!(reconfigure(&paths, &trace).unwrap());
         assert!(reconfigure(&paths, &debug).unwrap());
         assert_eq!(read(paths.configuration()), debug);
         note_told(&paths).unwrap();
-        // What takes a new start comes with another pod, and all else comes all the same.
+        // Settings that need a restart wait for a new pod. The others are still applied.
         assert!(!reconfigure(&paths, &configuration("debug", "48h")).unwrap());
         assert_eq!(read(paths.configuration()), debug);
         assert!(reconfigure(&paths, &configuration("trace", "48h")).unwrap());
         assert_eq!(read(paths.configuration()), trace);
-        // It begins with that, and is told nothing of before.
+        // A newly prepared server has no pending reload.
         prepare(&paths, &server(0), &info).unwrap();
         assert!(!reconfigure(&paths, &info).unwrap());
     }

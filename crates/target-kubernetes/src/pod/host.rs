@@ -1,4 +1,4 @@
-//! The server of a pod, held by the sidecar: kubelet starts its process again whenever it ends.
+//! Controls a pod's server from the sidecar. Kubelet restarts the server's process whenever it exits.
 
 use std::fs;
 use std::io;
@@ -22,21 +22,21 @@ use vaultyard_model::usage::Usage;
 use super::paths::Paths;
 use super::process::Process;
 
-/// How often it is looked whether the server has been started.
+/// The poll interval while waiting for the server to start.
 const LOOK_EVERY: Duration = Duration::from_millis(20);
-/// How long a server that was asked to end may take. After a step-down it sleeps for up to 10 s
-/// before it ends; one that hangs never ends by itself.
+/// How long a server may take to stop before it is killed. After stepping down it sleeps for up to 10 s, and a hung
+/// server never exits.
 const GRACE: Duration = Duration::from_secs(30);
-/// How long a killed process may take to be gone.
+/// How long a killed process may take to exit.
 const KILLED: Duration = Duration::from_secs(10);
-/// How often the audit file's size is looked at.
+/// How often the audit file's size is checked.
 const AUDIT_CHECK: Duration = Duration::from_secs(30);
-/// What removing a server's data is called in errors.
+/// The description of a data removal in errors.
 const REMOVE: &str = "remove the data of";
-/// For so long a process gets no SIGHUP: before it has a handler for it, the signal ends it.
+/// How long after its start a process gets no SIGHUP, which would kill it before it has installed a handler.
 const YOUNG: Duration = Duration::from_secs(2);
 
-/// The server's process and data, as its pod's sidecar holds them.
+/// The sidecar's handle to the server's process and data.
 #[derive(Clone)]
 pub struct PodHost {
     server: ServerName,
@@ -53,7 +53,7 @@ struct ServerProcess {
     since: Instant,
 }
 
-/// The loop behind a [`PodHost`]; it runs for ever.
+/// The process monitor behind a [`PodHost`]. It runs forever.
 pub struct Looker {
     marker: String,
     server: ServerName,
@@ -62,7 +62,7 @@ pub struct Looker {
     seen: watch::Sender<ProcessSeen>,
 }
 
-/// A host for the server of this pod. It is recognised by the argument that names its configuration.
+/// Creates a host for this pod's server, which it identifies by its `-config` argument.
 pub fn watch_server(server: ServerName, paths: Paths, clock: Arc<dyn Clock>) -> (PodHost, Looker) {
     let (hold, held) = watch::channel(None);
     let (publish, seen) = watch::channel(ProcessSeen::NotStarted);
@@ -72,13 +72,13 @@ pub fn watch_server(server: ServerName, paths: Paths, clock: Arc<dyn Clock>) -> 
     (PodHost { server, paths, held, seen, clock, restarted: watch::Sender::new(None) }, looker)
 }
 
-/// The argument that tells the server's process from others.
+/// Returns the argument that identifies the server's process.
 pub(super) fn marker(paths: &Paths) -> String {
     format!("-config={}", paths.configuration().display())
 }
 
 impl Looker {
-    /// Looks for the process, waits for its end, and again.
+    /// Repeatedly finds the process and waits for it to exit.
     pub async fn run(self) {
         let mut told = None;
         loop {
@@ -87,7 +87,7 @@ impl Looker {
                 Err(error) => {
                     let text = error.to_string();
                     if told.as_ref() != Some(&text) {
-                        warn!(server = %self.server, "its process cannot be looked for: {text}");
+                        warn!(server = %self.server, "cannot find the server process: {text}");
                         told = Some(text);
                     }
                     None
@@ -106,7 +106,7 @@ impl Looker {
             }));
             self.seen.send_replace(running);
             process.ended().await;
-            warn!(server = %self.server, pid = process.pid(), "server ended");
+            warn!(server = %self.server, pid = process.pid(), "server exited");
             self.held.send_replace(None);
             self.seen.send_replace(ProcessSeen::NotStarted);
         }
@@ -114,13 +114,12 @@ impl Looker {
 }
 
 impl PodHost {
-    /// The life of the process, as it changes.
+    /// Subscribes to the state of the process.
     pub fn watch_process(&self) -> watch::Receiver<ProcessSeen> {
         self.seen.clone()
     }
 
-    /// Keeps the audit file from filling the volume, which would end the server's service; runs for
-    /// ever.
+    /// Rotates the audit file forever, so that it does not fill the volume and stop the server from serving.
     pub async fn rotate_audit(self) {
         let mut told = None;
         loop {
@@ -133,21 +132,20 @@ impl PodHost {
         }
     }
 
-    /// Sets the audit file aside when it is too large, and has the server open it anew. Says whether
-    /// that was done.
+    /// Rotates the audit file if it is too large, and signals the server to reopen it. Returns whether it did.
     async fn set_audit_aside(&self, limit: Limit) -> Result<bool, HostError> {
-        // One that is down or has only just been started cannot be told now.
+        // A server that is down or has just started cannot be signalled.
         if self.held().is_none_or(|held| held.since.elapsed() < YOUNG) {
             return Ok(false);
         }
-        let aside = self.with_files("set aside the audit file of", move |paths| {
+        let aside = self.with_files("rotate the audit file of", move |paths| {
             growing::set_aside(&paths.audit(), limit)
         });
         if !aside.await? {
             return Ok(false);
         }
         self.reload().await?;
-        info!(server = %self.server, "its audit file was set aside");
+        info!(server = %self.server, "rotated the audit file");
         Ok(true)
     }
 
@@ -155,25 +153,25 @@ impl PodHost {
         self.held.borrow().clone()
     }
 
-    /// Ends a process; with SIGKILL when it does not end by itself in time.
+    /// Stops a process, with SIGKILL if it does not exit in time.
     async fn end(&self, process: &Process, signal: Signal) -> Result<(), HostError> {
         let first = match signal {
             Signal::Terminate => Kernel::TERM,
             Signal::Kill => Kernel::KILL,
         };
-        // The only error is that it has ended already, which is what is wanted.
+        // This fails only if it has already exited.
         process.signal(first).ok();
         if timeout(GRACE, process.ended()).await.is_ok() {
             return Ok(());
         }
-        warn!(server = %self.server, "server did not end within {GRACE:?}; killing it");
+        warn!(server = %self.server, "server did not exit within {GRACE:?}; killing it");
         process.signal(Kernel::KILL).ok();
         let gone = timeout(KILLED, process.ended()).await;
-        gone.map_err(|_| self.error("kill", "its process is still there after SIGKILL"))
+        gone.map_err(|_| self.error("kill", "its process is still running after SIGKILL"))
     }
 
-    /// Takes the data away under the server. One that kubelet started in between works on what was
-    /// taken away, so it is ended too; the one after it finds nothing.
+    /// Kills the server and moves its data away. Repeats this, because a process that kubelet started in between would
+    /// still use the moved data.
     async fn take_data_away(&self) -> Result<(), HostError> {
         loop {
             if let Some(held) = self.held() {
@@ -190,22 +188,22 @@ impl PodHost {
             if !moved.await? {
                 return Ok(());
             }
-            // Long enough for a process that was about to be seen.
+            // Wait long enough for the monitor to detect a new process.
             sleep(LOOK_EVERY * 2).await;
         }
     }
 
-    /// Gives the server the raft data that lies [ready](Paths::recovered), in place of what it has.
+    /// Replaces the server's Raft data with the [recovered](Paths::recovered) data.
     ///
     /// # Errors
-    /// [`HostError`]; the call can be repeated as long as that data lies there.
+    /// [`HostError`]; the call can be repeated as long as the recovered data exists.
     pub async fn take_recovered(&self) -> Result<(), HostError> {
         loop {
             self.take_data_away().await?;
-            let taken = self.with_files("give recovered data to", |paths| {
+            let taken = self.with_files("install the recovered data of", |paths| {
                 match durable::rename(&paths.recovered(), &paths.data()) {
                     Ok(()) => Ok(true),
-                    // One that was started in between has begun anew.
+                    // A server that started in between has created a new data directory.
                     Err(_) if paths.data().exists() && paths.recovered().exists() => Ok(false),
                     Err(error) => Err(error),
                 }
@@ -214,7 +212,7 @@ impl PodHost {
                 break;
             }
         }
-        // It may have looked before there was anything.
+        // A running server may have started before the data was in place.
         match self.held() {
             Some(held) => self.end(&held.process, Signal::Kill).await,
             None => Ok(()),
@@ -297,9 +295,9 @@ impl Host for PodHost {
     }
 
     async fn reload(&self) -> Result<(), HostError> {
-        let held = self.held().ok_or_else(|| self.error("reload", "its process has ended"))?;
+        let held = self.held().ok_or_else(|| self.error("reload", "its process has exited"))?;
         if held.since.elapsed() < YOUNG {
-            return Err(self.error("reload", "its process has only just been started"));
+            return Err(self.error("reload", "its process has only just started"));
         }
         let sent = held.process.signal(Kernel::HUP);
         sent.map_err(|error| self.error("reload", &error.to_string()))
@@ -308,7 +306,7 @@ impl Host for PodHost {
     fn free_bytes(&self) -> Result<u64, HostError> {
         let volume = self.paths.volume();
         let disk = rustix::fs::statvfs(&volume)
-            .map_err(|error| self.error("ask for the free space of", &error.to_string()))?;
+            .map_err(|error| self.error("get the free space of", &error.to_string()))?;
         Ok(disk.f_bavail.saturating_mul(disk.f_frsize))
     }
 }

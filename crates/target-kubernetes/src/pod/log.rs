@@ -7,12 +7,12 @@ use std::path::Path;
 use rustix::fs::{Mode, OFlags};
 use vaultyard_render::server_log;
 
-/// How much of the end of the log is read.
+/// The number of bytes read from the end of the log.
 const TAIL: u64 = 64 << 10;
 
 /// Returns the last error at the end of the log.
 pub fn last_error(path: &Path) -> Option<String> {
-    // The server can replace the file, and must not get the unsealer to read its own files for it.
+    // The server can replace the file, and must not be able to make the unsealer read its own files through a symlink.
     let flags = OFlags::RDONLY | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC;
     let mut file = File::from(rustix::fs::open(path, flags, Mode::empty()).ok()?);
     let length = file.metadata().ok().filter(std::fs::Metadata::is_file)?.len();

@@ -1,4 +1,4 @@
-//! Where everything lies in a server's pod. The manifests mount the volumes there.
+//! The file layout of a server's pod, matching the volume mounts in the manifests.
 
 use std::path::{Path, PathBuf};
 
@@ -6,7 +6,7 @@ use vaultyard_render::kubernetes::server_configuration::LOG_FILE;
 use vaultyard_render::kubernetes::server_pod::REVIEWER;
 use vaultyard_render::server_configuration::AUDIT_FILE;
 
-/// The folders and files of one pod.
+/// The directories and files of one pod.
 #[derive(Debug, Clone)]
 pub struct Paths {
     root: PathBuf,
@@ -19,7 +19,7 @@ impl Default for Paths {
 }
 
 impl Paths {
-    /// The same layout below another folder, for tests.
+    /// Returns the same layout under another root, for tests.
     pub fn below(root: PathBuf) -> Self {
         Self { root }
     }
@@ -34,22 +34,22 @@ impl Paths {
         self.volume().join(AUDIT_FILE)
     }
 
-    /// The raft data.
+    /// The Raft data.
     pub fn data(&self) -> PathBuf {
         self.volume().join("data")
     }
 
-    /// Where raft data lies while it is being removed.
+    /// The Raft data while it is being removed.
     pub(crate) fn removed(&self) -> PathBuf {
         self.volume().join("data.removed")
     }
 
-    /// The snapshot of the last rollback for which the raft data was discarded.
+    /// The snapshot of the last rollback for which the Raft data was discarded.
     pub(crate) fn rolled_back(&self) -> PathBuf {
         self.volume().join("rolled-back")
     }
 
-    /// The unsealer's records: they survive the removal of the raft data.
+    /// The unsealer's records, which survive the removal of the Raft data.
     pub fn records(&self) -> PathBuf {
         self.volume().join("unsealer")
     }
@@ -59,7 +59,7 @@ impl Paths {
         self.volume().join("last-unsealed.json")
     }
 
-    /// Which root tokens were made here from the shares and may live.
+    /// The root tokens that were generated here from the key shares and may still be valid.
     pub fn root_tokens(&self) -> PathBuf {
         self.volume().join("root-tokens.json")
     }
@@ -69,32 +69,32 @@ impl Paths {
         self.volume().join("snapshots")
     }
 
-    /// The configuration of a temporary server, which runs for as long as this is there.
+    /// The configuration of a temporary server, which runs as long as this file exists.
     pub fn throw_away(&self) -> PathBuf {
         self.volume().join("throw-away.json")
     }
 
-    /// Where that server stands.
+    /// The temporary server's directory.
     pub fn throw_away_folder(&self) -> PathBuf {
         self.volume().join("throw-away")
     }
 
-    /// What it has of a snapshot, until the server takes it for its own.
+    /// The data that the temporary server restored, until this pod's server takes it over.
     pub fn recovered(&self) -> PathBuf {
         self.volume().join("recovered")
     }
 
-    /// Why it does not run although it should.
+    /// The reason why a requested temporary server is not running.
     pub fn throw_away_ended(&self) -> PathBuf {
         self.volume().join("throw-away.ended")
     }
 
-    /// Whose volume it is.
+    /// The name of the server that owns the volume.
     pub(crate) fn owner(&self) -> PathBuf {
         self.volume().join("server-name")
     }
 
-    /// In memory, shared by the containers of one pod.
+    /// The in-memory directory that the pod's containers share.
     fn run(&self) -> PathBuf {
         self.root.join("run")
     }
@@ -104,7 +104,7 @@ impl Paths {
         self.run().join("server.json")
     }
 
-    /// The configuration that the server was last told, while it is to be told another one.
+    /// The configuration that the server last loaded, present while a reload is pending.
     pub(crate) fn told(&self) -> PathBuf {
         self.run().join("server.told.json")
     }
@@ -119,17 +119,17 @@ impl Paths {
         self.run().join("tls.crt")
     }
 
-    /// Its key.
+    /// The private key of the served certificate.
     pub fn served_key(&self) -> PathBuf {
         self.run().join("tls.key")
     }
 
-    /// The authority that servers believe.
+    /// The CA that servers trust.
     pub fn served_authority(&self) -> PathBuf {
         self.run().join("ca.pem")
     }
 
-    /// What the server's auth method `kubernetes` finds where every pod has the token of its account.
+    /// The files that the server's `kubernetes` auth method sees at the standard service account token path.
     pub fn reviewer(&self) -> PathBuf {
         self.run().join(REVIEWER)
     }
@@ -154,7 +154,7 @@ impl Paths {
         self.root.join("document/cluster.yaml")
     }
 
-    /// The folder that everything lies in.
+    /// The root directory.
     pub fn root(&self) -> &Path {
         &self.root
     }

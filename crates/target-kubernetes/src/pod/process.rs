@@ -1,7 +1,7 @@
-//! The server's process among those that the containers of a pod share.
+//! Finds the server's process in the pod's shared PID namespace.
 //!
-//! It is nobody's child here, so it is held by a descriptor (pidfd_open(2)): a signal through that
-//! never reaches another process that was given the same id.
+//! It is not a child of this process, so it is tracked with a pidfd (pidfd_open(2)). A signal sent through that never
+//! reaches another process that has reused the PID.
 
 use std::io;
 use std::os::fd::OwnedFd;
@@ -12,7 +12,7 @@ use rustix::io::{Errno, retry_on_intr};
 use rustix::process::{Pid, PidfdFlags, Signal, pidfd_open, pidfd_send_signal};
 use tokio::sync::watch;
 
-/// One process that ran when it was looked for.
+/// A process that was running when it was found.
 pub(crate) struct Process {
     pid: u32,
     descriptor: Arc<OwnedFd>,
@@ -20,10 +20,10 @@ pub(crate) struct Process {
 }
 
 impl Process {
-    /// The process one of whose arguments is `marker`; `None` while there is none.
+    /// Finds the process that has `marker` as an argument, if any.
     ///
     /// # Errors
-    /// The system's, when `/proc` cannot be read or the process not be held.
+    /// Fails if `/proc` cannot be read or the pidfd cannot be opened.
     pub(crate) fn find(marker: &str) -> io::Result<Option<Self>> {
         for pid in with_argument(marker)? {
             if let Some(process) = Self::hold(pid?, marker)? {
@@ -41,7 +41,7 @@ impl Process {
             Err(Errno::SRCH) => return Ok(None),
             Err(error) => return Err(error.into()),
         };
-        // What is held now may be another process than the one that was looked at.
+        // The PID may have been reused before the pidfd was opened.
         if !has_argument(pid, marker) {
             return Ok(None);
         }
@@ -49,43 +49,43 @@ impl Process {
         Ok(Some(Self { pid, descriptor, ended }))
     }
 
-    /// Its id in the pod.
+    /// Returns its PID within the pod.
     pub(crate) fn pid(&self) -> u32 {
         self.pid
     }
 
-    /// Returns when it has ended.
+    /// Waits until it has exited.
     pub(crate) async fn ended(&self) {
-        // Only the end itself closes the channel, after it has been told there.
+        // The channel closes only after the exit has been sent.
         self.ended.clone().wait_for(|ended| *ended).await.ok();
     }
 
     /// Sends it a signal.
     ///
     /// # Errors
-    /// The system's, also when it has ended.
+    /// Fails if the signal cannot be sent, including after the process has exited.
     pub(crate) fn signal(&self, signal: Signal) -> io::Result<()> {
         Ok(pidfd_send_signal(&self.descriptor, signal)?)
     }
 }
 
-/// Waits in a thread, which ends when the process does: a descriptor of a process becomes readable
-/// then, and tokio takes no foreign descriptor without unsafe code.
+/// Waits in a thread for the pidfd to become readable, which happens at exit. Tokio cannot register a foreign
+/// descriptor without unsafe code.
 fn watch_end(descriptor: Arc<OwnedFd>) -> io::Result<watch::Receiver<bool>> {
     let (tell, ended) = watch::channel(false);
     std::thread::Builder::new().name("server-end".to_owned()).spawn(move || {
         let mut wanted = [PollFd::new(&descriptor, PollFlags::IN)];
-        // The descriptor is ours and open, so nothing but a signal can break this off.
+        // The descriptor is owned and open, so only a signal can interrupt this.
         retry_on_intr(|| poll(&mut wanted, None)).ok();
         tell.send_replace(true);
     })?;
     Ok(ended)
 }
 
-/// The ids of the processes that have this argument now.
+/// Returns the PIDs of the processes that have this argument.
 ///
 /// # Errors
-/// The system's, when `/proc` cannot be read.
+/// Fails if `/proc` cannot be read.
 pub(crate) fn with_argument(marker: &str) -> io::Result<impl Iterator<Item = io::Result<u32>>> {
     let id = |name: &std::ffi::OsStr| name.to_str()?.parse::<u32>().ok();
     let found = std::fs::read_dir("/proc")?.filter_map(move |entry| match entry {
@@ -95,7 +95,7 @@ pub(crate) fn with_argument(marker: &str) -> io::Result<impl Iterator<Item = io:
     Ok(found.filter(|pid| pid.as_ref().map_or(true, |pid| has_argument(*pid, marker))))
 }
 
-/// Whether a process that has not ended has this argument.
+/// Returns whether a running process has this argument.
 fn has_argument(pid: u32, marker: &str) -> bool {
     let line = std::fs::read(format!("/proc/{pid}/cmdline")).unwrap_or_default();
     line.split(|byte| *byte == 0).any(|argument| argument == marker.as_bytes())
@@ -117,7 +117,7 @@ mod tests {
             .spawn()
             .unwrap();
         let deadline = std::time::Instant::now() + std::time::Duration::from_secs(10);
-        // A child has its arguments only once it has become the program.
+        // A child has its arguments only after `exec`.
         let found = loop {
             match Process::find(&marker).unwrap() {
                 Some(found) => break found,

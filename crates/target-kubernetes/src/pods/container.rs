@@ -1,4 +1,4 @@
-//! How one container lives.
+//! Interprets the status of one container.
 
 use std::time::Duration;
 
@@ -7,7 +7,7 @@ use serde_json::Value;
 use vaultyard_model::observed::{Exit, LastEnd, ProcessSeen};
 use vaultyard_render::server_log::{LastWords, last_words};
 
-/// Shells, and container runtimes after them, add this to the number of a signal that ended a process.
+/// The offset that shells and container runtimes add to the number of a fatal signal.
 const BY_SIGNAL: i32 = 128;
 
 pub(super) fn process(status: Option<&Value>, deleted: bool) -> ProcessSeen {
@@ -27,7 +27,7 @@ pub(super) fn process(status: Option<&Value>, deleted: bool) -> ProcessSeen {
     }
 }
 
-/// How it ended, while it has not been started again.
+/// Returns how the container exited, if it has not been restarted yet.
 fn ended(status: &Value) -> Option<LastEnd> {
     let now = end(&status["state"]["terminated"]);
     let waits = status["state"]["waiting"].is_object();
@@ -42,13 +42,13 @@ fn end(terminated: &Value) -> Option<LastEnd> {
     let code = i32::try_from(terminated["exitCode"].as_i64()?).ok()?;
     let signal = (code > BY_SIGNAL).then(|| code - BY_SIGNAL);
     let code = signal.is_none().then_some(code);
-    // `Error` and `Completed` say no more than the code does.
+    // `Error` and `Completed` add nothing to the exit code.
     let reason = terminated["reason"].as_str().filter(|it| !["Error", "Completed"].contains(it));
     let LastWords { reason: said, no_space } =
         last_words(terminated["message"].as_str().unwrap_or_default());
-    // A process that was killed did not choose to exit, so its log does not say why.
+    // The log of a killed process does not explain its exit.
     let reason = said.filter(|_| signal.is_none()).or(reason.map(str::to_owned));
-    // When it ended is missing only where the node itself was lost.
+    // The time is missing only if the node was lost.
     let at = terminated["finishedAt"].as_str().and_then(|at| at.parse().ok());
     Some(LastEnd {
         exit: Exit { code, signal, reason, no_space },
@@ -56,14 +56,14 @@ fn end(terminated: &Value) -> Option<LastEnd> {
     })
 }
 
-/// `back-off 1m20s restarting failed container=...`
+/// Parses the delay in `back-off 1m20s restarting failed container=...`.
 fn backoff(status: &Value) -> Duration {
     let message = status["state"]["waiting"]["message"].as_str().unwrap_or_default();
     let wait = message.strip_prefix("back-off ").and_then(|rest| rest.split(' ').next());
     wait.and_then(go_duration).unwrap_or_default()
 }
 
-/// A duration as Go prints whole seconds: `40s`, `1m20s`, `5m0s`.
+/// Parses a Go duration of whole seconds: `40s`, `1m20s`, `5m0s`.
 fn go_duration(text: &str) -> Option<Duration> {
     let seconds = text.strip_suffix('s')?;
     let (minutes, seconds) = seconds.split_once('m').unwrap_or(("0", seconds));
@@ -71,13 +71,13 @@ fn go_duration(text: &str) -> Option<Duration> {
     Some(Duration::from_secs(minutes.saturating_mul(60).saturating_add(seconds)))
 }
 
-/// How a container that crashes last ended, as what it did.
+/// Describes a crashing container's last exit as a verb phrase.
 pub(super) fn crash(status: &Value) -> String {
-    let Some(LastEnd { exit, .. }) = last_end(status) else { return "ends at once".to_owned() };
+    let Some(LastEnd { exit, .. }) = last_end(status) else { return "exits at startup".to_owned() };
     let how = match (exit.code, exit.signal) {
-        (_, Some(signal)) => format!("was ended by signal {signal}"),
-        (Some(code), None) => format!("ended with exit code {code}"),
-        (None, None) => "ended".to_owned(),
+        (_, Some(signal)) => format!("was killed by signal {signal}"),
+        (Some(code), None) => format!("exited with code {code}"),
+        (None, None) => "exited".to_owned(),
     };
     match exit.reason {
         Some(reason) => format!("{how} ({reason})"),

@@ -1,4 +1,4 @@
-//! Why no node takes a pod: the scheduler's sentence, taken apart.
+//! Parses the scheduler's explanation of why a pod is unschedulable.
 
 use std::fmt;
 
@@ -6,74 +6,74 @@ use serde_json::Value;
 
 use super::text;
 
-/// One reason, and for how many nodes it holds.
+/// A reason why nodes cannot run a pod, and the number of nodes that it applies to.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum NoRoom {
-    /// They have too little left of something.
+    /// The nodes have too little of a resource left.
     Short {
-        /// How many nodes.
+        /// The number of nodes.
         nodes: u32,
         /// `cpu`, `memory`, ...
         resource: String,
     },
-    /// They are in a zone, or are a node, that holds another server of the cluster.
+    /// The nodes, or their zones, already run another server of the cluster.
     Taken {
-        /// How many nodes.
+        /// The number of nodes.
         nodes: u32,
     },
-    /// They are not in the zones that it may stand in.
+    /// The nodes are outside the pod's allowed zones.
     OtherZone {
-        /// How many nodes.
+        /// The number of nodes.
         nodes: u32,
     },
-    /// They have no free volume for its claim.
+    /// The nodes have no free volume for the pod's claim.
     NoVolume {
-        /// How many nodes.
+        /// The number of nodes.
         nodes: u32,
     },
-    /// The volume that it has cannot be reached from them.
+    /// The nodes cannot reach the pod's existing volume.
     VolumeElsewhere {
-        /// How many nodes.
+        /// The number of nodes.
         nodes: u32,
     },
-    /// They take no new pods.
+    /// The nodes accept no new pods.
     Closed {
-        /// How many nodes.
+        /// The number of nodes.
         nodes: u32,
-        /// The taint, or that they are cordoned.
+        /// The taint, or `cordoned`.
         why: String,
     },
-    /// Its claim gets no volume, wherever it would run.
+    /// The pod's claim cannot get a volume on any node.
     Claim {
-        /// What was said of it.
+        /// The message about the claim.
         message: String,
     },
-    /// Something else, in the scheduler's own words.
+    /// Any other reason, as the scheduler reported it.
     Other(String),
 }
 
 impl fmt::Display for NoRoom {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (nodes, says) = match self {
-            Self::Short { nodes, resource } => (nodes, format!("too little {resource}")),
-            Self::Taken { nodes } => (nodes, "in a zone that holds another server".to_owned()),
+            Self::Short { nodes, resource } => (nodes, format!("with insufficient {resource}")),
+            Self::Taken { nodes } => (nodes, "in a zone that has another server".to_owned()),
             Self::OtherZone { nodes } => {
-                (nodes, "outside the zones that it may stand in".to_owned())
+                (nodes, "outside its allowed zones".to_owned())
             }
-            Self::NoVolume { nodes } => (nodes, "without room for its volume".to_owned()),
+            Self::NoVolume { nodes } => (nodes, "without space for its volume".to_owned()),
             Self::VolumeElsewhere { nodes } => {
-                (nodes, "from which its volume cannot be reached".to_owned())
+                (nodes, "without access to its volume".to_owned())
             }
-            Self::Closed { nodes, why } => (nodes, format!("closed to new pods ({why})")),
+            Self::Closed { nodes, why } => (nodes, format!("not accepting pods ({why})")),
             Self::Claim { message } => return write!(f, "its claim has no volume: {message}"),
             Self::Other(words) => return f.write_str(words),
         };
-        write!(f, "{nodes} {says}")
+        write!(f, "{nodes} node(s) {says}")
     }
 }
 
-/// The reasons in `0/3 nodes are available: 1 Insufficient cpu, 2 node(s) ... . preemption: ...`, with
-/// what events say of the claims.
+/// Parses the reasons in `0/3 nodes are available: 1 Insufficient cpu, 2 node(s) ... . preemption: ...`. A provisioning
+/// failure in `events` takes precedence.
 pub(super) fn reasons(message: &str, events: &[Value]) -> Vec<NoRoom> {
     let claim = events.iter().rfind(|event| event["reason"] == "ProvisioningFailed");
     if let Some(claim) = claim {
@@ -82,7 +82,7 @@ pub(super) fn reasons(message: &str, events: &[Value]) -> Vec<NoRoom> {
     let Some((_, reasons)) = message.split_once("nodes are available: ") else {
         return vec![NoRoom::Other(message.to_owned())];
     };
-    // What follows tells of preemption and of claims for devices.
+    // The rest is about preemption and device claims.
     let reasons = reasons.split_once(". ").map_or(reasons, |(reasons, _)| reasons);
     reasons.trim_end_matches('.').split(", ").map(reason).collect()
 }

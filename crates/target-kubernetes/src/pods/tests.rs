@@ -32,49 +32,49 @@ fn a_pod_that_no_node_takes_says_why_for_each() {
     let message = "0/3 nodes are available: 1 Insufficient memory, 1 node(s) didn't find available \
         persistent volumes to bind, 1 node(s) didn't match pod anti-affinity rules. no new claims \
         to deallocate, preemption: 0/3 nodes are available: 3 Preemption is not helpful for scheduling.";
-    let expected = "waits: no node takes it (1 too little memory; 1 without room for its volume; 1 in a \
-        zone that holds another server); make room on one, or add one";
+    let expected = "cannot be scheduled (1 node(s) with insufficient memory; 1 node(s) without space for \
+        its volume; 1 node(s) in a zone that has another server); free up capacity on a node, or add one";
     says(&unschedulable(message), &[], expected);
     let message = "0/3 nodes are available: 1 node(s) had untolerated taint {disk: full}, 1 node(s) \
         were unschedulable, 1 node(s) didn't match Pod's node affinity/selector.";
-    let expected = "waits: no node takes it (1 closed to new pods (disk: full); 1 closed to new pods \
-        (cordoned); 1 outside the zones that it may stand in); make room on one, or add one";
+    let expected = "cannot be scheduled (1 node(s) not accepting pods (disk: full); 1 node(s) not accepting \
+        pods (cordoned); 1 node(s) outside its allowed zones); free up capacity on a node, or add one";
     says(&unschedulable(message), &[], expected);
-    let expected = "waits: no node takes it (something new); make room on one, or add one";
+    let expected = "cannot be scheduled (something new); free up capacity on a node, or add one";
     says(&unschedulable("something new"), &[], expected);
 }
 
 #[test]
 fn a_claim_that_gets_no_volume_is_the_reason() {
     let message = "0/3 nodes are available: pod has unbound immediate PersistentVolumeClaims.";
-    let expected = "waits: no node takes it (its claim has no volume: pod has unbound immediate \
-        PersistentVolumeClaims); see to the StorageClass of its claim";
+    let expected = "cannot be scheduled (its claim has no volume: pod has unbound immediate \
+        PersistentVolumeClaims); check the StorageClass of its claim";
     says(&unschedulable(message), &[], expected);
     let events = [event("ProvisioningFailed", "storageclass.storage.k8s.io \"fast\" not found")];
-    let expected = "waits: no node takes it (its claim has no volume: storageclass.storage.k8s.io \
-        \"fast\" not found); see to the StorageClass of its claim";
+    let expected = "cannot be scheduled (its claim has no volume: storageclass.storage.k8s.io \
+        \"fast\" not found); check the StorageClass of its claim";
     says(&unschedulable(message), &events, expected);
 }
 
 #[test]
 fn images_secrets_and_crashes_are_told() {
     for reason in ["ErrImagePull", "ImagePullBackOff"] {
-        let expected = "waits: the image i@sha256:0 cannot be pulled: not found; see that its \
-            registry has it and lets the nodes have it";
+        let expected = "cannot pull the image i@sha256:0: not found; check that the registry has \
+            it and that the nodes may pull it";
         says(&waiting(reason, "not found"), &[], expected);
     }
     says(
         &waiting("CreateContainerConfigError", "secret \"vault-identities\" not found"),
         &[],
-        "waits for the Secret vault-identities",
+        "is waiting for the Secret vault-identities",
     );
     says(
         &waiting("RunContainerError", "no such file: bao"),
         &[],
-        "waits: its container server cannot be started: no such file: bao",
+        "cannot start its container server: no such file: bao",
     );
     let expected =
-        "fails: its container server was ended by signal 9 (OOMKilled), after 4 restarts";
+        "is failing: its container server was killed by signal 9 (OOMKilled), after 4 restarts";
     says(&waiting("CrashLoopBackOff", "back-off 40s restarting"), &[], expected);
     says(&waiting("PostStartHookError", "Exec lifecycle hook (a) failed"), &[], expected);
 }
@@ -82,15 +82,15 @@ fn images_secrets_and_crashes_are_told() {
 #[test]
 fn what_keeps_a_volume_from_being_mounted_comes_from_events_about_this_pod() {
     let pod = waiting("ContainerCreating", "");
-    says(&pod, &[], "is being started");
+    says(&pod, &[], "is starting");
     let message = "MountVolume.SetUp failed for volume \"certificates\" : secret \
         \"vault-server-certificates\" not found";
-    let expected = "waits for the Secret vault-server-certificates";
+    let expected = "is waiting for the Secret vault-server-certificates";
     says(&pod, &[event("FailedMount", message)], expected);
-    says(&pod, &[event("FailedMount", "disk is gone")], "waits for its volume: disk is gone");
+    says(&pod, &[event("FailedMount", "disk is gone")], "is waiting for its volume: disk is gone");
     let mut other = event("FailedMount", message);
     other["involvedObject"]["uid"] = "another".into();
-    says(&pod, &[other], "is being started");
+    says(&pod, &[other], "is starting");
 }
 
 #[test]
@@ -100,7 +100,7 @@ fn a_pod_that_goes_or_was_thrown_out_is_told() {
     says(&going, &[], "is being deleted");
     let evicted =
         pod(json!({"phase": "Failed", "message": "The node was low on resource: memory."}));
-    says(&evicted, &[], "was ended by its node: The node was low on resource: memory.");
+    says(&evicted, &[], "was terminated by its node: The node was low on resource: memory.");
 }
 
 #[test]
@@ -111,8 +111,8 @@ fn a_ready_pod_waits_for_nothing() {
             "containerStatuses": [{"name": "server", "ready": ready, "state": {"running": {}}}]}))
     };
     assert_eq!(waits(&running(true), &[]), None);
-    says(&running(false), &[], "runs; its container server is not ready yet");
-    says(&pod(json!({})), &[], "is being started");
+    says(&running(false), &[], "is running, but its container server is not ready yet");
+    says(&pod(json!({})), &[], "is starting");
 }
 
 #[test]
@@ -127,7 +127,7 @@ fn a_pod_that_could_not_be_made_says_which_guard_refused() {
     ];
     let why = not_created("vault-0", &events).unwrap().to_string();
     let expected = "cannot be created: pods \"vault-0\" is forbidden: exceeded quota: q, requested: \
-        pods=1; raise the namespace's quota, or ask for less in the document";
+        pods=1; raise the namespace's quota, or request fewer resources in the document";
     assert_eq!(why, expected);
     assert_eq!(not_created("vault-1", &events), None);
 }

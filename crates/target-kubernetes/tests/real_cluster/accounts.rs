@@ -1,4 +1,4 @@
-//! Tokens of service accounts, as unsealers and people who log in ask for them.
+//! Service account tokens, as requested by unsealers and by users who log in.
 
 use kube::config::{AuthInfo, Kubeconfig};
 use vaultyard_target_kubernetes::error::Refused;
@@ -8,7 +8,7 @@ use vaultyard_target_kubernetes::{Api, ApiError, Reason};
 use crate::place::{api, in_a_place, kubeconfig};
 use crate::rights::grant;
 
-/// The API server, as the bearer of a token sees it.
+/// Returns a client that authenticates with this token.
 async fn bearer(token: &vaultyard_model::Secret) -> Api {
     let token = token.expose_text().unwrap().to_owned();
     let mut kubeconfig = Kubeconfig::read_from(kubeconfig()).unwrap();

@@ -37,7 +37,7 @@ async fn applying_says_what_it_did() {
         assert_eq!(apply(json!({"x": "2"}), trial).await, changed);
         assert_eq!(apply(json!({"x": "2"}), OURS).await, changed);
         let found = api.get(&object).await.unwrap().unwrap();
-        assert_eq!(found["data"], json!({"x": "2"}), "what is not applied any more goes");
+        assert_eq!(found["data"], json!({"x": "2"}), "omitted fields are removed");
     })
     .await;
 }
@@ -91,8 +91,8 @@ async fn what_others_change_in_the_meantime_is_not_told_as_our_change() {
                 let annotated = json!({"metadata": {"annotations": {"others": value}}});
                 let theirs = Options { manager: "somebody", owner: Owner::Anybody, ..OURS };
                 api.apply(&object, &body(&object, annotated), theirs).await.unwrap();
-                // Some times a second, as the controller of a Deployment that rolls. Where others
-                // never cease, it is written all the same, and what is told need not be exact.
+                // Several times a second, like a Deployment's controller during a rollout. With constant
+                // writes the apply would still succeed, but its report could be inexact.
                 tokio::time::sleep(Duration::from_millis(25)).await;
             }
         };

@@ -1,4 +1,4 @@
-//! A connection that is cut, and comes back.
+//! Behaviour when the connection to the API server is cut and restored.
 
 use std::net::SocketAddr;
 use std::pin::pin;
@@ -18,7 +18,7 @@ use vaultyard_target_kubernetes::{Api, Reason};
 
 use crate::place::{WallClock, api, in_a_place, kubeconfig, within};
 
-/// The API server behind a wire that can be cut.
+/// A TCP proxy to the API server that can be cut.
 struct Wire {
     api: Api,
     whole: Sender<bool>,
@@ -44,7 +44,7 @@ impl Wire {
     }
 }
 
-/// Carries bytes both ways while the wire is whole; drops both ends when it is cut.
+/// Forwards bytes in both directions until the proxy is cut.
 async fn carry(mut near: TcpStream, far: String, mut whole: Receiver<bool>) {
     let mut cut = pin!(whole.wait_for(|whole| !whole));
     tokio::select! {

@@ -50,7 +50,7 @@ async fn one_leads_and_another_follows_in_order_and_after_a_crash() {
         let mut second = Running::start(&place, &lease, "second");
         let mut third = Running::start(&place, &lease, "third");
 
-        // Whoever puts a label on it does not take it.
+        // Adding a label does not affect leadership.
         place.put(&lease, json!({"metadata": {"labels": {"touched": "yes"}}})).await;
         let renewed = async || {
             let before = place.api.get(&lease).await.unwrap().unwrap();
@@ -66,7 +66,7 @@ async fn one_leads_and_another_follows_in_order_and_after_a_crash() {
         assert_eq!(now["spec"]["holderIdentity"], "first");
         assert!(*first.leads.borrow() && !*second.leads.borrow() && !*third.leads.borrow());
 
-        // Each sign of life says what hinders the leader.
+        // Each renewal publishes the leader's blocking error.
         for why in [Some("no room"), None] {
             first.hindrance.send_replace(why.map(str::to_owned));
             let said = async { while lease::hindrance(&renewed().await) != why {} };
@@ -97,7 +97,7 @@ async fn one_leads_and_another_follows_in_order_and_after_a_crash() {
 async fn who_only_looks_sees_whether_anybody_leads() {
     in_a_place(async |place| {
         let lease = place.object(LEASE, "vault-cluster-controller");
-        // To a clock that is ahead each sign of life is old, so it looks twice.
+        // With a clock that is ahead, every renewal looks stale, which forces a second check.
         let ahead = WallClock.now() + SignedDuration::from_hours(1);
         let look = async |now| lease::pulse(&place.api, &lease, now).await.unwrap();
         assert_eq!(look(ahead).await, Pulse::Still { since: None });

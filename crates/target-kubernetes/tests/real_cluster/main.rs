@@ -1,4 +1,4 @@
-//! The API of a real cluster, which `VAULTYARD_TEST_KUBECONFIG` leads to.
+//! Tests against the API server of the real cluster in `VAULTYARD_TEST_KUBECONFIG`.
 
 #![allow(clippy::unwrap_used)] // Helpers of tests are not recognised as tests.
 

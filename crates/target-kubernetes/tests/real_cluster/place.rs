@@ -1,4 +1,4 @@
-//! A namespace of the test's own, which goes with it.
+//! Per-test namespaces, which are deleted afterwards.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -46,7 +46,7 @@ pub(crate) fn kubeconfig() -> PathBuf {
     path.expect("needs the test cluster: run it with `cargo xtask cluster exec -- ...`").into()
 }
 
-/// Two namespaces, for what serves and for what keeps it, and an administrator's API.
+/// The application and operations namespaces, and an administrator's client.
 #[derive(Clone)]
 pub(crate) struct TestNamespaces {
     pub(crate) api: Api,
@@ -89,7 +89,7 @@ impl TestNamespaces {
         self.object(SECRET, name)
     }
 
-    /// One who runs for a Lease, and by which he says what hinders him.
+    /// Returns a Lease candidate, and the sender for its blocking error.
     pub(crate) fn candidate(&self, identity: &str) -> (Candidate, watch::Sender<Option<String>>) {
         let (say, hindrance) = watch::channel(None);
         let identity = identity.to_owned();
@@ -108,7 +108,7 @@ impl TestNamespaces {
         vaultyard_render::kubernetes::labels::labels(&self.names, None)
     }
 
-    /// Applies an object, whoever's it is.
+    /// Applies an object regardless of its owner.
     pub(crate) async fn put(&self, object: &Reference, rest: Value) -> Value {
         let options =
             Options { manager: MANAGER, force: true, dry_run: false, owner: Owner::Anybody };
@@ -116,7 +116,7 @@ impl TestNamespaces {
         self.api.get(object).await.unwrap().unwrap()
     }
 
-    /// The API as an account of a namespace sees it.
+    /// Returns a client that impersonates a service account.
     pub(crate) async fn as_account(&self, namespace: &str, account: &str) -> Api {
         let mut kubeconfig = Kubeconfig::read_from(kubeconfig()).unwrap();
         for user in &mut kubeconfig.auth_infos {
@@ -127,7 +127,7 @@ impl TestNamespaces {
     }
 }
 
-/// The API of a kubeconfig that a test has changed.
+/// Returns a client for a modified kubeconfig.
 pub(crate) async fn api(kubeconfig: &Kubeconfig) -> Api {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("config");
@@ -135,7 +135,7 @@ pub(crate) async fn api(kubeconfig: &Kubeconfig) -> Api {
     Api::from_kubeconfig(&[path], None).await.unwrap()
 }
 
-/// The whole object, from what is not said by its reference.
+/// Builds an object from its reference and the remaining fields.
 pub(crate) fn body(object: &Reference, mut rest: Value) -> Value {
     rest["apiVersion"] = object.kind().api_version.into();
     rest["kind"] = object.kind().kind.into();
@@ -143,7 +143,7 @@ pub(crate) fn body(object: &Reference, mut rest: Value) -> Value {
     rest
 }
 
-/// Runs a test in a place of its own, and removes that also when the test fails.
+/// Runs a test in its own namespaces, and deletes them even if it fails.
 pub(crate) async fn in_a_place<F>(test: impl FnOnce(TestNamespaces) -> F)
 where
     F: Future<Output = ()> + Send + 'static,
@@ -156,7 +156,7 @@ where
     }
 }
 
-/// Returns what `look` finds, within this time.
+/// Awaits `look`, and panics after `limit`.
 pub(crate) async fn within<T>(limit: Duration, look: impl Future<Output = T>) -> T {
-    tokio::time::timeout(limit, look).await.expect("it takes too long")
+    tokio::time::timeout(limit, look).await.expect("timed out")
 }

@@ -9,7 +9,7 @@ use crate::place::{TestNamespaces, in_a_place, within};
 /// An image that no registry has.
 const NO_IMAGE: &str = "10.99.0.1:5000/no-such-image:1";
 
-/// Waits until the pod's words are these.
+/// Waits until the pod's description contains `expected`.
 async fn comes_to_say(place: &TestNamespaces, name: &str, expected: &str) {
     let object = place.object(POD, name);
     let look = async {
@@ -55,10 +55,10 @@ async fn pods_say_what_they_wait_for() {
         let volume = json!({"name": "data", "persistentVolumeClaim": {"claimName": "no-such"}});
         pod(&place, "claim", json!({"containers": [container], "volumes": [volume]})).await;
 
-        comes_to_say(&place, "image", &format!("the image {NO_IMAGE} cannot be pulled: ")).await;
-        comes_to_say(&place, "zone", "no node takes it (3 outside the zones").await;
-        comes_to_say(&place, "large", "no node takes it (3 too little memory)").await;
-        comes_to_say(&place, "secret", "waits for the Secret vault-server-certificates").await;
+        comes_to_say(&place, "image", &format!("cannot pull the image {NO_IMAGE}: ")).await;
+        comes_to_say(&place, "zone", "cannot be scheduled (3 node(s) outside its allowed").await;
+        comes_to_say(&place, "large", "scheduled (3 node(s) with insufficient memory)").await;
+        comes_to_say(&place, "secret", "waiting for the Secret vault-server-certificates").await;
         comes_to_say(&place, "claim", "its claim has no volume: ").await;
     })
     .await;

@@ -12,7 +12,7 @@ use crate::place::{TestNamespaces, in_a_place, within};
 
 const PORT: u16 = 8200;
 
-/// A pod that answers HTTP on [`PORT`].
+/// Creates a pod that serves HTTP on [`PORT`].
 async fn answering(place: &TestNamespaces) -> Reference {
     let image = std::env::var("VAULTYARD_SERVER_IMAGE");
     let image = image.expect("needs VAULTYARD_SERVER_IMAGE: `cargo xtask cluster images` names it");
@@ -43,7 +43,7 @@ async fn a_pod_answers_over_a_connection_through_the_api_server() {
     in_a_place(async |place| {
         let pod = answering(&place).await;
         let mut connection = place.api.connect(&pod, PORT).await.unwrap();
-        // Two requests, one after the other, as a client that keeps its connection makes them.
+        // Two consecutive requests on one connection, as a keep-alive client sends them.
         for end in ["keep-alive", "close"] {
             let request = format!(
                 "GET /v1/sys/health HTTP/1.1\r\nHost: localhost\r\nConnection: {end}\r\n\r\n"
@@ -62,7 +62,7 @@ async fn a_pod_answers_over_a_connection_through_the_api_server() {
         within(Duration::from_secs(10), connection.read_to_end(&mut rest)).await.unwrap();
         assert_eq!(rest, b"");
 
-        // Where nobody listens, it ends.
+        // A connection to a closed port reaches end-of-file.
         let mut deaf = place.api.connect(&pod, PORT + 99).await.unwrap();
         let read = within(Duration::from_secs(10), deaf.read_to_end(&mut rest)).await;
         assert_eq!(read.unwrap_or_default(), 0);

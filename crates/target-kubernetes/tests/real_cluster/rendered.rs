@@ -1,4 +1,4 @@
-//! Everything that is rendered, shown to the API server, which judges it by the definition of its kind.
+//! Validates every rendered object against its schema with a dry run on the API server.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -12,7 +12,7 @@ use vaultyard_testkit::matrix;
 
 use crate::place::{TestNamespaces, in_a_place, within};
 
-/// What others use of the cluster is taken for ours, and nothing is changed.
+/// A dry run that also adopts shared objects.
 const REHEARSAL: Options<'_> =
     Options { manager: "vaultyard-test", force: true, dry_run: true, owner: Owner::Anybody };
 const FOR_GOOD: Options<'_> = Options { dry_run: false, ..REHEARSAL };
@@ -23,11 +23,11 @@ fn checkout() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
 }
 
-/// The definitions of all kinds that Vaultyard renders and Kubernetes does not have: those that their
-/// projects publish, and for Google's, which are nowhere to be had, our own.
+/// Returns the CRDs of all third-party kinds that Vaultyard renders: the upstream ones, and our own for Google's, which
+/// are not published.
 fn definitions() -> Vec<Value> {
     let folder = checkout().join("target/test-parts/definitions");
-    let missing = "the definitions are missing: `cargo xtask cluster up` fetches them";
+    let missing = "the CRDs are missing: `cargo xtask cluster up` fetches them";
     let found = std::fs::read_dir(&folder).expect(missing).flatten().map(|entry| entry.path());
     let yaml = found.filter(|path| path.extension().is_some_and(|ending| ending == "yaml"));
     let google = checkout().join("crates/render/schemas/google.yaml");
@@ -38,7 +38,7 @@ fn definitions() -> Vec<Value> {
     yaml.chain([google]).flat_map(read).filter(|definition| !definition.is_null()).collect()
 }
 
-/// Defines them. They stay: they change nothing for whoever does not use them.
+/// Installs the CRDs. They are left in place, because they do not affect other tests.
 async fn define(place: &TestNamespaces) {
     let all = definitions();
     let expected = optional::RESOURCES.iter().filter(|it| it.api_version.contains('.'));
@@ -68,8 +68,7 @@ async fn define(place: &TestNamespaces) {
     }
 }
 
-/// Everything that is rendered of a cluster, in this place. The definition of `VaultCluster` and the
-/// document are the caller's, and empty here.
+/// Renders a cluster's objects for these namespaces, without the `VaultCluster` and its CRD.
 fn rendered(place: &TestNamespaces, mut cluster: Cluster) -> Vec<Object> {
     cluster.namespace = place.cluster.namespace.clone();
     let image = "registry.test/image@sha256:".to_owned() + &"0".repeat(64);
@@ -137,7 +136,7 @@ async fn everything_that_is_rendered_is_accepted_and_what_is_wrong_in_it_is_not(
     .await;
 }
 
-/// Asserts that an object is refused for what it is, in a sentence with this word.
+/// Asserts that an object is rejected as invalid, with `word` in the message.
 async fn refused(place: &TestNamespaces, object: &Object, word: &str) {
     let outcome = dry_run(place, object).await;
     let invalid = |message: &str| message.contains(word);

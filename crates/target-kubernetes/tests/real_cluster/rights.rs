@@ -1,4 +1,4 @@
-//! Everything that a service does here works with the Role that is rendered for it.
+//! Checks that each component works with the Role that is rendered for it.
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -20,7 +20,7 @@ use zeroize::Zeroizing;
 
 use crate::place::{TestNamespaces, WallClock, in_a_place, random, within};
 
-/// Applies the accounts and what they may do.
+/// Applies the service accounts and their RBAC rules.
 pub(crate) async fn grant(place: &TestNamespaces) {
     let image = "registry.test/image@sha256:0".to_owned();
     let release = Release { vaultyard: image.clone(), server: image, ..Release::default() };

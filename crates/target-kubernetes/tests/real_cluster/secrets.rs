@@ -51,7 +51,7 @@ async fn a_probe_that_was_left_behind_is_cleared_away() {
         assert!(matches!(store.create(&one, b"1").await, Ok(Create::Created(_))));
         assert_eq!(store.read(&two).await, Ok(None));
         store.discard_probe("two").await.unwrap();
-        assert!(store.read(&one).await.unwrap().is_some(), "only the probe that is named goes");
+        assert!(store.read(&one).await.unwrap().is_some(), "only the named probe is deleted");
         assert!(matches!(store.create(&two, b"2").await, Ok(Create::Created(_))));
         assert_eq!(store.read(&one).await, Ok(None));
     })

@@ -18,7 +18,7 @@ async fn an_object_is_followed_from_before_it_is_made_until_after_it_is_gone() {
         assert_eq!(next().await, None);
         place.put(&place.object(CONFIG_MAP, "other"), json!({})).await;
         let made = place.put(&object, json!({"data": {"x": "1"}})).await;
-        assert_eq!(next().await.unwrap()["data"], json!({"x": "1"}), "others are not told");
+        assert_eq!(next().await.unwrap()["data"], json!({"x": "1"}), "other objects are ignored");
         place.put(&object, json!({"data": {"x": "2"}})).await;
         let changed = next().await.unwrap();
         assert_eq!(changed["data"], json!({"x": "2"}));
