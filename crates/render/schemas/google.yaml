@@ -1,9 +1,9 @@
-# Kinds of Google that Vaultyard renders, as far as it uses them, with the limits that Google documents. They
-# are no part of any installation: tests apply them to an API server so that it can refuse what Google would.
+# Schemas of the Google kinds that Vaultyard renders, with the limits that Google documents. They are not installed
+# anywhere: tests apply them to an API server so that it rejects what Google would reject.
 #
 # Sources: the Go types of kubernetes/ingress-gce (BackendConfig v1, FrontendConfig v1beta1) and of
 # GoogleCloudPlatform/gke-gateway-api and prometheus-engine, and the limits of the Compute Engine API for
-# backend services and health checks. Fields that are not used are left out, so that one that is misspelt is
+# backend services and health checks. Unused fields are omitted, so that a misspelt field is rejected as
 # unknown.
 ---
 apiVersion: apiextensions.k8s.io/v1

@@ -1,8 +1,8 @@
-//! A cluster as Kubernetes objects: one file a kind, all of it pure and infallible.
+//! Renders a cluster as Kubernetes objects, with one module per kind. Pure and infallible.
 //!
-//! Each object has one writer. [`installation`] is what a person's `up` writes: what gives rights,
-//! the controllers, and the `VaultCluster`. [`workload`] is what the cluster controller keeps from
-//! then on. Certificates and keys are Secrets that their own services write; nothing here holds one.
+//! Each object has one writer. `up` writes the [`installation`]: RBAC, the controllers and the `VaultCluster`. The
+//! cluster controller then reconciles the [`workload`]. Certificates and keys are Secrets that their own components
+//! write, and are not rendered here.
 
 mod admission_policy;
 mod affinity;
@@ -42,7 +42,7 @@ pub use object::{Object, yaml};
 pub use ports::Ports;
 pub use release::Release;
 
-/// The same workload at rest: no server and no proxy runs, and everything else stands.
+/// Scales the servers and proxies of a workload to zero, and leaves the other objects unchanged.
 pub fn at_rest(mut workload: Vec<Object>) -> Vec<Object> {
     for object in &mut workload {
         if matches!(object.kind.as_str(), "StatefulSet" | "Deployment") {
@@ -52,13 +52,13 @@ pub fn at_rest(mut workload: Vec<Object>) -> Vec<Object> {
     workload
 }
 
-/// What belongs to all clusters together: `definition`, the custom resource definition, and people's rights to what it defines.
+/// Returns the objects that all clusters share: the CRD (`definition`) and the users' ClusterRoles for it.
 pub fn shared(definition: &Json) -> Vec<Object> {
     [Object::from_json(definition.clone())].into_iter().chain(people::roles()).collect()
 }
 
-/// What `up` installs, in the order in which it must be applied: `definition` is the custom resource
-/// definition, `document` the person's own, which comes last.
+/// Returns the objects that `up` installs, in apply order. `definition` is the CRD, and `document` is the user's
+/// `VaultCluster`, which is applied last.
 pub fn installation(
     cluster: &Cluster,
     release: &Release,
@@ -79,15 +79,15 @@ pub fn installation(
     all
 }
 
-/// What the cluster controller keeps, in the order in which it must be applied. `document` is the
-/// text that goes into the ConfigMap, as YAML or JSON.
+/// Returns the objects that the cluster controller reconciles, in apply order. `document` is the YAML or JSON text for
+/// the ConfigMap.
 pub fn workload(cluster: &Cluster, release: &Release, document: &str) -> Vec<Object> {
     let servers = cluster.servers.replicas.count();
     workload_of(cluster, servers, servers, release, document)
 }
 
-/// The same while so many servers stand, and so many of them `run`, which is one more while one comes, on the way to
-/// as many as the document asks for.
+/// Like [`workload`], but during scaling: `servers` is the current number of servers, and `run` is the number of pods,
+/// which is one higher while a server is joining.
 pub fn workload_of(
     cluster: &Cluster,
     servers: u8,
@@ -95,7 +95,7 @@ pub fn workload_of(
     release: &Release,
     document: &str,
 ) -> Vec<Object> {
-    // As long as two share a zone, or are about to, none may ask for a zone of its own.
+    // While two servers share a zone, or are about to, none may require a zone of its own.
     let largest = &cluster.standing(run.max(cluster.servers.replicas.count()));
     let cluster = &cluster.standing(servers);
     let names = Names::of(cluster);

@@ -1,5 +1,5 @@
-//! What a target is told, made from the model: texts and objects, nothing else. Everything here is
-//! pure and cannot fail, because what the model holds is valid.
+//! Renders the model into the configuration files and objects of each target. Everything here is pure and infallible,
+//! because the model is already validated.
 
 pub mod kubernetes;
 pub mod prerequisites;

@@ -1,5 +1,5 @@
-//! What the document needs at Google before `up`: addresses, policies, a bucket, a key, and the
-//! rights of the servers' account on them. As a shell script, or for Terraform.
+//! Renders the Google Cloud resources that a document needs before `up`, as a shell script or for Terraform: addresses,
+//! policies, buckets, keys, and the permissions of the servers' account.
 
 mod gcloud;
 mod needs;

@@ -1,4 +1,4 @@
-//! A cluster to render in tests, and files to compare with.
+//! A sample cluster and golden file comparison for tests.
 
 use std::net::Ipv4Addr;
 use std::path::Path;
@@ -27,8 +27,8 @@ pub(crate) fn paths(place: &ServerPlace) -> Paths {
     }
 }
 
-/// Compares with the file under `golden/`; writes it anew when `UPDATE_GOLDEN` is set.
-#[allow(clippy::disallowed_methods)] // The switch of a test run, not input of what is rendered.
+/// Compares with the file under `golden/`, or rewrites it if `UPDATE_GOLDEN` is set.
+#[allow(clippy::disallowed_methods)] // A test switch, not an input to rendering.
 pub(crate) fn golden(name: &str, text: &str) {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("golden").join(name);
     if std::env::var_os("UPDATE_GOLDEN").is_some() {

@@ -1,13 +1,12 @@
-//! The configuration file of one server, as JSON: on one machine here, in a pod in
-//! [`mod@crate::kubernetes::server_configuration`], which fills in other endpoints.
+//! Renders the JSON configuration file of a server on the local target. [`mod@crate::kubernetes::server_configuration`]
+//! renders it for a pod, with different endpoints.
 //!
-//! The form is the one that OpenBao 2.6 and 2.7, and Vault 1.21, take without a warning. Three of its rules are not
-//! plain from the server's own documentation:
-//! - Declared audit devices are one replicated table. They must be equal on all servers, letter for
-//!   letter, or no other server can become active; hence a relative path and a working directory
-//!   for each server.
-//! - The mode of a unix socket counts only with its user and its group.
-//! - A second TCP listener opens a second raft port; hence a unix socket for administration.
+//! OpenBao 2.6 and 2.7 and Vault 1.21 accept this format without warnings. Three of its rules are not obvious from the
+//! server's documentation:
+//! - Declared audit devices form one replicated table. They must be identical on all servers, or no other server can
+//!   become active. Each server therefore uses a relative path and its own working directory.
+//! - The mode of a unix socket applies only if its user and group are also set.
+//! - A second TCP listener opens a second Raft port, so administration uses a unix socket.
 
 mod plugins;
 mod seal;
@@ -26,8 +25,8 @@ pub use trial::configuration_to_try;
 /// The audit file's name, relative to the server's working directory; the same on all servers.
 pub const AUDIT_FILE: &str = "audit.log";
 
-/// The top-level keys that Vaultyard sets itself. A document that sets one of them is refused
-/// where it is read; should one come here all the same, Vaultyard's value stands.
+/// The top-level keys that Vaultyard sets. Validation rejects a document that sets one, and Vaultyard's value takes
+/// precedence in any case.
 pub const OWNED: [&str; 11] = [
     "api_addr",
     "audit",
@@ -42,27 +41,28 @@ pub const OWNED: [&str; 11] = [
     "telemetry",
 ];
 
-/// The key of the list of those whom a server joins by itself.
+/// The key of the list of peers that a server joins automatically.
 const JOIN: &str = "retry_join";
 
-/// Where the parts of one server lie: absolute paths as text, since JSON holds nothing else.
+/// A server's absolute paths, as strings for JSON.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Paths {
-    /// The folder of the raft data.
+    /// The Raft data directory.
     pub data: String,
-    /// The certificate of the API, the authority's certificate behind it.
+    /// The API certificate, followed by the CA certificate.
     pub tls_certificate: String,
     /// The private key of the API.
     pub tls_key: String,
-    /// The authority that the other servers' certificates come from.
+    /// The CA of the other servers' certificates.
     pub certificate_authority: String,
     /// The unix socket for administration; at most 107 bytes.
     pub admin_socket: String,
-    /// The folder of plugins, where there is one. It stays when none is declared any more: a mount may still need one.
+    /// The plugin directory, if any. It remains after the last plugin is undeclared, because a mount may still need
+    /// one.
     pub plugins: Option<String>,
 }
 
-/// Whose the unix socket is: numeric ids, as the server takes them without looking them up.
+/// The owner of the unix socket, as numeric IDs that the server uses without a lookup.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Owner {
     /// The user's id.
@@ -71,36 +71,36 @@ pub struct Owner {
     pub group: u32,
 }
 
-/// Where one server listens and is reached.
+/// A server's listen and advertised addresses.
 pub(crate) struct Endpoints {
-    /// The raft node id.
+    /// The Raft node ID.
     pub(crate) node: String,
-    /// The URL of its API, as the others and clients reach it.
+    /// The API URL for other servers and clients.
     pub(crate) api: String,
-    /// The URL of its cluster port, as the others reach it.
+    /// The cluster URL for other servers.
     pub(crate) cluster: String,
     /// The address and port that its API listens on.
     pub(crate) listen_api: String,
-    /// The address and port that raft and request forwarding listen on.
+    /// The address and port that Raft and request forwarding listen on.
     pub(crate) listen_cluster: String,
-    /// The URLs of the other servers' APIs, where the server looks for one to join.
+    /// The API URLs of the other servers, for `retry_join`.
     pub(crate) others: Vec<String>,
-    /// The networks whose `X-Forwarded-For` is believed. With none, the header is not looked at.
+    /// The networks whose `X-Forwarded-For` is trusted. If empty, the header is ignored.
     pub(crate) believed: Vec<String>,
-    /// In which header a client's certificate is taken from them. An address proves little on a machine where others live too,
-    /// so the header has a name that only servers and proxy know.
+    /// The header in which those networks forward a client's certificate. A source address proves little on a shared
+    /// machine, so the header's name is a secret between the servers and the proxy.
     pub(crate) certificates: Option<String>,
 }
 
-/// What stands when the document does not say otherwise.
+/// Returns the settings that apply unless the document overrides them.
 fn defaults(software: Software) -> impl Iterator<Item = (&'static str, Json)> {
-    // Locked or not, raft maps its data into memory, which nobody wants all of at all times.
+    // Raft memory-maps its data, and `mlock` would keep all of it resident.
     let mlock = software.locks_memory().then(|| ("disable_mlock", json!(true)));
     [("log_level", json!("info"))].into_iter().chain(mlock)
 }
 
-/// The configuration of the server at `place`, which takes clients' `certificates` in the header of this name: JSON with a final newline, its keys always in the
-/// same order, so that equal input gives equal bytes.
+/// Renders the configuration of the server at `place`. `certificates` is the header that carries client certificates.
+/// The output is JSON with a fixed key order and a final newline, so equal input gives equal bytes.
 pub fn server_configuration(
     cluster: &Cluster,
     layout: &Layout,
@@ -123,15 +123,14 @@ pub fn server_configuration(
     configuration(cluster, &endpoints, paths, owner)
 }
 
-/// Whether a server that has joined comes from one configuration to the other without a new start. Whom it would join
-/// counts only until then, so that more servers are no reason to restart the ones that are there; other settings it
-/// takes over when it is told to ([`reloaded`]).
+/// Returns whether a joined server can switch between these configurations without a restart. `retry_join` matters only
+/// before joining, so adding servers does not restart the existing ones. Other settings are [`reloaded`] on a signal.
 pub fn takes_no_restart(one: &str, other: &str) -> bool {
     one == other || restarting(one).is_some_and(|one| Some(one) == restarting(other))
 }
 
-/// What a server that was told one configuration is to be told for another one: as much of that as it takes over without
-/// a new start. `None` where that is nothing, or where one of them is no configuration.
+/// Returns the loaded configuration `told` with the reloadable settings of `declared`. Returns `None` if that changes
+/// nothing, or if either is invalid.
 pub fn told_anew(told: &str, declared: &str) -> Option<String> {
     let read = |text: &str| serde_json::from_str::<Map<String, Json>>(text).ok();
     let (mut all, mut levels) = (read(told)?, read(declared)?);
@@ -142,7 +141,7 @@ pub fn told_anew(told: &str, declared: &str) -> Option<String> {
     (all != before).then(|| written(all))
 }
 
-/// What of a configuration takes a new start, as a text that changes with it; `None` where that is no configuration.
+/// Returns the settings that require a restart, as comparable text, or `None` if the configuration is invalid.
 pub(crate) fn restarting(configuration: &str) -> Option<String> {
     let mut all: Json = serde_json::from_str(configuration).ok()?;
     if let Some(raft) = all.pointer_mut("/storage/raft").and_then(Json::as_object_mut) {
@@ -152,7 +151,7 @@ pub(crate) fn restarting(configuration: &str) -> Option<String> {
     serde_json::to_string(&all).ok()
 }
 
-/// The same for a server with these endpoints, wherever it stands.
+/// Renders the configuration of a server with these endpoints, for any target.
 pub(crate) fn configuration(
     cluster: &Cluster,
     endpoints: &Endpoints,
@@ -168,7 +167,7 @@ pub(crate) fn configuration(
     let plugins =
         paths.plugins.iter().flat_map(|it| plugins::settings(it, &cluster.servers.plugins));
     for (key, value) in defaults(cluster.servers.software).chain(plugins) {
-        // Of two keys that differ in case alone servers take the later one.
+        // If two keys differ only in case, servers use the later one.
         if !all.keys().any(|given| given.eq_ignore_ascii_case(key)) {
             all.insert(key.to_owned(), value);
         }
@@ -187,7 +186,7 @@ fn owned(
     owner: Owner,
 ) -> Map<String, Json> {
     let software = cluster.servers.software;
-    // Servers are restarted for another order of the same keys too.
+    // Reordering these keys would restart the servers.
     let entries = [
         ("cluster_name", Some(json!(cluster.name.as_str()))),
         ("api_addr", Some(json!(endpoints.api))),
@@ -228,26 +227,26 @@ fn raft(cluster: &Cluster, endpoints: &Endpoints, paths: &Paths) -> Json {
     let mut raft = json!({
         "path": paths.data,
         "node_id": endpoints.node,
-        // By itself it would be 5: elections in 8 to 22 s instead of 2 to 4.
+        // The server's default is 5, with which elections take 8 to 22 s instead of 2 to 4.
         "performance_multiplier": cluster.servers.performance_multiplier,
-        // A server that has joined gets its vote in one of these rounds, which are else 10 s apart.
+        // A joined server becomes a voter in one of these rounds, which are 10 s apart by default.
         "autopilot_reconcile_interval": "1s",
         "autopilot_update_interval": "1s",
     });
-    // A server with a seal would join, and be opened, before the keys of the one that it joins are
-    // safe. The unsealer tells it when (invariant 1: until then no other server is initialised).
+    // An auto-unseal server would join and unseal before the first server's keys are stored safely, so the unsealer
+    // joins it instead (invariant 1: until then no other server is initialised).
     if !endpoints.others.is_empty() && cluster.seal.is_none() {
         raft[JOIN] = endpoints.others.iter().map(other).collect();
     }
     raft
 }
 
-/// How long the whole of a request may take to arrive. By themselves servers give it 30 s, in which no large snapshot comes
-/// over a slow line.
+/// The timeout for reading a whole request. The server's default of 30 s is too short for a large snapshot on a slow
+/// link.
 const READ_WITHIN: &str = "1h";
 
-/// The API: it believes what a proxy says of its clients from the named networks alone, and shows metrics to nobody
-/// without a token.
+/// Returns the API listener. It trusts forwarded client information only from the given networks, and requires a token
+/// for metrics.
 fn tcp_listener(cluster: &Cluster, endpoints: &Endpoints, paths: &Paths) -> Json {
     let mut listener = json!({
         "address": endpoints.listen_api,
@@ -266,7 +265,7 @@ fn tcp_listener(cluster: &Cluster, endpoints: &Endpoints, paths: &Paths) -> Json
             && servers.software.takes_certificates(&servers.version)
         {
             listener["x_forwarded_for_client_cert_header"] = json!(header);
-            // Both read the form of RFC 9440, by another name.
+            // Both read the RFC 9440 format, under different names.
             let (decoders, name) = match servers.software {
                 Software::OpenBao => ("x_forwarded_for_client_cert_decoders", json!(["RFC9440"])),
                 Software::Vault => ("x_forwarded_for_client_cert_header_decoders", json!("BASE64")),
@@ -277,8 +276,8 @@ fn tcp_listener(cluster: &Cluster, endpoints: &Endpoints, paths: &Paths) -> Json
     listener
 }
 
-/// The way in for the owner of the server's folder: metrics without a token, and a new root token
-/// from the unseal shares.
+/// Returns the listener for the owner of the server's directory, which allows unauthenticated metrics and root token
+/// generation from the unseal keys.
 fn unix_listener(software: Software, paths: &Paths, owner: Owner) -> Json {
     let mut listener = json!({
         "address": paths.admin_socket,
@@ -306,7 +305,7 @@ fn url(address: SocketAddr) -> String {
     format!("https://{address}")
 }
 
-/// The network that holds this address alone.
+/// Returns the network that contains only this address.
 fn single(address: IpAddr) -> String {
     let prefix = if address.is_ipv4() { 32 } else { 128 };
     format!("{address}/{prefix}")

@@ -6,10 +6,10 @@
 use jiff::Timestamp;
 use serde_json::Value as Json;
 
-/// What the log says of the end.
+/// The cause of an exit, according to the log.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct LastWords {
-    /// The line that says why.
+    /// The line with the reason.
     pub reason: Option<String>,
     /// Whether the disk was full.
     pub no_space: bool,
@@ -18,11 +18,11 @@ pub struct LastWords {
 /// The longest reason, in characters; panics can be very long.
 const LONGEST: usize = 400;
 
-/// What comes at every end and explains none.
+/// Line prefixes that appear at every exit and explain nothing.
 const NOISE: [&str; 3] =
     ["==> ", "Error closing listeners", "Error parsing listener configuration."];
 
-/// Reads the end of a log.
+/// Extracts the cause of an exit from the end of a log.
 pub fn last_words(log: &str) -> LastWords {
     let panic = log.lines().find(|line| is_panic(line)).map(str::to_owned);
     let reason = panic.or_else(|| log.lines().rev().find_map(failure));
@@ -32,7 +32,7 @@ pub fn last_words(log: &str) -> LastWords {
     }
 }
 
-/// Why a server that has written this has ended, as far as it says.
+/// Returns why the server exited, if its log shows that.
 pub fn reason_of_end(log: &str) -> Option<String> {
     last_words(log).reason
 }
@@ -48,7 +48,7 @@ fn one_line(text: &str) -> String {
     text.split_whitespace().collect::<Vec<_>>().join(" ").chars().take(LONGEST).collect()
 }
 
-/// When the log last says that the server won an election.
+/// Returns when the server last won an election, according to its log.
 pub fn election_won(log: &str) -> Option<Timestamp> {
     let mut lines = log.lines().rev().filter(|line| line.contains("\"election won\""));
     lines.find_map(|line| {
@@ -62,7 +62,7 @@ fn is_panic(line: &str) -> bool {
     line.starts_with("panic: ") || line.starts_with("fatal error: ")
 }
 
-/// What a line says went wrong; `None` when it says something else.
+/// Returns the error in a line, if it has one.
 fn failure(line: &str) -> Option<String> {
     match serde_json::from_str(line) {
         Ok(Json::Object(entry)) => {
@@ -78,8 +78,8 @@ fn failure(line: &str) -> Option<String> {
     }
 }
 
-/// Plain lines are the last words of a start that failed, but for indented tables and for log
-/// lines in the form that holds before the configuration is read.
+/// Treats a plain-text line as a startup error, except for indented tables and the log lines written before the
+/// configuration is read.
 fn plain_failure(line: &str) -> Option<String> {
     let logged =
         ["[TRACE]", "[DEBUG]", "[INFO]", "[WARN]"].iter().any(|level| line.contains(level));

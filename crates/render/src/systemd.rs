@@ -2,30 +2,28 @@
 
 use vaultyard_model::ClusterName;
 
-/// What the unit runs.
+/// The parameters of the unit.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Unit {
-    /// The cluster, which names the state folder.
+    /// The cluster name, which is also the name of the state directory.
     pub cluster: ClusterName,
-    /// The absolute path of the program `vaultyard`.
+    /// The absolute path of the `vaultyard` binary.
     pub program: String,
     /// The absolute path of the cluster's document.
     pub document: String,
 }
 
-/// The text of the unit. Its state lies in `/var/lib/vaultyard/NAME`, owned by a user that systemd
-/// makes for it.
+/// Renders the unit. Its state is in `/var/lib/vaultyard/NAME`, owned by a dynamic user that systemd allocates.
 ///
-/// - `KillMode=mixed` leaves it to Vaultyard to stop the servers in order, and ends what remains.
-/// - The time to stop allows for 10 s of the proxy, 30 s of the keepers and 30 s of each of nine
-///   servers.
-/// - Exit codes 2 (bad input) and 5 (refused) do not get better by trying again.
+/// - `KillMode=mixed` lets Vaultyard stop the servers in order, and then kills what remains.
+/// - The stop timeout allows 10 s for the proxy, 30 s for the reconcilers and 30 s for each of nine servers.
+/// - Exit codes 2 (bad input) and 5 (refused) are permanent, so they cause no restart.
 pub fn systemd_unit(unit: &Unit) -> String {
     let Unit { cluster, program, document } = unit;
     text(cluster.as_str(), &argument(program), &argument(document))
 }
 
-/// The same for every cluster of a machine: `vaultyard@NAME.service` runs the one of `/etc/vaultyard/NAME.yaml`.
+/// Renders the template unit: `vaultyard@NAME.service` runs the cluster in `/etc/vaultyard/NAME.yaml`.
 pub fn systemd_template(program: &str) -> String {
     text("%i", &argument(program), "\"/etc/vaultyard/%i.yaml\"")
 }
@@ -88,7 +86,7 @@ WantedBy=multi-user.target
     )
 }
 
-/// One argument of `ExecStart=`: quoted, with specifiers and variables taken literally
+/// Quotes one argument of `ExecStart=`, escaping specifiers and variables
 /// (systemd.service(5), "Command lines").
 fn argument(text: &str) -> String {
     let mut quoted = String::from("\"");

@@ -1,9 +1,9 @@
-//! What the cluster controller cannot do although it may write workloads: run any other program
-//! under the servers' account, or read Secrets by mounting them into a pod.
+//! An admission policy that stops the cluster controller, which may write workloads, from running other binaries as the
+//! servers' account or reading Secrets by mounting them.
 //!
-//! A person installs this policy; no account of ours may change it. It binds the StatefulSet and the
-//! proxies' Deployment to the images, commands, accounts and volumes that are rendered here, and the
-//! servers' account to the pods of that StatefulSet.
+//! The user installs this policy, and no Vaultyard account may change it. It restricts the StatefulSet and the proxies'
+//! Deployment to the images, commands, accounts and volumes rendered here, and the servers' account to the pods of that
+//! StatefulSet.
 
 mod expression;
 
@@ -63,8 +63,8 @@ pub(super) fn admission_policy(cluster: &Cluster, names: &Names, release: &Relea
     [Object::of(&policy), Object::of(&binding)]
 }
 
-/// What the API server fills in where nothing is said. It compares the whole of it, so whoever applies the same once more
-/// would else be in conflict with who did before.
+/// Returns the API server's defaults for `MatchResources`. The field is compared as a whole, so omitting them would
+/// make a repeated apply conflict with the previous field manager.
 pub(super) fn anything() -> MatchResources {
     MatchResources {
         match_policy: Some("Equivalent".to_owned()),
@@ -74,7 +74,7 @@ pub(super) fn anything() -> MatchResources {
     }
 }
 
-/// What is written to these resources, as rules name it.
+/// Returns a rule that matches these operations on these resources.
 pub(super) fn written(
     group: &str,
     resources: &[&str],

@@ -1,4 +1,4 @@
-//! On which nodes servers may stand.
+//! The affinity and topology spread rules of the pods.
 
 use k8s_openapi::api::core::v1::{
     Affinity, NodeAffinity, NodeSelector, NodeSelectorRequirement, NodeSelectorTerm,
@@ -10,13 +10,13 @@ use super::labels::{Component, pods_of};
 use super::names::Names;
 use super::pod::ZONE;
 
-/// The label of nodes that names the node itself.
+/// The node label with the node's host name.
 const NODE: &str = "kubernetes.io/hostname";
 
-/// How many zones a cluster has when its document names none: as many as a region has at the clouds.
+/// The number of zones if the document lists none, as in a typical cloud region.
 const ZONES: usize = 3;
 
-/// How many zones the cluster stands in.
+/// Returns the number of zones that the cluster spans.
 pub(super) fn zones(cluster: &Cluster) -> usize {
     match cluster.servers.zones.len() {
         0 => ZONES,
@@ -24,13 +24,13 @@ pub(super) fn zones(cluster: &Cluster) -> usize {
     }
 }
 
-/// Whether every server has a zone of its own; else they share zones evenly.
+/// Returns whether every server has its own zone. Otherwise they are spread evenly.
 pub fn zone_each(cluster: &Cluster) -> bool {
     usize::from(cluster.servers.replicas.count()) <= zones(cluster)
 }
 
-/// One server a zone while there are zones enough, else no two on a node where it can be helped; in
-/// the zones that the document names.
+/// Requires one server per zone if there are enough zones, or else prefers one per node. Restricts the servers to the
+/// document's zones.
 pub(super) fn of_servers(cluster: &Cluster, names: &Names) -> Affinity {
     let apart = |topology: &str| PodAffinityTerm {
         label_selector: Some(pods_of(names, Component::Server)),
@@ -57,7 +57,7 @@ pub(super) fn of_servers(cluster: &Cluster, names: &Names) -> Affinity {
     }
 }
 
-/// More servers than zones: no zone has two more than another.
+/// Spreads the servers evenly if there are more servers than zones.
 pub(super) fn spread_of_servers(
     cluster: &Cluster,
     names: &Names,
@@ -72,8 +72,8 @@ pub(super) fn spread_of_servers(
     (!zone_each(cluster)).then(|| vec![spread])
 }
 
-/// No zone has two pods of the same version more than another. Zones whose nodes take no pods do
-/// not count, so that a zone that is down or drained does not keep the others from having more.
+/// Spreads the pods of each revision evenly over the zones. Zones whose nodes are tainted are ignored, so that a zone
+/// that is down or drained does not limit the others.
 pub(super) fn spread_evenly(names: &Names, component: Component) -> Vec<TopologySpreadConstraint> {
     vec![TopologySpreadConstraint {
         label_selector: Some(pods_of(names, component)),
@@ -86,7 +86,7 @@ pub(super) fn spread_evenly(names: &Names, component: Component) -> Vec<Topology
     }]
 }
 
-/// The zones that the document names, as a condition on nodes.
+/// Returns the node affinity for the document's zones.
 pub(super) fn in_named_zones(cluster: &Cluster) -> Option<NodeAffinity> {
     let zones = &cluster.servers.zones;
     let requirement = || NodeSelectorRequirement {

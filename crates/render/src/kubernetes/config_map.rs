@@ -1,5 +1,5 @@
-//! What may be read in the application namespace: the document, for everything that runs there, and
-//! the root that vouches for the proxies, for everybody.
+//! The ConfigMaps of the application namespace: the document for the pods, and the proxies' root certificate for
+//! clients.
 
 use std::collections::BTreeMap;
 
@@ -19,10 +19,10 @@ pub(super) fn document(names: &Names, text: &str) -> Object {
     })
 }
 
-/// The key of the root in [`trust`], as Gateways want it.
+/// The key of the root certificate in [`trust`], as Gateways expect it.
 pub const TRUST_KEY: &str = "ca.crt";
 
-/// The ConfigMap with the root, PEM.
+/// The ConfigMap with the root certificate as PEM.
 pub fn trust(names: &Names, root: &str) -> Object {
     Object::of(&ConfigMap {
         metadata: metadata(names, Scope::Application, None, names.trust()),
@@ -31,13 +31,13 @@ pub fn trust(names: &Names, root: &str) -> Object {
     })
 }
 
-/// The entry beside the document that says who must approve a change of it.
+/// The entry in the document's ConfigMap that specifies who must approve changes.
 pub const PROTECTION_FILE: &str = "protection.json";
 
-/// The entry beside the document that names the snapshot of a rollback in progress.
+/// The entry in the document's ConfigMap with the snapshot of a rollback in progress.
 pub const ROLLBACK_FILE: &str = "rollback";
 
-/// Adds an entry beside the document in a cluster's workload.
+/// Adds an entry to the document's ConfigMap in a cluster's workload.
 pub fn add(workload: &mut [Object], names: &Names, entry: &str, text: &str) {
     let is_it = |it: &&mut Object| it.kind == "ConfigMap" && it.name == names.document();
     for map in workload.iter_mut().filter(is_it) {

@@ -1,5 +1,5 @@
-//! The table of controllers: what keeps the cluster from the operations namespace. Each is a Deployment of two pods, of which the one
-//! that holds the Lease works. Deployments, accounts, Roles, network policies, Leases and alerts go over the rows.
+//! The table of controllers in the operations namespace. Each is a Deployment of two pods, of which the Lease holder is
+//! active. Deployments, accounts, Roles, network policies, Leases and alerts are generated from this table.
 
 mod certificates;
 mod cluster;
@@ -23,23 +23,23 @@ pub use images::IMAGES;
 /// One controller.
 #[derive(Debug)]
 pub struct Controller {
-    /// As `vaultyard controller NAME` starts it.
+    /// The `NAME` in `vaultyard controller NAME`.
     pub name: &'static str,
-    /// Its pods. Its Deployment, account, Lease and Roles are named after this.
+    /// The component of its pods. Its Deployment, account, Lease and Roles are named after this.
     pub component: Component,
-    /// What it may do in a namespace, beside keeping its Lease.
+    /// Its RBAC rules in a namespace, in addition to those for its Lease.
     pub(super) rights: fn(&Cluster, &Names, Scope) -> Vec<PolicyRule>,
-    /// Whether the cluster has one.
+    /// Whether the cluster needs this controller.
     pub wanted: fn(&Cluster) -> bool,
-    /// Whether it speaks to servers and proxies.
+    /// Whether it connects to servers and proxies.
     pub(super) speaks_to_servers: bool,
-    /// Where else it may connect to, beside DNS and HTTPS.
+    /// Its egress rules in addition to DNS and HTTPS.
     pub(super) egress: fn(&Cluster, &Release) -> Vec<NetworkPolicyEgressRule>,
-    /// Gives its pod what others do not have.
+    /// Adds controller-specific settings to its pod.
     pub(super) equip: fn(&Cluster, &Names, &mut PodSpec),
-    /// What it is told beside what all are told.
+    /// Its environment variables in addition to the common ones.
     pub(super) variables: fn(&Release) -> Vec<EnvVar>,
-    /// The alert when none of its pods works: its name, and what that means.
+    /// The name and description of the alert that fires when none of its pods is active.
     pub(super) alert: [&'static str; 2],
 }
 
@@ -50,15 +50,15 @@ impl Controller {
     }
 }
 
-/// All of them.
+/// All controllers.
 pub static ALL: [&Controller; 3] = [&CLUSTER, &CERTIFICATES, &IMAGES];
 
-/// Those that this cluster has.
+/// Returns the controllers that this cluster needs.
 pub fn of(cluster: &Cluster) -> impl Iterator<Item = &'static Controller> {
     ALL.into_iter().filter(|row| (row.wanted)(cluster))
 }
 
-/// The objects of those that it does not have, by kind and name only.
+/// Returns the objects of the controllers that it does not need, by kind and name only.
 pub(super) fn unwanted(cluster: &Cluster, names: &Names) -> Vec<Object> {
     const RIGHTS: &str = "rbac.authorization.k8s.io/v1";
     let kinds = [
@@ -80,7 +80,7 @@ pub(super) fn unwanted(cluster: &Cluster, names: &Names) -> Vec<Object> {
     ALL.into_iter().filter(|row| !(row.wanted)(cluster)).flat_map(objects).collect()
 }
 
-/// The names of the objects of all.
+/// Returns the object name of every controller.
 pub fn objects(names: &Names) -> Vec<String> {
     ALL.iter().map(|controller| controller.objects(names)).collect()
 }

@@ -1,5 +1,5 @@
-//! What nobody can make again is not deleted by a slip: the authority, the unseal keys and the key that encrypts them. Whoever
-//! means it says so on the Secret first, as `vaultyard destroy --keys` does.
+//! An admission policy against accidentally deleting irreplaceable Secrets: the CA, the unseal keys and the
+//! key-encryption key. Deleting one requires annotating it first, as `vaultyard destroy --keys` does.
 
 use k8s_openapi::api::admissionregistration::v1::{
     MatchCondition, MatchResources, ValidatingAdmissionPolicy, ValidatingAdmissionPolicyBinding,
@@ -14,10 +14,10 @@ use super::names::Names;
 use super::network_policy::NAMESPACE;
 use super::object::Object;
 
-/// The annotation that lets one of these Secrets be deleted, where it is "true".
+/// The annotation that allows deleting one of these Secrets when set to "true".
 pub const MAY_BE_DELETED: &str = "vaultyard.dev/may-be-deleted";
 
-/// Who empties a namespace that is deleted as a whole, with and without an account of its own.
+/// The users that empty a deleted namespace: the namespace controller, with or without its own service account.
 const EMPTIES_NAMESPACES: [&str; 2] =
     ["system:serviceaccount:kube-system:namespace-controller", "system:kube-controller-manager"];
 
@@ -37,7 +37,7 @@ pub(super) fn deletion_policy(names: &Names) -> [Object; 2] {
                 ..anything()
             }),
             match_conditions: Some(vec![
-                // The request names none where all of a kind are deleted at once.
+                // A `deletecollection` request has no name, so use the object's.
                 condition("keys", format!("oldObject.metadata.name in {}", json!(kept))),
                 condition(
                     "somebody",

@@ -1,4 +1,4 @@
-//! The Deployments: the proxies, and the controllers.
+//! The Deployments of the proxies and the controllers.
 
 use std::collections::BTreeMap;
 
@@ -31,22 +31,20 @@ pub const PROXY: &str = "proxy";
 /// The container of a controller.
 pub const CONTROLLER: &str = "controller";
 
-/// How many pods more than wanted there are while a Deployment is rolled: the new one serves before
-/// an old one goes.
+/// The number of extra pods during a rollout, so that a new pod serves before an old one is removed.
 const SURGE: i32 = 1;
-/// How many pods a controller has: one works, the other waits for its lease.
+/// The number of pods of a controller: one is active, and the other waits for the Lease.
 const CONTROLLERS: i32 = 2;
-/// How long a pod that ends is still sent new connections, until every node knows.
+/// How long a terminating pod still receives new connections, until every node has updated its endpoints.
 const LEAVING_SECONDS: i64 = 5;
-/// The same where Google's load balancer sends them straight to the pod: taking a pod out of its group
-/// is an operation of its own, and every front end must hear of it. Google's example sleeps 40 s
-/// (cloud.google.com/knowledge/kb, 000006416); how long it takes at most it does not say.
+/// The delay with Google's load balancer, which connects directly to pods. Removing a pod from its endpoint group is a
+/// separate operation that must reach every front end. Google's example sleeps 40 s (cloud.google.com/knowledge/kb,
+/// 000006416), and no upper bound is documented.
 const LEAVING_GOOGLE_SECONDS: i64 = 60;
-/// How long a proxy that ends then goes on with the connections that it has, and asks their clients to
-/// come by another one.
+/// How long a terminating proxy then keeps serving its existing connections while asking clients to reconnect.
 pub const LINGER_SECONDS: u64 = 3;
 
-/// How many proxies run: one a zone, no more than servers, two where there is more than one server.
+/// Returns the number of proxies: one per zone, at most one per server, and at least two if there are several servers.
 pub fn proxies(cluster: &Cluster) -> i32 {
     let servers = i32::from(cluster.servers.replicas.count());
     let zones = i32::try_from(zones(cluster)).unwrap_or(i32::MAX);
@@ -57,7 +55,7 @@ pub fn proxies(cluster: &Cluster) -> i32 {
 pub(super) fn proxy(cluster: &Cluster, names: &Names, release: &Release) -> Object {
     let at_most = proxies(cluster) + SURGE;
     let leaving = leaving_seconds(cluster);
-    // One that is killed for its memory breaks off all its requests.
+    // An out-of-memory kill would abort all of the proxy's requests.
     let clients_mib = cluster.ingress.proxy.clients_bytes().div_ceil(1 << 20);
     let mut container = Container {
         ports: Some(vec![pod::port("api", pod::API), pod::port("probes", pod::PROBES)]),
@@ -79,9 +77,9 @@ pub(super) fn proxy(cluster: &Cluster, names: &Names, release: &Release) -> Obje
     };
     container.env.get_or_insert_default().extend([
         pod::document_variable(),
-        // Each takes its share of what all may have in flight, also while one more runs.
+        // Each proxy gets a share of the in-flight limit, which must also hold during a surge.
         pod::variable("VAULTYARD_PROXIES", at_most.to_string()),
-        // On the way to another number of servers the document says another one.
+        // During scaling, the current number of servers differs from the document's.
         pod::variable("VAULTYARD_SERVERS", cluster.servers.replicas.count().to_string()),
     ]);
     let mut volumes =
@@ -97,7 +95,7 @@ pub(super) fn proxy(cluster: &Cluster, names: &Names, release: &Release) -> Obje
     let lasts = i64::try_from(lasts.as_secs()).unwrap_or(i64::MAX);
     let pod = PodSpec {
         automount_service_account_token: Some(false),
-        // What waits may wait, and then take as long as a request may.
+        // Allow for the full hold time plus the longest request.
         termination_grace_period_seconds: Some(
             lasts.saturating_add(LINGER_SECONDS.cast_signed() + leaving),
         ),
@@ -118,13 +116,13 @@ pub(super) fn proxy(cluster: &Cluster, names: &Names, release: &Release) -> Obje
     workload.deployment(cluster, names, pod)
 }
 
-/// Whether the proxies show clients the certificate of an authority that the world trusts. Where something before them does, that
-/// verifies the proxies by the private CA.
+/// Returns whether the proxies serve a publicly trusted certificate. If an Ingress or Gateway terminates TLS instead,
+/// it verifies the proxies with the private CA.
 pub fn shows_public_certificate(cluster: &Cluster) -> bool {
     !matches!(cluster.certificates.public, Issuer::PrivateCa(_)) && !cluster.front_ends_tls()
 }
 
-/// The Secret with that certificate; `None` where the private CA issues all.
+/// Returns the Secret with the public certificate, or `None` if the private CA issues all certificates.
 pub fn public_secret(cluster: &Cluster, names: &Names) -> Option<String> {
     match &cluster.certificates.public {
         Issuer::Acme(_) => Some(names.public_certificate()),
@@ -133,22 +131,21 @@ pub fn public_secret(cluster: &Cluster, names: &Names) -> Option<String> {
     }
 }
 
-/// A hash of what a proxy reads in the document, once, when it starts: proxies are replaced when it
-/// changes. Another form of the text in another version of Vaultyard does no harm: proxies are
-/// replaced then anyway.
+/// Hashes the settings that a proxy reads at startup, so that proxies are replaced when they change. The format may
+/// differ between Vaultyard versions, because an upgrade replaces the proxies anyway.
 fn proxy_configuration_hash(cluster: &Cluster) -> String {
     let Cluster { name, namespace, servers, ingress, .. } = cluster;
     hash(&format!("{name} {namespace} {} {:?}", servers.replicas.count(), ingress.proxy))
 }
 
-/// How long a proxy goes on as before when it is told to end.
+/// Returns how long a terminating proxy keeps serving normally.
 fn leaving_seconds(cluster: &Cluster) -> i64 {
     let front = cluster.ingress.front.as_ref();
     let google = front.is_some_and(|front| front.google.is_some());
     if google { LEAVING_GOOGLE_SECONDS } else { LEAVING_SECONDS }
 }
 
-/// The controllers, all alike but for what they are told.
+/// Returns the controllers' Deployments, which differ only in their settings.
 pub(super) fn controllers(cluster: &Cluster, names: &Names, release: &Release) -> Vec<Object> {
     let all = controllers::of(cluster);
     all.map(|row| controller(row, cluster, names, release)).collect()
@@ -185,18 +182,18 @@ fn controller(row: &Controller, cluster: &Cluster, names: &Names, release: &Rele
     workload.deployment(cluster, names, pod)
 }
 
-/// What tells one Deployment from another, beside its pod.
+/// The settings of a Deployment, other than its pod.
 struct Workload {
     scope: Scope,
     component: Component,
     name: String,
     replicas: i32,
-    /// Of its pods.
+    /// The pod annotations.
     annotations: Option<BTreeMap<String, String>>,
 }
 
 impl Workload {
-    /// The Deployment: spread over the zones, rolled without ever having fewer pods than wanted.
+    /// Builds the Deployment, spread over the zones and rolled out with no unavailable pods.
     fn deployment(self, cluster: &Cluster, names: &Names, pod: PodSpec) -> Object {
         let Self { scope, component, name, replicas, annotations } = self;
         let affinity = in_named_zones(cluster)

@@ -1,4 +1,4 @@
-//! The labels that say whose an object is, and metadata that carries them.
+//! The labels that identify an object's owner, and the metadata that carries them.
 
 use std::collections::BTreeMap;
 
@@ -6,13 +6,13 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta};
 
 use super::names::Names;
 
-/// Whose program an object belongs to.
+/// The label with the application name.
 pub const NAME: &str = "app.kubernetes.io/name";
-/// Which cluster it belongs to.
+/// The label with the cluster name.
 pub const INSTANCE: &str = "app.kubernetes.io/instance";
-/// Which part of the cluster it is.
+/// The label with the component.
 pub const COMPONENT: &str = "app.kubernetes.io/component";
-/// Who keeps it.
+/// The label with the managing tool.
 pub const MANAGED_BY: &str = "app.kubernetes.io/managed-by";
 /// The value of [`NAME`] and of [`MANAGED_BY`].
 pub const VAULTYARD: &str = "vaultyard";
@@ -24,11 +24,11 @@ pub enum Component {
     Server,
     /// The proxy.
     Proxy,
-    /// The controller that keeps the objects.
+    /// The controller that reconciles the objects.
     ClusterController,
-    /// The controller that keeps the certificates.
+    /// The controller that issues the certificates.
     CertificatesController,
-    /// The controller that holds what runs against new advisories.
+    /// The controller that checks the running images against new advisories.
     ImagesController,
 }
 
@@ -45,19 +45,19 @@ impl Component {
     }
 }
 
-/// Where an object stands.
+/// The namespace of an object.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Scope {
-    /// In no namespace.
+    /// Cluster-scoped.
     Everywhere,
-    /// In the namespace of what serves.
+    /// The namespace of the servers and proxies.
     Application,
-    /// In the namespace of what keeps the cluster.
+    /// The namespace of the controllers.
     Operations,
 }
 
-/// All labels of an object, those that the document wants everywhere among them; one that belongs to no single part of the
-/// cluster has no component.
+/// Returns an object's labels, including the document's common labels. `component` is `None` for objects that belong to
+/// the whole cluster.
 pub fn labels(names: &Names, component: Option<Component>) -> BTreeMap<String, String> {
     let mut all = names.common_labels().clone();
     all.extend([
@@ -69,8 +69,8 @@ pub fn labels(names: &Names, component: Option<Component>) -> BTreeMap<String, S
     all
 }
 
-/// The labels that selectors use. Selectors of workloads never change, so these are as few as tell
-/// the parts of two clusters apart.
+/// Returns the selector labels. Workload selectors are immutable, so these are the minimum that identifies a component
+/// of a cluster.
 pub fn selector(names: &Names, component: Component) -> BTreeMap<String, String> {
     BTreeMap::from([
         (INSTANCE.to_owned(), names.cluster().to_owned()),
@@ -78,12 +78,12 @@ pub fn selector(names: &Names, component: Component) -> BTreeMap<String, String>
     ])
 }
 
-/// [`selector`] as most fields want it.
+/// Returns [`selector`] as a `LabelSelector`.
 pub(super) fn pods_of(names: &Names, component: Component) -> LabelSelector {
     LabelSelector { match_labels: Some(selector(names, component)), ..Default::default() }
 }
 
-/// All pods of a cluster.
+/// Selects all pods of a cluster.
 pub(super) fn pods_of_all(names: &Names) -> LabelSelector {
     let whose = [(NAME, VAULTYARD), (INSTANCE, names.cluster())];
     let labels = whose.map(|(label, value)| (label.to_owned(), value.to_owned()));

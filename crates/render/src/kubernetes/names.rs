@@ -1,5 +1,5 @@
-//! What every object of a cluster is called. Nobody else puts such a name together, so that Roles,
-//! selectors, controllers and unsealers cannot disagree.
+//! The names of a cluster's objects. They are built only here, so that Roles, selectors, controllers and unsealers
+//! cannot disagree.
 
 use std::collections::BTreeMap;
 
@@ -10,21 +10,21 @@ use super::labels::Component;
 /// The name of the custom resource definition, the same for all clusters.
 pub const DEFINITION: &str = "vaultclusters.vaultyard.dev";
 
-/// How many attempts to initialise have names, and how many rekeys. Roles list each of them, because a right to create
-/// can be held to a name only when the name is known beforehand.
+/// The maximum number of initialisation attempts, and of rekeys. Roles list the Secret of each, because `create` can be
+/// restricted only to names that are known in advance.
 pub const ATTEMPTS: u16 = 32;
 
 /// How many of the cluster controller's latest events are kept.
 const EVENTS: u16 = 16;
 
-/// How many servers have names, whatever the document says today: Roles must not change with the
-/// number of servers, since nobody but a person may change Roles.
+/// The number of server names that Roles list, regardless of the document. Only the user may change Roles, so they must
+/// not depend on the number of servers.
 pub const MOST_SERVERS: u8 = 9;
 
-/// How a controller is told of the labels that the document wants on every object.
+/// The environment variable that passes the document's common labels to a controller.
 pub const COMMON_LABELS: &str = "VAULTYARD_COMMON_LABELS";
 
-/// The names of one cluster's objects, and the labels that the document wants on each of them.
+/// The names of one cluster's objects, and the common labels for all of them.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Names {
     cluster: String,
@@ -40,7 +40,7 @@ impl Names {
         Self { common_labels, ..Self::new(&cluster.name, &cluster.namespace) }
     }
 
-    /// The same with the labels that [`COMMON_LABELS`] tells of.
+    /// Sets the common labels from the value of [`COMMON_LABELS`].
     #[must_use]
     pub fn labelled(self, told: &str) -> Self {
         let labels = told.split(',').filter_map(|label| label.split_once('='));
@@ -48,14 +48,14 @@ impl Names {
         Self { common_labels: labels.collect(), ..self }
     }
 
-    /// What is told so. Neither names nor values of labels have a comma or an equals sign.
+    /// Returns the value for [`COMMON_LABELS`]. Label names and values cannot contain commas or equals signs.
     pub(super) fn told_labels(&self) -> Option<String> {
         let labels = self.common_labels.iter().map(|(name, value)| format!("{name}={value}"));
         let labels: Vec<_> = labels.collect();
         (!labels.is_empty()).then(|| labels.join(","))
     }
 
-    /// The labels that the document wants on every object.
+    /// The labels that the document sets on every object.
     pub(super) fn common_labels(&self) -> &BTreeMap<String, String> {
         &self.common_labels
     }
@@ -80,23 +80,22 @@ impl Names {
         &self.cluster
     }
 
-    /// The namespace of what serves.
+    /// The namespace of the servers and proxies.
     pub fn namespace(&self) -> &str {
         &self.namespace
     }
 
-    /// The namespace of what keeps the cluster.
+    /// The namespace of the controllers.
     pub fn operations(&self) -> &str {
         &self.operations
     }
 
-    /// What is not in a namespace: the admission policy and its binding, and the right to ask whose
-    /// a token is.
+    /// The cluster-scoped objects: the admission policy and its binding, and the ClusterRole for token reviews.
     pub fn cluster_wide(&self) -> String {
         format!("vaultyard-{}-{}", self.namespace, self.cluster)
     }
 
-    /// The admission policy that keeps the Secrets that nobody can make again, and its binding.
+    /// The admission policy that protects the irreplaceable Secrets, and its binding.
     pub fn deletion_policy(&self) -> String {
         format!("{}-keep-keys", self.cluster_wide())
     }
@@ -106,7 +105,7 @@ impl Names {
         &self.cluster
     }
 
-    /// The headless Service that gives every server its name.
+    /// The headless Service that gives every server a DNS name.
     pub fn servers(&self) -> String {
         self.with("servers")
     }
@@ -126,12 +125,12 @@ impl Names {
         self.with("document")
     }
 
-    /// The NetworkPolicy that closes a namespace; there is one in each.
+    /// The default-deny NetworkPolicy in each namespace.
     pub fn deny(&self) -> String {
         self.with("deny")
     }
 
-    /// The objects of a part that runs pods of its own in the operations namespace.
+    /// The objects of a component in the operations namespace.
     pub(super) fn of_component(&self, component: Component) -> String {
         self.with(component.as_str())
     }
@@ -156,29 +155,28 @@ impl Names {
         self.with("administrator")
     }
 
-    /// The ServiceAccount, in the operations namespace, with which the servers ask whose a token is;
-    /// also the Role that lets unsealers ask for its tokens.
+    /// The ServiceAccount, in the operations namespace, with which the servers review tokens. Also the Role that lets
+    /// unsealers request its tokens.
     pub fn token_reviewer(&self) -> String {
         self.with("token-reviewer")
     }
 
-    /// The ServiceAccount, in the operations namespace, with which the cluster controller looks at nodes and volumes.
+    /// The ServiceAccount, in the operations namespace, with which the cluster controller reads nodes and volumes.
     pub fn node_reader(&self) -> String {
         self.with("node-reader")
     }
 
-    /// The right to read what asks for names in DNS.
+    /// The ClusterRole for reading the sources of DNS records.
     pub fn dns_sources(&self) -> String {
         format!("{}-dns-sources", self.cluster_wide())
     }
 
-    /// The right to do so.
+    /// The ClusterRole for reading nodes and volumes.
     pub fn nodes(&self) -> String {
         format!("{}-nodes", self.cluster_wide())
     }
 
-    /// Whom the tokens of service accounts that log in must be meant for: the cluster, by the URL of
-    /// its Service.
+    /// The required audience of service account tokens that log in, which is the URL of the cluster's Service.
     pub fn audience(&self) -> String {
         format!("https://{}", self.service_host())
     }
@@ -198,38 +196,38 @@ impl Names {
         self.with("proxy-certificate")
     }
 
-    /// The Secret with the certificate of an authority that the world trusts.
+    /// The Secret with the publicly trusted certificate.
     pub fn public_certificate(&self) -> String {
         self.with("public-certificate")
     }
 
-    /// The Secret with the account at that authority, in the operations namespace.
+    /// The Secret with the ACME account, in the operations namespace.
     pub fn acme_account(&self) -> String {
         self.with("acme-account")
     }
 
-    /// The Secret with the files that authorities and DNS providers are spoken to with, in the operations namespace.
+    /// The Secret with the credential files for ACME servers and DNS providers, in the operations namespace.
     pub fn provider_files(&self) -> String {
         self.with("provider-files")
     }
 
-    /// The ConfigMap in which a person gives files to the images controller.
+    /// The ConfigMap in which the user provides files to the images controller.
     pub fn image_files(&self) -> String {
         format!("{}-image-files", self.cluster())
     }
 
-    /// What stands before the proxies, and what monitoring reads: the Ingress or Gateway, its route
-    /// and policies, the monitors and the rules. Each is the only one of its kind.
+    /// The optional objects, of which there is one per kind: the Ingress or Gateway, its route and policies, the
+    /// monitors and the rules.
     pub fn front(&self) -> &str {
         &self.cluster
     }
 
-    /// The route that sends clients without TLS to where TLS is.
+    /// The route that redirects HTTP to HTTPS.
     pub fn redirect(&self) -> String {
         self.with("redirect")
     }
 
-    /// The ConfigMap with the certificate of the authority that vouches for the proxies, for everybody.
+    /// The ConfigMap that publishes the proxies' CA certificate.
     pub fn trust(&self) -> String {
         self.with("ca")
     }
@@ -239,7 +237,7 @@ impl Names {
         self.with("dashboard")
     }
 
-    /// The events that the cluster controller writes, one after the other and again from the first.
+    /// The events that the cluster controller writes in rotation.
     pub fn events(&self) -> Vec<String> {
         (0..EVENTS).map(|number| self.with(&format!("event-{number:02}"))).collect()
     }
@@ -254,12 +252,12 @@ impl Names {
         self.with("key-encryption")
     }
 
-    /// The Secret with the files that the document's encryption names, unless it says another.
+    /// The default Secret for the files that the document's encryption refers to.
     pub fn key_files(&self) -> String {
         self.with("key-files")
     }
 
-    /// The Secret that proves that the store keeps, returns and refuses to overwrite.
+    /// The probe Secret, which tests that the store saves, returns and refuses to overwrite objects.
     pub fn keys_probe(&self) -> String {
         self.with("keys-probe")
     }
@@ -274,12 +272,12 @@ impl Names {
         self.with(&format!("keys-{attempt:04}"))
     }
 
-    /// The Secret with the encrypted keys that this rekey made, from 1 to [`ATTEMPTS`].
+    /// The Secret with the encrypted keys of this rekey, from 1 to [`ATTEMPTS`].
     pub fn rekey(&self, number: u16) -> String {
         self.with(&format!("rekey-{number:04}"))
     }
 
-    /// The Secret that says that the keys of this rekey count, from 1 to [`ATTEMPTS`].
+    /// The Secret that marks the keys of this rekey as committed, from 1 to [`ATTEMPTS`].
     pub fn rekeyed(&self, number: u16) -> String {
         self.with(&format!("rekeyed-{number:04}"))
     }
@@ -310,8 +308,7 @@ impl Names {
         self.every_server().into_iter().map(claim).collect()
     }
 
-    /// The DNS name of the server with this ordinal, as everything within Kubernetes reaches it. It
-    /// does not end in the cluster's domain, which nobody need know: resolvers add it.
+    /// The in-cluster DNS name of the server with this ordinal. It omits the cluster domain, which resolvers add.
     pub fn server_host(&self, ordinal: u8) -> String {
         format!("{}.{}", self.server(ordinal), self.servers_host())
     }
@@ -344,10 +341,10 @@ mod tests {
         let names = Names::of(&cluster);
         assert!(DnsName::new(&names.server_host(8)).is_ok());
         assert!(DnsName::new(&names.service_host()).is_ok());
-        // The revision hash behind a StatefulSet's name is a label of at most 63 characters.
+        // A StatefulSet's name plus its revision hash is a label value of at most 63 characters.
         assert!(names.stateful_set().len() <= 52);
-        // A Deployment's pods carry two hashes of together 17 characters behind its name; a longer
-        // one is cut, which would make them hard to tell apart.
+        // Pod names append two hashes, 17 characters in total, to the Deployment's name. Longer names are truncated,
+        // which makes them hard to tell apart.
         for deployment in [names.proxy(), names.cluster_controller()] {
             assert!(deployment.len() + 17 <= 76, "{deployment}");
         }

@@ -8,12 +8,12 @@ use super::labels::{Scope, metadata};
 use super::names::Names;
 use super::object::Object;
 
-/// The namespace of what serves, and that of what keeps the cluster.
+/// The application and operations namespaces.
 pub(super) fn namespaces(names: &Names) -> [Object; 2] {
     [namespace(names, names.namespace()), namespace(names, names.operations())]
 }
 
-/// Pods with any right on their node are refused in it.
+/// A namespace that enforces the `restricted` Pod Security level.
 fn namespace(names: &Names, name: &str) -> Object {
     let mut metadata = metadata(names, Scope::Everywhere, None, name);
     let level =

@@ -1,8 +1,8 @@
-//! Who may speak to whom: none of our pods to anybody, but for what is opened here by name. Kubelet's probes
-//! come from the pod's own node, which no policy shuts out.
+//! The network policies, which deny all traffic of the cluster's pods except what is allowed here. Kubelet's probes
+//! come from the pod's own node, which no policy blocks.
 //!
-//! What a server needs beyond its cluster (databases, directories) the document opens, or a person in a policy of his own:
-//! policies add up.
+//! Policies are additive, so further egress for servers (databases, directories) can be allowed in the document or in
+//! the user's own policy.
 
 mod api_server;
 mod egress;
@@ -28,10 +28,10 @@ use super::pod::{API, CLUSTER, PROBES, UNSEALER};
 use super::ports::Ports;
 use super::release::Release;
 
-/// The label that every namespace has of itself.
+/// The label that Kubernetes sets to each namespace's name.
 pub(super) const NAMESPACE: &str = "kubernetes.io/metadata.name";
 
-/// What the application namespace needs.
+/// The policies of the application namespace.
 pub(super) fn of_the_application(cluster: &Cluster, names: &Names, ports: &Ports) -> Vec<Object> {
     vec![
         deny(names, Scope::Application),
@@ -40,14 +40,14 @@ pub(super) fn of_the_application(cluster: &Cluster, names: &Names, ports: &Ports
     ]
 }
 
-/// What the operations namespace needs.
+/// The policies of the operations namespace.
 pub(super) fn of_operations(cluster: &Cluster, names: &Names, release: &Release) -> Vec<Object> {
     let controllers = controllers::of(cluster);
     let controllers = controllers.map(|row| controller(cluster, names, release, row));
     [deny(names, Scope::Operations)].into_iter().chain(controllers).collect()
 }
 
-/// Closes the pods of this cluster, in both directions. Others may live in the namespace.
+/// Denies all ingress and egress of this cluster's pods. Other pods in the namespace are unaffected.
 fn deny(names: &Names, scope: Scope) -> Object {
     Object::of(&NetworkPolicy {
         metadata: metadata(names, scope, None, names.deny()),
@@ -59,8 +59,8 @@ fn deny(names: &Names, scope: Scope) -> Object {
     })
 }
 
-/// Servers and their unsealers: among themselves, from the proxies and the controllers; out to the
-/// API server, and to where the keys are.
+/// Allows server pods to reach each other, ingress from the proxies and controllers, and egress to the API server and
+/// the key store.
 fn servers(cluster: &Cluster, names: &Names, ports: &Ports) -> Object {
     let own = peer(names, Component::Server, Scope::Application, Scope::Application);
     let proxy = peer(names, Component::Proxy, Scope::Application, Scope::Application);
@@ -94,10 +94,10 @@ fn servers(cluster: &Cluster, names: &Names, ports: &Ports) -> Object {
     )
 }
 
-/// Proxies: from everywhere, since clients and load balancers are; out to the servers alone.
+/// Allows proxies ingress from anywhere, for clients and load balancers, and egress only to the servers and DNS.
 fn proxies(cluster: &Cluster, names: &Names, ports: &Ports) -> Object {
     let own = peer(names, Component::Server, Scope::Application, Scope::Application);
-    // The checks of a rehearsal come through the API server, which no policy shuts out.
+    // A rehearsal's checks are port-forwarded through the API server, which no policy blocks.
     let controller =
         peer(names, Component::CertificatesController, Scope::Operations, Scope::Application);
     let clients = if cluster.is_rehearsal() { vec![controller] } else { Vec::new() };
@@ -113,8 +113,7 @@ fn proxies(cluster: &Cluster, names: &Names, ports: &Ports) -> Object {
     )
 }
 
-/// A controller: out to the API server and to what its work takes; nobody comes in but for its
-/// metrics.
+/// Allows a controller egress to the API server and to what its work requires, and ingress only for metrics.
 fn controller(cluster: &Cluster, names: &Names, release: &Release, row: &Controller) -> Object {
     let out = |component| peer(names, component, Scope::Application, Scope::Operations);
     let mut egress = Vec::new();
@@ -157,7 +156,7 @@ fn policy(names: &Names, policy: Policy) -> Object {
     })
 }
 
-/// Lets in who reads the metrics, if anybody does.
+/// Adds an ingress rule for the metrics scrapers, if there are any.
 fn with_metrics(
     cluster: &Cluster,
     mut rules: Vec<NetworkPolicyIngressRule>,
@@ -173,7 +172,7 @@ fn both() -> Vec<String> {
     vec!["Ingress".to_owned(), "Egress".to_owned()]
 }
 
-/// The pods of a component, which stand in `there`, as seen from `here`.
+/// Returns the peer for a component's pods in the namespace `there`, for a policy in `here`.
 fn peer(names: &Names, component: Component, there: Scope, here: Scope) -> NetworkPolicyPeer {
     let namespace = if there == Scope::Operations { names.operations() } else { names.namespace() };
     let named = LabelSelector {
@@ -210,14 +209,14 @@ fn to_block(block: &str, ports: &[i32]) -> NetworkPolicyEgressRule {
     to(vec![peer], ports)
 }
 
-/// Names, wherever the resolver is: as a pod, on the node, or at a cloud's own address.
+/// Allows DNS to any address, because the resolver may be a pod, on the node, or a cloud service.
 fn resolving(ports: &Ports) -> NetworkPolicyEgressRule {
     let both = |number: u16| ["UDP", "TCP"].map(|protocol| port(protocol, number.into()));
     let ports = ports.names().into_iter().flat_map(both);
     NetworkPolicyEgressRule { to: None, ports: Some(ports.collect()) }
 }
 
-/// The API server and clouds' APIs, whose addresses nobody can name.
+/// Allows HTTPS to any address, because those of the API server and cloud APIs are not known.
 fn https(ports: &Ports) -> NetworkPolicyEgressRule {
     let ports = ports.https().into_iter().map(|number| port("TCP", number.into()));
     NetworkPolicyEgressRule { to: None, ports: Some(ports.collect()) }

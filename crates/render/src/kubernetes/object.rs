@@ -1,4 +1,4 @@
-//! One object as JSON, whatever its kind, and many of them as YAML.
+//! Kubernetes objects of any kind as JSON, and their YAML output.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use k8s_openapi::{Metadata, Resource};
@@ -14,11 +14,11 @@ pub struct Object {
     pub api_version: String,
     /// `kind`.
     pub kind: String,
-    /// `metadata.namespace`; none for what stands in no namespace.
+    /// `metadata.namespace`, or `None` for cluster-scoped objects.
     pub namespace: Option<String>,
     /// `metadata.name`.
     pub name: String,
-    /// The whole of it, `apiVersion` and `kind` included.
+    /// The whole object, including `apiVersion` and `kind`.
     pub body: Json,
 }
 
@@ -33,17 +33,17 @@ impl Object {
             kind: T::KIND.to_owned(),
             namespace: metadata.namespace.clone(),
             name: metadata.name.clone().unwrap_or_default(),
-            // These types hold nothing but texts, numbers and maps of texts: all of it is JSON.
+            // These types hold only strings, numbers and string-keyed maps, so serialisation cannot fail.
             body: serde_json::to_value(typed).unwrap_or_default(),
         }
     }
 
-    /// Whether it belongs to all clusters together.
+    /// Returns whether all clusters share this object.
     pub fn is_shared(&self) -> bool {
         self.namespace.is_none() && self.body["metadata"]["labels"][INSTANCE].is_null()
     }
 
-    /// Whether both are the same object, whatever stands in them.
+    /// Returns whether both identify the same object, regardless of content.
     pub(super) fn is(&self, other: &Self) -> bool {
         self.api_version == other.api_version
             && self.kind == other.kind
@@ -51,7 +51,7 @@ impl Object {
             && self.name == other.name
     }
 
-    /// An object that comes as JSON already.
+    /// Wraps an object that is already JSON.
     pub(super) fn from_json(body: Json) -> Self {
         let text = |value: &Json| value.as_str().map(str::to_owned);
         Self {
@@ -64,10 +64,10 @@ impl Object {
     }
 }
 
-/// The objects as one stream of YAML documents, in their order.
+/// Formats the objects as a stream of YAML documents, in order.
 pub fn yaml(objects: &[Object]) -> String {
     let document = |object: &Object| {
-        // A JSON document is a YAML document, should the writer ever refuse one.
+        // Fall back to JSON, which is valid YAML.
         let text = serde_saphyr::to_string(&object.body);
         let text = text.unwrap_or_else(|_| format!("{:#}", object.body));
         format!("---\n{}\n", text.trim_end_matches('\n'))

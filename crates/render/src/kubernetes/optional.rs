@@ -1,6 +1,5 @@
-//! What stands there only when the document asks for it: what traffic comes in by, and what
-//! monitoring reads. Most of these kinds are not Kubernetes' own. A Role names them only while they
-//! are asked for, so that who asks for them runs `up` once more.
+//! The objects that exist only if the document requests them: ingress and monitoring. Most are third-party kinds. A
+//! Role lists them only while they are requested, so enabling them requires running `up` again.
 
 pub mod front;
 mod gateway_api;
@@ -37,7 +36,7 @@ pub struct Resource {
     pub api_version: &'static str,
     /// `kind`.
     pub kind: &'static str,
-    /// Its name in rules of Roles.
+    /// Its resource name in RBAC rules.
     pub plural: &'static str,
 }
 
@@ -64,20 +63,20 @@ pub const RESOURCES: [Resource; 15] = [
     prometheus_rule::RESOURCE,
 ];
 
-/// The optional objects that the document asks for, in the order in which they must be applied.
+/// Returns the optional objects that the document requests, in apply order.
 pub(super) fn objects(cluster: &Cluster, names: &Names) -> Vec<Object> {
     let mut all = front::objects(cluster, names);
     all.extend(monitoring::objects(cluster, names));
     all
 }
 
-/// Whether the document asks for this object beside what the cluster needs to serve.
+/// Returns whether this is one of the document's optional objects.
 pub fn includes(cluster: &Cluster, object: &Object) -> bool {
     objects(cluster, &Names::of(cluster)).iter().any(|optional| optional.is(object))
 }
 
-/// The optional objects that the document does not ask for, by kind and name only. Where they stand
-/// and carry our labels, an earlier document asked for them: a way in that nobody wants any more.
+/// Returns the optional objects that the document does not request, by kind and name only. Any that exist with our
+/// labels are left over from an earlier document, and may still expose the cluster.
 pub fn unwanted(cluster: &Cluster) -> Vec<Object> {
     let names = Names::of(cluster);
     let bare = |resource: &Resource, name: String| resource.object(&names, name, json!({}));
@@ -102,7 +101,7 @@ pub fn unwanted(cluster: &Cluster) -> Vec<Object> {
     all
 }
 
-/// The optional objects in one namespace as rules of a Role name them: group, resource, names.
+/// Returns the names of the optional objects in one namespace by API group and resource, for RBAC rules.
 pub(super) fn named(
     cluster: &Cluster,
     names: &Names,
@@ -124,8 +123,7 @@ pub(super) fn named(
 }
 
 impl Resource {
-    /// An object of this kind in the application namespace. `body` is what stands beside its
-    /// metadata.
+    /// Builds an object of this kind in the application namespace. `body` holds the fields other than the metadata.
     fn object(&self, names: &Names, name: impl Into<String>, body: Json) -> Object {
         self.object_with(metadata(names, Scope::Application, None, name), body)
     }

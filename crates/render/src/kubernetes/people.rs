@@ -1,4 +1,4 @@
-//! What people may do with the clusters of their namespace: Kubernetes adds these rules to its own roles `view`, `edit` and `admin`
+//! The users' permissions on clusters, which Kubernetes aggregates into its `view`, `edit` and `admin` roles
 //! (<https://kubernetes.io/docs/reference/access-authn-authz/rbac/#aggregated-clusterroles>).
 
 use k8s_openapi::api::rbac::v1::{ClusterRole, PolicyRule};
@@ -11,7 +11,7 @@ const CLUSTERS: &str = "vaultclusters";
 const STATUS: &str = "vaultclusters/status";
 const WRITE: [&str; 5] = ["create", "delete", "deletecollection", "patch", "update"];
 
-/// Who may look, who may change, and who may hand on what our accounts need: nobody gives away rights that he has not.
+/// Returns the roles to read, to edit, and to grant what our accounts need: users can grant only permissions they hold.
 pub(super) fn roles() -> [Object; 3] {
     [
         role("view", &[(CLUSTERS, &["get", "list", "watch"]), (STATUS, &["get"])]),

@@ -1,4 +1,4 @@
-//! What the document says of all pods, and the annotations of all objects.
+//! Applies the document's pod placement and common annotations.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use vaultyard_model::cluster::{self, Effect, Placement};
 
 use super::object::Object;
 
-/// The pod on the nodes that the document wants for its kind.
+/// Applies the placement and the pull secrets to a pod.
 pub(super) fn placed(cluster: &Cluster, placement: &Placement, pod: PodSpec) -> PodSpec {
     let Placement { node_selector, tolerations, priority_class } = placement;
     let mut selector = node_selector.clone();
@@ -37,14 +37,13 @@ fn toleration(toleration: &cluster::Toleration) -> Toleration {
     }
 }
 
-/// Gives objects and the pods that they make the annotations that the document wants on all of them. Labels come
-/// with [`super::labels`].
+/// Adds the document's common annotations to objects and their pod templates. For labels, see [`super::labels`].
 pub(super) fn annotate(cluster: &Cluster, objects: &mut [Object]) {
     let wanted = &cluster.kubernetes.annotations;
     if wanted.is_empty() {
         return;
     }
-    // The document belongs to the person who wrote it.
+    // The VaultCluster belongs to the user.
     let ours = |object: &&mut Object| !object.is_shared() && object.kind != "VaultCluster";
     for object in objects.iter_mut().filter(ours) {
         for metadata in ["/metadata", "/spec/template/metadata"] {

@@ -1,4 +1,4 @@
-//! What all our pods have in common. Every one of them passes the Pod Security level `restricted`.
+//! The settings that all our pods share. Every pod meets the `restricted` Pod Security level.
 
 use std::collections::BTreeMap;
 
@@ -13,28 +13,28 @@ use vaultyard_model::layout::{API_PORT, CLUSTER_PORT};
 
 use super::names::Names;
 
-/// The user and the group of every process. One user for server and unsealer lets the unsealer
-/// signal the server and work on its files; nobody needs a capability for it.
+/// The user and group ID of every process. Sharing it lets the unsealer signal the server and modify its files without
+/// any capability.
 pub const USER: u32 = 65532;
 /// The API of servers and of the proxy.
 pub const API: i32 = API_PORT as i32;
 /// Raft and request forwarding.
 pub const CLUSTER: i32 = CLUSTER_PORT as i32;
-/// The unsealer, for others of the cluster: mutual TLS.
+/// The unsealer's peer API, with mutual TLS.
 pub const UNSEALER: i32 = 8203;
 /// Plain HTTP for kubelet and metrics: `/alive`, `/ready` and more.
 pub const PROBES: i32 = 8204;
-/// The folder of the document.
+/// The directory of the document.
 pub const DOCUMENT_FOLDER: &str = "/vaultyard/document";
 /// The file in it, which is the key in the ConfigMap.
 pub const DOCUMENT_FILE: &str = "cluster.yaml";
-/// The folder of certificates.
+/// The directory of the certificates.
 pub const CERTIFICATES_FOLDER: &str = "/vaultyard/certificates";
-/// The folder of the certificate of an authority that the world trusts.
+/// The directory of the publicly trusted certificate.
 pub const PUBLIC_FOLDER: &str = "/vaultyard/public";
-/// The folder of the files that authorities and DNS providers are spoken to with.
+/// The directory of the credential files for ACME servers and DNS providers.
 pub const PROVIDER_FOLDER: &str = "/vaultyard/provider";
-/// The label of nodes that names their zone.
+/// The node label with the node's zone.
 pub const ZONE: &str = "topology.kubernetes.io/zone";
 /// The name of the volume that holds the document.
 pub const DOCUMENT: &str = "document";
@@ -43,16 +43,14 @@ pub const CERTIFICATES: &str = "certificates";
 
 /// The name of the volume with the public certificate.
 pub(super) const PUBLIC: &str = "public";
-/// The name of the volume with what authorities and DNS providers are spoken to with.
+/// The name of the volume with the credential files for ACME servers and DNS providers.
 pub(super) const PROVIDER: &str = "provider";
 
-/// The label of nodes that names their operating system, which kubelet sets on every node.
+/// The node label with the operating system, which kubelet always sets.
 const OPERATING_SYSTEM: &str = "kubernetes.io/os";
 
-/// What of a pod is the same for all. Its images are Linux's: where there are nodes of Windows too,
-/// a pod would be bound to one of them and never start. Links to Services are left out: a Service
-/// named `vault` would put `VAULT_PORT` and the like into the environment of a program that reads
-/// `VAULT_*`.
+/// Returns the base pod spec. It selects Linux nodes, because a pod on a Windows node would never start. Service links
+/// are disabled, because a Service named `vault` would set `VAULT_PORT` and others for a process that reads `VAULT_*`.
 pub(super) fn hardened(account: &str) -> PodSpec {
     PodSpec {
         service_account_name: Some(account.to_owned()),
@@ -74,7 +72,7 @@ pub(super) fn hardened(account: &str) -> PodSpec {
     }
 }
 
-/// A container without rights. Images are by digest, so one that is there need not be asked for.
+/// Returns an unprivileged container. Images are pinned by digest, so a cached one need not be pulled again.
 pub(super) fn container(name: &str, image: &str) -> Container {
     Container {
         name: name.to_owned(),
@@ -99,21 +97,21 @@ pub(super) fn controller(name: &str, controller: &str, image: &str) -> Container
         args: Some(vec!["controller".to_owned(), controller.to_owned()]),
         env: Some(identity()),
         resources: Some(small(LIMIT_MIB)),
-        // Why it has failed stands in the pod's status then.
+        // Puts the error into the pod's status.
         termination_message_policy: Some("FallbackToLogsOnError".to_owned()),
         ..container(name, image)
     }
 }
 
-/// The memory limit of our containers, in MiB, where nothing asks for more.
+/// The default memory limit of our containers, in MiB.
 pub(super) const LIMIT_MIB: u64 = 128;
 
-/// Room for one of our processes.
+/// Returns the resources for one of our processes.
 pub(super) fn small(limit_mib: u64) -> ResourceRequirements {
     resources("20m", "32Mi", &format!("{limit_mib}Mi"))
 }
 
-/// Requests, and a limit of memory. There is none of CPU by itself: who is throttled misses elections.
+/// Returns requests and a memory limit. There is no CPU limit by default, because throttling causes missed elections.
 pub(super) fn resources(cpu: &str, memory: &str, most_memory: &str) -> ResourceRequirements {
     let quantity = |name: &str, text: &str| (name.to_owned(), Quantity(text.to_owned()));
     ResourceRequirements {
@@ -123,7 +121,7 @@ pub(super) fn resources(cpu: &str, memory: &str, most_memory: &str) -> ResourceR
     }
 }
 
-/// Which pod this is.
+/// Returns the variables with the pod's name and namespace.
 fn identity() -> Vec<EnvVar> {
     vec![
         variable_from("POD_NAME", "metadata.name"),
@@ -131,7 +129,7 @@ fn identity() -> Vec<EnvVar> {
     ]
 }
 
-/// Where the document lies.
+/// Returns the variable with the document's path.
 pub(super) fn document_variable() -> EnvVar {
     variable("VAULTYARD_DOCUMENT", format!("{DOCUMENT_FOLDER}/{DOCUMENT_FILE}"))
 }
@@ -164,7 +162,7 @@ pub(super) fn port(name: &str, number: i32) -> ContainerPort {
     }
 }
 
-/// A question to our own process, in plain HTTP.
+/// Returns a plain HTTP request to the probe port.
 pub(super) fn ask(path: &str) -> HTTPGetAction {
     HTTPGetAction {
         path: Some(path.to_owned()),
@@ -173,7 +171,7 @@ pub(super) fn ask(path: &str) -> HTTPGetAction {
     }
 }
 
-/// Asks [`PROBES`] every `seconds`; `failures` in turn count.
+/// Returns a probe of [`PROBES`] that runs every `seconds` and fails after `failures` consecutive errors.
 pub(super) fn probe(path: &str, seconds: i32, failures: i32) -> Probe {
     Probe {
         http_get: Some(ask(path)),
@@ -184,7 +182,7 @@ pub(super) fn probe(path: &str, seconds: i32, failures: i32) -> Probe {
     }
 }
 
-/// Whether one of our own processes lives. Three misses of 10 s each: a busy node is no reason.
+/// Returns the liveness probe. It allows three failures 10 s apart, so that a busy node does not cause a restart.
 pub(super) fn alive() -> Probe {
     probe("/alive", 10, 3)
 }
@@ -199,7 +197,7 @@ pub(super) fn write(volume: &str, folder: &str) -> VolumeMount {
     VolumeMount { name: volume.to_owned(), mount_path: folder.to_owned(), ..Default::default() }
 }
 
-/// Gives a volume to all containers of a pod.
+/// Mounts a volume into all containers of a pod.
 pub(super) fn mount(pod: &mut PodSpec, volume: Volume, mount: VolumeMount) {
     pod.volumes.get_or_insert_default().push(volume);
     for container in &mut pod.containers {
@@ -216,7 +214,7 @@ pub(super) fn document(names: &Names) -> Volume {
     }
 }
 
-/// A volume from a Secret. A pod waits until its Secret is there; nothing starts half certified.
+/// A volume from a Secret. The pod waits for the Secret, so that it never starts without its certificates.
 pub(super) fn secret(name: &str, secret: String) -> Volume {
     Volume {
         name: name.to_owned(),
@@ -229,7 +227,7 @@ pub(super) fn secret(name: &str, secret: String) -> Volume {
     }
 }
 
-/// The same of a Secret that may come later.
+/// A volume from a Secret that may not exist yet.
 pub(super) fn optional_secret(name: &str, secret: String) -> Volume {
     let mut volume = self::secret(name, secret);
     if let Some(source) = &mut volume.secret {
@@ -238,7 +236,7 @@ pub(super) fn optional_secret(name: &str, secret: String) -> Volume {
     volume
 }
 
-/// The same of some entries alone; the pod waits until each is there.
+/// A volume from some entries of a Secret. The pod waits until all of them exist.
 pub(super) fn secret_entries(name: &str, secret: String, entries: Vec<String>) -> Volume {
     let item = |entry: String| KeyToPath { key: entry.clone(), path: entry, mode: None };
     let mut volume = self::secret(name, secret);

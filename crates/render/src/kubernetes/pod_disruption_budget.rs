@@ -1,5 +1,5 @@
-//! How many pods must stay while nodes are drained. The numbers are absolute: a share is computed
-//! anew from what is left, and a drain of several nodes goes below the quorum.
+//! The PodDisruptionBudgets. They use absolute numbers, because a percentage is recomputed from the remaining pods, so
+//! draining several nodes could break quorum.
 
 use k8s_openapi::api::policy::v1::{PodDisruptionBudget, PodDisruptionBudgetSpec};
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
@@ -10,8 +10,8 @@ use super::labels::{Component, Scope, metadata, pods_of};
 use super::names::Names;
 use super::object::Object;
 
-/// A majority of the servers stays. For a single server there is none: a drain would wait for ever. Nor could
-/// any of two ever go, on the way from one number to another.
+/// Keeps a quorum of servers available. A single server has no budget, because a drain would wait forever. For the same
+/// reason only one of two servers must stay, which occurs during scaling.
 pub(super) fn of_servers(cluster: &Cluster, names: &Names) -> Option<Object> {
     let name = names.stateful_set().to_owned();
     let least = match cluster.servers.replicas.count() {
@@ -22,12 +22,12 @@ pub(super) fn of_servers(cluster: &Cluster, names: &Names) -> Option<Object> {
     Some(budget(names, Component::Server, name, least.into()))
 }
 
-/// One proxy stays, where there is more than one.
+/// Keeps one proxy available, if there are several.
 pub(super) fn of_proxies(cluster: &Cluster, names: &Names) -> Option<Object> {
     (deployment::proxies(cluster) > 1).then(|| budget(names, Component::Proxy, names.proxy(), 1))
 }
 
-/// A pod that is not ready may always go: it is often the one that needs another node.
+/// An unready pod may always be evicted, because it often needs another node.
 fn budget(names: &Names, component: Component, name: String, least: i32) -> Object {
     Object::of(&PodDisruptionBudget {
         metadata: metadata(names, Scope::Application, Some(component), name),

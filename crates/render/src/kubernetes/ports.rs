@@ -1,37 +1,37 @@
-//! Where a Kubernetes itself answers pods.
+//! The ports on which pods reach the API server and cluster DNS.
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::str::FromStr;
 
-/// The ports of the API server and of the resolver, beside the usual ones. Network policies see the port of the endpoint
-/// to which a Service leads (<https://kubernetes.io/docs/concepts/services-networking/network-policies/>), which each
-/// distribution chooses: 16443 or 8443 of the one, 5353 or 8053 of the other.
+/// The non-standard ports of the API server and the DNS resolver. Network policies see the port of a Service's endpoint
+/// (<https://kubernetes.io/docs/concepts/services-networking/network-policies/>), which varies by distribution: for
+/// example 16443 or 8443 for the API server, and 5353 or 8053 for DNS.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Ports {
-    /// Of the API server.
+    /// The API server's ports.
     pub api_server: BTreeSet<u16>,
-    /// Of the resolver.
+    /// The resolver's ports.
     pub dns: BTreeSet<u16>,
-    /// The API server's Service and its endpoints, of which a network plugin sees the one or the other. Only a rehearsal is told of
-    /// them: they may change within the life of any other cluster.
+    /// The addresses of the API server's Service and endpoints; a network plugin sees one or the other. Set only for a
+    /// rehearsal, because they may change during the life of any other cluster.
     pub api_addresses: BTreeSet<SocketAddr>,
 }
 
-/// How the cluster controller is told of [`Ports::api_server`].
+/// The variable that passes [`Ports::api_server`] to the cluster controller.
 const API_SERVER_PORTS: &str = "VAULTYARD_API_SERVER_PORTS";
-/// How the cluster controller is told of [`Ports::dns`].
+/// The variable that passes [`Ports::dns`] to the cluster controller.
 const DNS_PORTS: &str = "VAULTYARD_DNS_PORTS";
-/// How the cluster controller is told of [`Ports::api_addresses`].
+/// The variable that passes [`Ports::api_addresses`] to the cluster controller.
 const API_SERVER_ADDRESSES: &str = "VAULTYARD_API_SERVER_ADDRESSES";
 
-/// Where API servers usually listen; clouds' APIs answer at the first.
+/// The standard API server ports. Cloud APIs use the first.
 pub(super) const HTTPS: [u16; 2] = [443, 6443];
-/// Where resolvers usually do.
+/// The standard DNS port.
 pub(super) const DNS: u16 = 53;
 
 impl Ports {
-    /// Reads the variables of the cluster controller. What is no port or address is left out.
+    /// Reads the cluster controller's variables, skipping invalid ports and addresses.
     pub fn read(variable: impl Fn(&str) -> Option<String>) -> Self {
         let text = |name| variable(name).unwrap_or_default();
         Self {
@@ -41,7 +41,7 @@ impl Ports {
         }
     }
 
-    /// The variables and what stands in them; none where all ports are the usual ones.
+    /// Returns the variables and their values. There are none if all ports are standard.
     pub(super) fn variables(&self) -> impl Iterator<Item = (&'static str, String)> {
         let all = [
             (API_SERVER_PORTS, text(&self.api_server)),
@@ -51,7 +51,7 @@ impl Ports {
         all.into_iter().filter(|(_, text)| !text.is_empty())
     }
 
-    /// These and others, without the usual ones.
+    /// Merges in `other`, and drops the standard ports.
     #[must_use]
     pub fn and(mut self, other: Self) -> Self {
         self.api_server.extend(other.api_server);
@@ -62,12 +62,12 @@ impl Ports {
         self
     }
 
-    /// All ports of the API server and of clouds' APIs.
+    /// Returns all ports of the API server and of cloud APIs.
     pub(super) fn https(&self) -> BTreeSet<u16> {
         self.api_server.iter().copied().chain(HTTPS).collect()
     }
 
-    /// All ports of the resolver.
+    /// Returns all ports of the resolver.
     pub(super) fn names(&self) -> BTreeSet<u16> {
         self.dns.iter().copied().chain([DNS]).collect()
     }

@@ -1,4 +1,4 @@
-//! The pull secrets as files, for those of our containers that speak to a registry themselves.
+//! Mounts the pull secrets as files, for our containers that access a registry directly.
 
 use std::path::PathBuf;
 
@@ -7,10 +7,10 @@ use vaultyard_model::Cluster;
 
 use super::pod;
 
-/// Has a folder for each, called like it.
+/// The directory with one subdirectory per pull secret, named after it.
 const FOLDER: &str = "/vaultyard/pull-secrets";
 
-/// A volume for each, and where it is mounted.
+/// Returns a volume and a mount for each pull secret.
 pub(super) fn mounted(cluster: &Cluster) -> impl Iterator<Item = (Volume, VolumeMount)> {
     cluster.kubernetes.pull_secrets.iter().enumerate().map(|(number, secret)| {
         let name = format!("pull-secret-{number}");
@@ -19,12 +19,12 @@ pub(super) fn mounted(cluster: &Cluster) -> impl Iterator<Item = (Volume, Volume
     })
 }
 
-/// The same for an unsealer, which has them only to fetch plugins.
+/// Like [`mounted`], but for an unsealer, which needs them only to download plugins.
 pub(super) fn for_plugins(cluster: &Cluster) -> impl Iterator<Item = (Volume, VolumeMount)> {
     mounted(cluster).filter(|_| !cluster.servers.plugins.is_empty())
 }
 
-/// The files with the logins.
+/// Returns the paths of the registry credential files.
 pub fn files(cluster: &Cluster) -> Vec<PathBuf> {
     let secrets = cluster.kubernetes.pull_secrets.iter();
     secrets.map(|secret| format!("{FOLDER}/{secret}/.dockerconfigjson").into()).collect()

@@ -1,4 +1,4 @@
-//! Which images run, and where.
+//! The images of a release, and the ports of the Kubernetes cluster that runs them.
 
 use super::ports::Ports;
 
@@ -6,15 +6,15 @@ use super::ports::Ports;
 /// tag before the `@`.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Release {
-    /// Vaultyard's own: controllers, unsealers, proxies.
+    /// The Vaultyard image, for controllers, unsealers and proxies.
     pub vaultyard: String,
-    /// The server software's.
+    /// The server image.
     pub server: String,
-    /// Where the Kubernetes that they run on answers them.
+    /// The ports of the Kubernetes API server and DNS.
     pub ports: Ports,
 }
 
-/// The repository of a reference, without digest and tag.
+/// Returns the repository of a reference, without its digest and tag.
 pub(super) fn repository(reference: &str) -> &str {
     let named = reference.split_once('@').map_or(reference, |(named, _)| named);
     // A colon before the last slash belongs to the registry's port.

@@ -1,14 +1,13 @@
-//! What each account may do. Every rule names its objects, and names them for as many servers and
-//! attempts as there can ever be, so that nothing but a person's `up` changes a Role.
+//! The RBAC rules of each account. Every rule lists its objects by name, for the maximum number of servers and
+//! attempts, so that only the user's `up` changes a Role.
 //!
-//! What is created is created by server-side apply: the API server then checks `patch` and `create`
-//! with the object's name, which a POST does not carry. Lists and watches of one object are held to
-//! its name when they select `metadata.name`.
+//! Objects are created with server-side apply, for which the API server checks `patch` and `create` against the
+//! object's name; a POST carries no name. A list or watch can be restricted by name if it selects `metadata.name`.
 //!
-//! Two rights are no namespace's: to ask whose a token is (`TokenReview`), and to look at nodes and their volumes. Each is given to
-//! an account that no pod has and that may do nothing else. Unsealers may ask for tokens of the first, and hand them to the servers;
-//! the cluster controller may ask for those of the other. A third one is there while the document names sources of DNS names: the
-//! certificates controller reads these kinds everywhere.
+//! Two permissions are cluster-wide: `TokenReview`, and reading nodes and volumes. Each belongs to a dedicated account
+//! that no pod runs as. Unsealers may request tokens for the first and pass them to the servers, and the cluster
+//! controller for the second. If the document has DNS sources, the certificates controller may also read those kinds in
+//! all namespaces.
 
 use std::collections::BTreeSet;
 
@@ -31,7 +30,7 @@ pub(super) const KEEP: [&str; 5] = ["get", "list", "watch", "create", "patch"];
 pub(super) const WRITE: [&str; 2] = ["create", "patch"];
 const CREATE: [&str; 3] = ["get", "create", "patch"];
 
-/// Every Role and ClusterRole, each with its binding behind it.
+/// Returns every Role and ClusterRole, each followed by its binding.
 pub(super) fn roles(cluster: &Cluster, names: &Names) -> Vec<Object> {
     let unsealer = Account {
         component: Component::Server,
@@ -64,38 +63,37 @@ pub(super) fn roles(cluster: &Cluster, names: &Names) -> Vec<Object> {
     all
 }
 
-/// The right to ask for tokens of this account.
+/// Returns the rule for requesting tokens of this account.
 pub(super) fn tokens_of(account: String) -> PolicyRule {
     rule("", "serviceaccounts/token", [account], ["create"])
 }
 
-/// Keys are created and read, and never changed: the Secrets are immutable, and the probe alone may
-/// be deleted.
+/// Unsealers may create and read keys. The Secrets are immutable, and only the probe may be deleted.
 fn of_unsealers(names: &Names) -> Vec<PolicyRule> {
     vec![
         rule("", "secrets", names.key_secrets(), CREATE),
         rule("", "secrets", [names.keys_probe()], ["delete"]),
-        // Whether the own pod is being deleted.
+        // To check whether its own pod is being deleted.
         rule("", "pods", names.every_server(), READ),
-        // Whether somebody asks for a snapshot, or for something else that is done once.
+        // To see requests for snapshots and other operations.
         rule("vaultyard.dev", "vaultclusters", [names.cluster().to_owned()], FOLLOW),
     ]
 }
 
-/// A review has no name that a rule could be held to, and answers no more than whose the token is
-/// that the asker has already.
+/// A token review has no name to restrict the rule to, and reveals only the owner of a token that the caller already
+/// has.
 fn review_of_tokens(names: &Names) -> [Object; 2] {
     let rule = anywhere("authentication.k8s.io", &["tokenreviews"], "create");
     everywhere(names, names.cluster_wide(), vec![rule], names.token_reviewer())
 }
 
-/// Which node a server is on, and which its volume is bound to, is known only when it is looked at.
+/// Nodes and volumes cannot be restricted by name, because their names are not known in advance.
 fn looks_at_nodes(names: &Names) -> [Object; 2] {
     let rule = anywhere("", &["nodes", "persistentvolumes"], "get");
     everywhere(names, names.nodes(), vec![rule], names.node_reader())
 }
 
-/// What asks for names stands anywhere, and is no secret.
+/// DNS sources may be in any namespace, and are not secret.
 pub(super) fn reads_sources(cluster: &Cluster, names: &Names) -> [Object; 2] {
     let kinds: BTreeSet<_> = cluster.dns.sources.iter().map(|source| source.kind).collect();
     let rule = |kind| {
@@ -112,7 +110,7 @@ pub(super) fn reads_sources(cluster: &Cluster, names: &Names) -> [Object; 2] {
     everywhere(names, names.dns_sources(), kinds.into_iter().map(rule).collect(), account)
 }
 
-/// A rule about whatever there is of a kind.
+/// Returns a rule for all objects of these resources.
 fn anywhere(group: &str, resources: &[&str], verb: &str) -> PolicyRule {
     PolicyRule {
         api_groups: Some(vec![group.to_owned()]),
@@ -163,7 +161,7 @@ fn subject(account: String, namespace: &str) -> Subject {
     }
 }
 
-/// Who gets rights.
+/// The subject of a role binding.
 struct Account<'a> {
     component: Component,
     name: String,

@@ -1,5 +1,5 @@
-//! The configuration file of one server in a pod. Its form is that of
-//! [`mod@crate::server_configuration`]; only where things lie and how servers reach each other differ.
+//! The configuration file of a server in a pod. It has the format of [`mod@crate::server_configuration`], with
+//! different paths and addresses.
 
 use std::net::SocketAddr;
 use std::path::Path;
@@ -16,8 +16,8 @@ use crate::server_configuration::{Endpoints, Owner, Paths, configuration, restar
 /// The file that `prepare` writes and the server reads.
 pub const FILE: &str = "/vaultyard/run/server.json";
 
-/// The name of the file beside the unix socket to which the server copies its log. Only kubelet
-/// sees its output, and the unsealer needs the reason when every request fails.
+/// The name of the file, next to the unix socket, to which the server copies its log. Only kubelet sees the server's
+/// output, and the unsealer needs the reason when every request fails.
 pub const LOG_FILE: &str = "server.log";
 /// The log is in memory, so it is rotated at this size.
 const LOG_BYTES: i64 = 512 << 10;
@@ -25,7 +25,7 @@ const LOG_BYTES: i64 = 512 << 10;
 /// Where `prepare` puts plugins: on the volume, so that a server starts without their registry.
 pub const PLUGINS_FOLDER: &str = "/vaultyard/data/declared-plugins";
 
-/// Where the parts of a server lie within its pod, the same in all pods.
+/// Returns a server's paths, which are the same in all pods.
 pub fn paths() -> Paths {
     let run = |file: &str| format!("{}/{file}", server_pod::RUN_FOLDER);
     Paths {
@@ -38,13 +38,12 @@ pub fn paths() -> Paths {
     }
 }
 
-/// The configuration of the server in this pod. It has no list of whom to join: a pod is slow to begin, and one that
-/// joins by itself in the moment in which it is told to does both, fails at the second, and hangs.
+/// Renders the configuration of this pod's server. It has no `retry_join`: pods start slowly, and a server that joins
+/// automatically just as the unsealer joins it fails at the second attempt and hangs.
 ///
-/// `believed` are the networks that the proxies' addresses come from: what stands in
-/// `X-Forwarded-For` is believed from there. A pod has another address after every restart, so
-/// nobody can name the proxies alone; with no network given the header is not looked at, and audit
-/// lines name the proxy as the client.
+/// `believed` are the proxies' networks, from which `X-Forwarded-For` is trusted. Pod addresses change on every
+/// restart, so the proxies cannot be listed individually. Without a network, the header is ignored and audit entries
+/// show the proxy as the client.
 pub fn server_configuration(
     cluster: &Cluster,
     server: &ServerName,
@@ -81,7 +80,7 @@ fn with_log_file(cluster: &Cluster, paths: &Paths) -> Cluster {
     cluster
 }
 
-/// The files of the servers' own seal are where they are mounted.
+/// Renders the configuration, with the seal's files at their mount path.
 fn written(cluster: &Cluster, endpoints: &Endpoints, paths: &Paths) -> String {
     let folder = Path::new(server_pod::SEAL_FILES_FOLDER);
     let moved = |seal: &Option<Seal>| seal.as_ref().map(|seal| seal.with_files_in(folder));
@@ -92,8 +91,8 @@ fn written(cluster: &Cluster, endpoints: &Endpoints, paths: &Paths) -> String {
     configuration(&cluster, endpoints, &paths, Owner { user: pod::USER, group: pod::USER })
 }
 
-/// The configuration of another server in a pod, which nobody joins and which is reached from within the pod alone. Where its
-/// data is for a server of the cluster, it tells of itself what that will.
+/// Renders the configuration of a temporary server, which is reachable only within the pod. If its data is for the
+/// server `of`, it advertises that server's node ID and addresses.
 pub fn throw_away(
     cluster: &Cluster,
     of: Option<&ServerName>,
@@ -119,8 +118,7 @@ pub fn throw_away(
     written(cluster, &endpoints, paths)
 }
 
-/// A hash of what all servers' configurations share and is not taken over without a restart, in hexadecimal
-/// digits.
+/// Returns a hexadecimal hash of the shared settings that require a restart.
 pub fn configuration_hash(cluster: &Cluster) -> String {
     let shared = Endpoints {
         node: String::new(),
@@ -136,7 +134,7 @@ pub fn configuration_hash(cluster: &Cluster) -> String {
     hash(&restarting(&shared).unwrap_or(shared))
 }
 
-/// SHA-256 of a text, in hexadecimal digits.
+/// Returns the SHA-256 of a text in hexadecimal.
 pub(super) fn hash(text: &str) -> String {
     digest(&SHA256, text.as_bytes()).as_ref().iter().map(|byte| format!("{byte:02x}")).collect()
 }

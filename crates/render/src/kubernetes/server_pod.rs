@@ -1,7 +1,6 @@
-//! The pod of one server: the server itself and, as a sidecar that starts before it and ends after
-//! it, its unsealer. They share one user and one process namespace, so that the unsealer alone can
-//! signal the server, end one that hangs and work on its volume; nobody needs `pods/exec`. Beside them stands what runs
-//! a second server while a snapshot is proven.
+//! The pod of a server: the server, its unsealer as a sidecar that starts first and stops last, and the prover, which
+//! runs a temporary server for restore tests. They share a user and a process namespace, so that the unsealer can
+//! signal the server, kill it if it hangs, and modify its volume without `pods/exec`.
 
 use k8s_openapi::api::core::v1::{
     ConfigMapProjection, Container, DownwardAPIProjection, DownwardAPIVolumeFile,
@@ -25,22 +24,22 @@ use super::{affinity, pull_secrets, server_configuration};
 pub const DATA: &str = "data";
 /// Where [`DATA`] is mounted; also the server's working directory.
 pub const DATA_FOLDER: &str = "/vaultyard/data";
-/// The volume, in memory, of what is made anew for every pod.
+/// The in-memory volume for files that are regenerated for every pod.
 pub const RUN: &str = "run";
 /// Where [`RUN`] is mounted.
 pub const RUN_FOLDER: &str = "/vaultyard/run";
-/// The folder in [`RUN`] of what the server's auth method `kubernetes` looks for in a pod: a token that may review others, and
-/// nothing else.
+/// The directory in [`RUN`] with the files for the server's `kubernetes` auth method: a token that may only review
+/// tokens.
 pub const REVIEWER: &str = "serviceaccount";
 /// The volume of the certificates that Vaultyard logs in with.
 pub const IDENTITIES: &str = "identities";
 /// Where [`IDENTITIES`] is mounted.
 pub const IDENTITIES_FOLDER: &str = "/vaultyard/identities";
-/// The volume of the files that the document's encryption names.
+/// The volume of the files that the document's encryption refers to.
 pub const KEY_FILES: &str = "key-files";
-/// Where [`KEY_FILES`] is mounted, for the unsealer alone.
+/// Where [`KEY_FILES`] is mounted, in the unsealer only.
 pub const KEY_FILES_FOLDER: &str = "/vaultyard/key-files";
-/// The volume of the files that the document's seal names.
+/// The volume of the files that the document's seal refers to.
 pub const SEAL_FILES: &str = "seal-files";
 /// Where [`SEAL_FILES`] is mounted, for the server.
 pub const SEAL_FILES_FOLDER: &str = "/vaultyard/seal-files";
@@ -55,20 +54,19 @@ pub const UNSEALER: &str = "unsealer";
 /// The container that runs temporary servers.
 pub const PROVER: &str = "prover";
 
-/// What kubelet runs behind the start of the unsealer: it puts the server's files in place, and no other container
-/// starts before it has ended.
+/// The unsealer's `postStart` hook, which writes the server's files. No other container starts until it has finished.
 pub const PREPARE: [&str; 3] = ["vaultyard", "controller", "prepare"];
 
-/// Where every client of the API server looks for its token.
+/// The standard directory of the service account token.
 pub const TOKEN_FOLDER: &str = "/var/run/secrets/kubernetes.io/serviceaccount";
-/// A token lives this long and is replaced by kubelet after 80 % of it.
+/// The token lifetime. Kubelet replaces a token after 80% of it.
 const TOKEN_SECONDS: i64 = 3600;
-/// A server that has just stepped down sleeps up to 10 s before it ends, and requests may take as
-/// long as the proxy holds them: 60 s leave room for both.
+/// The termination grace period. It covers the proxy's hold time, and the up to 10 s that a server sleeps after
+/// stepping down.
 const GRACE_SECONDS: i64 = 60;
 
-/// The pod. The server never sees the unsealer's token: what it runs for its users must not speak to the API
-/// server as that.
+/// Returns the pod spec. The server never sees the unsealer's token, so that code it runs for its users cannot access
+/// the API server as the unsealer.
 pub(super) fn server_pod(cluster: &Cluster, names: &Names, release: &Release) -> PodSpec {
     PodSpec {
         automount_service_account_token: Some(false),
@@ -83,7 +81,7 @@ pub(super) fn server_pod(cluster: &Cluster, names: &Names, release: &Release) ->
     }
 }
 
-/// Files of a Secret that somebody else writes.
+/// Files from an externally managed Secret.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct KeyFiles {
     /// The Secret, in the application namespace.
@@ -92,23 +90,23 @@ pub struct KeyFiles {
     pub entries: Vec<String>,
 }
 
-/// Which files the document's encryption takes, for the unsealer; `None` when it takes none.
+/// Returns the files that the unsealer needs for the document's encryption, if any.
 pub fn key_files(cluster: &Cluster) -> Option<KeyFiles> {
     entries(cluster, cluster.keys.encryptions().flat_map(Encryption::files))
 }
 
-/// Which files the servers' own seal takes; `None` when it takes none.
+/// Returns the files that the servers' seal needs, if any.
 pub fn seal_files(cluster: &Cluster) -> Option<KeyFiles> {
     entries(cluster, cluster.asked_seal().into_iter().flat_map(Seal::files))
 }
 
-/// All files that the document names, of either.
+/// Returns all files of the encryption and the seal.
 pub fn files(cluster: &Cluster) -> impl Iterator<Item = KeyFile<'_>> {
     let of_keys = cluster.keys.encryptions().flat_map(Encryption::files);
     of_keys.chain(cluster.asked_seal().into_iter().flat_map(Seal::files))
 }
 
-/// Where these are.
+/// Returns the Secret and the entries that hold these files.
 pub fn entries<'a>(
     cluster: &Cluster,
     files: impl Iterator<Item = KeyFile<'a>>,
@@ -126,25 +124,25 @@ pub fn entries<'a>(
     (!entries.is_empty()).then_some(KeyFiles { secret, entries })
 }
 
-/// Whether the unsealer logs in to another cluster with a token of its own account.
+/// Returns whether the unsealer logs in to another cluster with its own service account token.
 pub(super) fn takes_transit_token(cluster: &Cluster) -> bool {
     cluster.keys.encryptions().any(Encryption::takes_transit_token)
 }
 
-/// [`TRANSIT_TOKEN`], as folder and file.
+/// Splits [`TRANSIT_TOKEN`] into directory and file.
 fn transit_token() -> (&'static str, &'static str) {
     TRANSIT_TOKEN.rsplit_once('/').unwrap_or_default()
 }
 
-/// What the server's container runs.
+/// Returns the command of the server container.
 pub(super) fn command(cluster: &Cluster) -> Vec<String> {
     let program = cluster.servers.software.program();
     let configuration = format!("-config={}", server_configuration::FILE);
     vec![program.to_owned(), "server".to_owned(), configuration]
 }
 
-/// There is no liveness probe: kubelet starts a process that ended again by itself, and the
-/// unsealer ends one that hangs. A probe could only kill a server for being sealed.
+/// There is no liveness probe: kubelet restarts a process that exits, and the unsealer kills one that hangs. A probe
+/// would only kill servers for being sealed.
 fn server(cluster: &Cluster, release: &Release) -> Container {
     let mut mounts = folders_of_servers(cluster);
     mounts
@@ -170,7 +168,7 @@ fn server(cluster: &Cluster, release: &Release) -> Container {
     }
 }
 
-/// The root file system is read-only, and snapshots are restored by way of a temporary file.
+/// The root file system is read-only, and restoring a snapshot needs a temporary file.
 fn environment(cluster: &Cluster) -> Vec<EnvVar> {
     let own = pod::variable("TMPDIR", DATA_FOLDER);
     let declared = cluster.servers.environment.iter();
@@ -189,7 +187,7 @@ fn resources(resources: &Resources) -> ResourceRequirements {
     all
 }
 
-/// It alone sees the files that open the keys.
+/// Only the unsealer mounts the files that decrypt the keys.
 fn unsealer(cluster: &Cluster, release: &Release) -> Container {
     let prepare = PREPARE.map(str::to_owned).to_vec();
     let mut mounts = own_folders();
@@ -224,9 +222,9 @@ fn unsealer(cluster: &Cluster, release: &Release) -> Container {
     }
 }
 
-/// Starts the server that a snapshot is restored into to prove it, of the program of the server beside it. It sees what
-/// that sees and nothing of the unsealer: programs that it runs come from where somebody may have put others. Nothing
-/// is kept free for that second server, which ends with the proof, and it may take what a server may.
+/// The container that runs temporary servers from the server's binary. It has the server's mounts and none of the
+/// unsealer's, because that binary may have been tampered with. It requests no resources for the short-lived temporary
+/// server, but has a server's memory limit.
 fn prover(cluster: &Cluster, release: &Release) -> Container {
     let limit_mib = pod::LIMIT_MIB + (cluster.servers.resources.limits.memory >> 20);
     Container {
@@ -240,7 +238,7 @@ fn own_folders() -> Vec<VolumeMount> {
     vec![pod::write(DATA, DATA_FOLDER), pod::write(RUN, RUN_FOLDER)]
 }
 
-/// What a server sees.
+/// Returns the mounts of a server.
 fn folders_of_servers(cluster: &Cluster) -> Vec<VolumeMount> {
     let mut all = own_folders();
     all.extend(seal_files(cluster).map(|_| pod::read(SEAL_FILES, SEAL_FILES_FOLDER)));
@@ -284,7 +282,7 @@ fn projected(name: &str, sources: Vec<VolumeProjection>) -> Volume {
     Volume { name: name.to_owned(), projected: Some(projected), ..Default::default() }
 }
 
-/// A token of the pod's account; without an audience it is one for the API server.
+/// Projects a token of the pod's account. Without an audience, it is for the API server.
 fn token(path: &str, audience: Option<&str>) -> VolumeProjection {
     VolumeProjection {
         service_account_token: Some(ServiceAccountTokenProjection {
@@ -296,7 +294,7 @@ fn token(path: &str, audience: Option<&str>) -> VolumeProjection {
     }
 }
 
-/// What kubelet mounts by itself into pods that do not refuse it.
+/// Returns the sources that kubelet projects when the token is automounted.
 fn token_sources() -> Vec<VolumeProjection> {
     vec![
         token("token", None),

@@ -12,8 +12,8 @@ use super::names::Names;
 use super::object::Object;
 use super::{optional, pod};
 
-/// Every server's own name, from the moment its pod has an address: sealed servers must find each
-/// other to be unsealed at all. Only Vaultyard's own parts come this way.
+/// The headless Service, which only Vaultyard's components use. It publishes unready pods, because sealed servers must
+/// find each other to be unsealed.
 pub(super) fn servers(names: &Names) -> Object {
     Object::of(&Service {
         metadata: metadata(names, Scope::Application, Some(Component::Server), names.servers()),
@@ -32,7 +32,7 @@ pub(super) fn servers(names: &Names) -> Object {
     })
 }
 
-/// Where clients go: the proxies.
+/// The Service of the proxies, for clients.
 pub(super) fn proxy(cluster: &Cluster, names: &Names) -> Object {
     let annotations: BTreeMap<String, String> = optional::service_annotations(cluster, names)
         .into_iter()

@@ -1,5 +1,5 @@
-//! One account for each kind of pod, and three that no pod has: their tokens are asked for when they
-//! are needed. None hands its token to pods by itself: who needs it says so.
+//! The service accounts: one for each kind of pod, and three whose tokens are only requested on demand. None automounts
+//! its token, so pods must opt in.
 
 use k8s_openapi::api::core::v1::ServiceAccount;
 use vaultyard_model::Cluster;
@@ -25,13 +25,13 @@ pub(super) fn service_accounts(cluster: &Cluster, names: &Names) -> Vec<Object> 
         account(Scope::Application, Some(Component::Proxy), names.proxy()),
     ];
     all.extend(controllers::of(cluster).map(controller));
-    // These have no pod: their tokens are asked for when they are needed.
+    // No pod runs as these. Their tokens are requested on demand.
     let others = [names.administrator(), names.token_reviewer(), names.node_reader()];
     all.extend(others.map(|name| account(Scope::Operations, None, name)));
     all
 }
 
-/// The servers' own, with what a cloud knows it by.
+/// The servers' account, with the annotations for its cloud identity.
 fn servers(cluster: &Cluster, names: &Names) -> Object {
     let name = names.stateful_set().to_owned();
     let mut metadata = metadata(names, Scope::Application, Some(Component::Server), name);

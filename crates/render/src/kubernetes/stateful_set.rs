@@ -24,24 +24,25 @@ use super::release::Release;
 use super::server_configuration::configuration_hash;
 use super::server_pod::{DATA, PROVER, SERVER, UNSEALER, server_pod};
 
-/// The annotation of pods that changes when they need a restart for their configuration.
+/// The pod annotation that changes when the configuration requires a restart.
 pub const CONFIGURATION_HASH: &str = "vaultyard.dev/configuration-hash";
 
-/// The annotation of pods with the files of their plugins, separated by commas.
+/// The pod annotation with the comma-separated plugin files.
 pub const PLUGINS: &str = "vaultyard.dev/plugins";
 
-/// The annotation of pods that changes when their unsealers need a restart to open the keys by something else.
+/// The pod annotation that changes when the unsealers must restart to use another key encryption.
 const KEYS_OPENED_BY: &str = "vaultyard.dev/keys-opened-by";
 
-/// The annotation of pods that changes when their unsealers need a restart to find the keys elsewhere. Without it they are in Secrets.
+/// The pod annotation that changes when the unsealers must restart to use another key store. It is absent for Secrets.
 const KEYS_KEPT_IN: &str = "vaultyard.dev/keys-kept-in";
 
-/// The annotation of pods that names the containers which are given no role of AWS.
+/// The pod annotation that lists the containers that get no AWS role.
 const WITHOUT_AWS_ROLE: &str = "eks.amazonaws.com/skip-containers";
 
-/// The servers. Kubernetes starts all pods at once, since the unsealers know who initialises, and
-/// replaces none by itself, since only Vaultyard knows who leads. Volumes outlive everything. So many
-/// `servers` run now, of as many as `cluster` will have or has had.
+/// Returns the StatefulSet with `servers` replicas. `cluster` has the larger of the old and new counts during scaling.
+///
+/// Pods start in parallel, because the unsealers decide which one initialises. Kubernetes replaces none automatically,
+/// because only Vaultyard knows the leader. Volumes are always retained.
 pub(super) fn stateful_set(
     cluster: &Cluster,
     servers: u8,
@@ -84,8 +85,8 @@ pub(super) fn stateful_set(
     })
 }
 
-/// What is noted on pods. At AWS also whom its webhook does not give the account's role: only who opens the
-/// keys and keeps snapshots needs it, and servers whose seal is there, temporary ones too.
+/// Returns the pod annotations. On AWS they exclude containers from the account's role, which only the unsealer needs
+/// for keys and snapshots, and servers, including temporary ones, for an AWS seal.
 fn annotations(cluster: &Cluster) -> BTreeMap<String, String> {
     let mut all = BTreeMap::from([(CONFIGURATION_HASH.to_owned(), configuration_hash(cluster))]);
     let without = match cluster.asked_seal() {
@@ -105,9 +106,8 @@ fn annotations(cluster: &Cluster) -> BTreeMap<String, String> {
     all
 }
 
-/// The volume of one server. Nothing here can be changed later, so nothing here depends on what
-/// changes, but for the class, of which `vaultyard_plan::change` refuses another, and the size: for that the
-/// cluster controller makes the StatefulSet anew.
+/// Returns the volume claim template. It is immutable, so it depends on only two mutable settings: the class, whose
+/// change `vaultyard_plan::change` refuses, and the size, for which the cluster controller recreates the StatefulSet.
 fn claim(cluster: &Cluster, names: &Names) -> PersistentVolumeClaim {
     let size = Quantity(Binary(cluster.servers.volume_bytes).to_string());
     PersistentVolumeClaim {
@@ -126,8 +126,8 @@ fn claim(cluster: &Cluster, names: &Names) -> PersistentVolumeClaim {
             volume_mode: Some("Filesystem".to_owned()),
             ..Default::default()
         }),
-        // As the API server fills it in: it compares the list as a whole, so whoever applies the same once more would else be in
-        // conflict with who did before.
+        // Match the API server's default. The list is compared as a whole, so otherwise a repeated apply would conflict
+        // with the previous field manager.
         status: Some(PersistentVolumeClaimStatus {
             phase: Some("Pending".to_owned()),
             ..Default::default()

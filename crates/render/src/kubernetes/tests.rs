@@ -1,4 +1,4 @@
-//! What holds for all objects together.
+//! Tests of the rendered objects as a whole.
 
 use std::collections::BTreeSet;
 
@@ -30,7 +30,7 @@ fn document() -> Json {
     })
 }
 
-/// Stands for the definition, whose own golden is `schema/vaultcluster.crd.yaml`.
+/// A placeholder for the CRD, whose golden file is `schema/vaultcluster.crd.yaml`.
 fn definition() -> Json {
     json!({
         "apiVersion": "apiextensions.k8s.io/v1",
@@ -51,7 +51,7 @@ pub(super) fn the<'a>(objects: &'a [Object], kind: &str, name: &str) -> &'a Json
     &found.unwrap_or_else(|| panic!("no {kind} {name}")).body
 }
 
-/// The ports that a policy lets out to any address.
+/// Returns the egress ports that a policy opens to any address.
 fn open_to_all(objects: &[Object], policy: &str) -> BTreeSet<u64> {
     let rules = &the(objects, "NetworkPolicy", policy)["spec"]["egress"];
     let anywhere = rules.as_array().unwrap().iter().filter(|rule| rule["to"].is_null());
@@ -75,7 +75,7 @@ fn a_rehearsal_reaches_the_api_server_and_what_decrypts_its_keys() {
     assert_eq!(open_to_all(&workload(&cluster, &release, ""), "vault-servers"), [53, 443].into());
 }
 
-/// Where policies are enforced no pod would reach the API server, nor find a name.
+/// Without these ports, enforced policies would block the API server and DNS.
 #[test]
 fn all_who_ask_kubernetes_reach_it_where_it_answers() {
     let ports = Ports { api_server: [16443].into(), dns: [5353].into(), ..Ports::default() };
@@ -86,7 +86,7 @@ fn all_who_ask_kubernetes_reach_it_where_it_answers() {
     for policy in ["vault-servers", "vault-cluster-controller", "vault-certificates-controller"] {
         assert_eq!(open(policy), [53, 443, 5353, 6443, 16443].into(), "{policy}");
     }
-    assert_eq!(open("vault-proxy"), [53, 5353].into(), "it asks for names alone");
+    assert_eq!(open("vault-proxy"), [53, 5353].into(), "it needs only DNS");
     let controller = the(&all, "Deployment", "vault-cluster-controller").to_string();
     assert!(controller.contains("16443") && controller.contains("5353"), "it writes policies too");
 }
@@ -101,17 +101,17 @@ fn every_object_and_every_pod_has_the_labels_that_all_must_have() {
             let Some(metadata) = object.body.pointer(place) else { continue };
             assert_eq!(metadata["labels"]["cost-centre"] == "4711", !of_others, "{}", object.kind);
             assert_eq!(metadata["annotations"]["example.com/owner"] == "platform", !of_others);
-            assert_ne!(metadata["labels"][labels::INSTANCE], "mine", "it tells whose it is");
+            assert_ne!(metadata["labels"][labels::INSTANCE], "mine", "it identifies the owner");
         }
     }
-    // The controllers write Secrets, which are no less objects.
+    // The Secrets that the controllers write need the labels too.
     let names = Names::of(&cluster);
     let told =
         Names::new(&cluster.name, &cluster.namespace).labelled(&names.told_labels().unwrap());
     assert_eq!(told, names);
 }
 
-/// The pods of every workload: name of the workload, then the pod's specification.
+/// Returns the name and pod spec of every workload.
 fn pods(objects: &[Object]) -> impl Iterator<Item = (&str, &Json)> {
     let workloads = objects.iter().filter(|object| object.api_version == "apps/v1");
     workloads.map(|object| (object.name.as_str(), &object.body["spec"]["template"]["spec"]))
@@ -195,7 +195,7 @@ fn every_rule_of_every_role_names_its_objects() {
     }
 }
 
-/// To ask whose a token is, and to look at nodes and their volumes.
+/// The permissions are to review tokens, and to read nodes and volumes.
 #[test]
 fn two_accounts_have_one_right_each_beyond_the_namespaces_and_no_pod_has_them() {
     let objects = everything(&sample::cluster(3));
@@ -215,7 +215,7 @@ fn two_accounts_have_one_right_each_beyond_the_namespaces_and_no_pod_has_them() 
     assert!(pods(&objects).all(|(_, pod)| !accounts.contains(&account(pod).as_str())));
 }
 
-/// Kubernetes' own roles reach our kind, and who administers a namespace can hand on what our accounts need.
+/// The built-in roles cover our kind, and a namespace admin can grant what our accounts need.
 #[test]
 fn people_get_at_clusters_by_the_roles_that_they_have() {
     let objects = shared(&definition());
@@ -237,7 +237,7 @@ fn roles_do_not_change_with_the_number_of_servers() {
     assert_eq!(roles(1), roles(9));
 }
 
-/// What the cluster controller may create: namespace, resource, name.
+/// Returns the namespace, resource and name of each object that the cluster controller may create.
 fn allowed(objects: &[Object]) -> BTreeSet<(String, String, String)> {
     let is_its =
         |object: &&Object| object.kind == "Role" && object.name == "vault-cluster-controller";
@@ -288,7 +288,7 @@ fn the_cluster_controller_may_write_exactly_what_it_keeps() {
         );
         kept.insert(reader);
         let may = allowed(&everything(&cluster));
-        // Rights do not come and go with the number of servers; the budgets of a single one do.
+        // Permissions do not depend on the number of servers, but a single server has no budgets.
         let budgets = |of: &&(String, String, String)| of.1 == "poddisruptionbudgets";
         let surplus: Vec<_> = may.difference(&kept).filter(|of| !budgets(of)).collect();
         assert_eq!(surplus, Vec::<&(String, String, String)>::new());
@@ -449,7 +449,7 @@ fn the_files_of_the_servers_own_seal_are_theirs_alone() {
     assert!(text.contains(&token), "{text}");
 }
 
-/// Whoever runs the other cluster could read the Secrets of this one with a token for the API server.
+/// With a token for the API server, the other cluster's operator could read this cluster's Secrets.
 #[test]
 fn another_cluster_is_shown_a_token_that_is_good_for_nothing_else() {
     let mut cluster = transit();
@@ -470,7 +470,7 @@ fn another_cluster_is_shown_a_token_that_is_good_for_nothing_else() {
     assert_eq!(seeing, [server_pod::UNSEALER]);
 }
 
-/// What runs the server's program, or what may have been put in its place, sees no more than the server.
+/// The prover runs the server's binary, which may have been tampered with.
 #[test]
 fn the_prover_sees_what_the_server_sees() {
     let objects = everything(&transit());
@@ -478,7 +478,7 @@ fn the_prover_sees_what_the_server_sees() {
     let seen = |name: &str| {
         let container = containers(pod).find(|container| container["name"] == name).unwrap();
         let mounts = container["volumeMounts"].as_array().unwrap().iter();
-        // It asks for nobody's logins, so nothing lies where the server looks for a token.
+        // The prover handles no logins, so it does not mount the reviewer token.
         let mounts: Vec<_> = mounts.filter(|it| it["subPath"] != server_pod::REVIEWER).collect();
         (json!(mounts), container["env"].to_string().contains("secretKeyRef"))
     };

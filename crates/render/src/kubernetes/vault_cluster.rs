@@ -1,4 +1,4 @@
-//! The object that the controllers read: the person's own document.
+//! The `VaultCluster`: the user's document, which the controllers read.
 
 use serde_json::{Value as Json, json};
 

@@ -1,4 +1,4 @@
-//! As a shell script that can be run again.
+//! Renders the prerequisites as an idempotent shell script.
 
 use std::fmt::Write;
 
@@ -6,7 +6,7 @@ use vaultyard_model::Cluster;
 
 use super::needs::{DATA_ROLE, Folder, KEEPS, Key, Needs, PROBES, Reach, SNAPSHOTS};
 
-/// A script of `gcloud` commands. It makes what is not there and changes nothing that is.
+/// Renders a script of `gcloud` commands that creates the missing resources.
 pub fn gcloud(cluster: &Cluster) -> String {
     let needs = Needs::of(cluster);
     if needs.is_empty() {
@@ -86,7 +86,7 @@ fn head(needs: &Needs) -> String {
     text
 }
 
-/// Makes a thing unless it can be described.
+/// Renders a command that creates a resource unless `describe` finds it.
 fn unless_there(what: &str, name: &str, place: &str, options: &str) -> String {
     format!(
         "gcloud {what} describe {name} {place} >/dev/null 2>&1 ||\n  \
@@ -102,7 +102,7 @@ fn place(reach: Reach) -> &'static str {
 }
 
 fn address(name: &str, reach: Reach) -> String {
-    // Two forwarding rules, of HTTP and HTTPS, may share an internal address only by this purpose.
+    // The HTTP and HTTPS forwarding rules can share an internal address only with this purpose.
     let internal = " --subnet=\"$SUBNET\" --purpose=SHARED_LOADBALANCER_VIP";
     let options = if reach == Reach::Internal { internal } else { "" };
     unless_there("compute addresses", name, place(reach), options)
@@ -113,8 +113,8 @@ fn ssl_policy(name: &str, reach: Reach) -> String {
     unless_there("compute ssl-policies", name, place(reach), options)
 }
 
-/// Nothing that was written there once is lost at once. Every version of a key is kept for good; a snapshot that was
-/// deleted can be brought back for a while.
+/// Renders a bucket with protection against loss: every version of a key is retained, and a deleted snapshot can be
+/// restored for a limited time.
 fn bucket(bucket: &str, keeps: &str, roles: &[&str]) -> String {
     let url = format!("gs://{bucket}");
     let mut text = unless_there(
@@ -134,7 +134,7 @@ fn bucket(bucket: &str, keeps: &str, roles: &[&str]) -> String {
     text
 }
 
-/// The right to delete what is in a folder and begins so.
+/// Renders the permission to delete objects with this name prefix.
 fn removal(folder: &Folder, (title, begins): (&str, &str), why: &str) -> String {
     let (bucket, condition) = (&folder.bucket, folder.begins(begins));
     format!(

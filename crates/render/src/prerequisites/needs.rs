@@ -1,31 +1,31 @@
-//! The needs themselves, whatever language they are written in.
+//! The prerequisites, independent of the output format.
 
 use vaultyard_model::Cluster;
 use vaultyard_model::cluster::{Encryption, FrontTls, GoogleName, GoogleSeal, Seal, Store, Way};
 
 use crate::kubernetes::Names;
 
-/// What the right to delete probes of the key store is called.
+/// The title of the IAM condition for deleting key store probes.
 pub(super) const PROBES: &str = "probes-of-the-key-store";
-/// What the right to delete snapshots is called.
+/// The title of the IAM condition for deleting snapshots.
 pub(super) const SNAPSHOTS: &str = "snapshots";
 
-/// What may be done with objects that are kept: nobody overwrites or deletes one.
+/// The roles for write-once objects, which allow neither overwriting nor deleting.
 pub(super) const KEEPS: [&str; 2] = ["roles/storage.objectCreator", "roles/storage.objectViewer"];
-/// What servers do with their data.
+/// The role for the servers' data bucket.
 pub(super) const DATA_ROLE: &str = "roles/storage.objectAdmin";
 
 /// Everything that must exist.
 pub(super) struct Needs {
-    /// The cluster, for people: namespace and name.
+    /// The cluster's namespace and name, for display.
     pub(super) cluster: String,
     /// The reserved address.
     pub(super) address: Option<(String, Reach)>,
     /// The SSL policy.
     pub(super) ssl_policy: Option<(String, Reach)>,
-    /// The security policy, which people write: only its name is known here.
+    /// The name of the security policy, which the user creates.
     pub(super) security_policy: Option<String>,
-    /// Certificates that people upload.
+    /// The certificates that the user uploads.
     pub(super) certificates: Vec<String>,
     /// Whether the load balancer needs a subnet for its proxies.
     pub(super) proxy_subnet: bool,
@@ -35,54 +35,54 @@ pub(super) struct Needs {
     pub(super) snapshots: Option<Folder>,
     /// The bucket of the servers' data.
     pub(super) data: Option<String>,
-    /// The key that encrypts them.
+    /// The key that encrypts the unseal keys.
     pub(super) key: Option<Key>,
-    /// The key that opens the servers, when it is another one.
+    /// The key of the servers' seal, if it is a different one.
     pub(super) seal: Option<Key>,
     /// The namespace and the name of the account that uses bucket and key.
     pub(super) account: (String, String),
-    /// The account of Google that it acts as, when the document says so.
+    /// The Google service account that it impersonates, if the document specifies one.
     pub(super) acts_as: Option<String>,
 }
 
-/// From where an address can be reached, which decides its kind.
+/// The scope of an address, which determines its resource type.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Reach {
-    /// A global one, from the internet.
+    /// Global and external.
     Global,
-    /// One of a region, from the internet.
+    /// Regional and external.
     Regional,
-    /// One of a network.
+    /// Internal to a network.
     Internal,
 }
 
-/// A folder in a bucket.
+/// A prefix in a bucket.
 pub(super) struct Folder {
     pub(super) bucket: String,
     pub(super) prefix: String,
 }
 
 impl Folder {
-    /// The condition that the name of an object begins so within the folder.
+    /// Returns the IAM condition for objects under the prefix whose names start with `with`.
     pub(super) fn begins(&self, with: &str) -> String {
         let Self { bucket, prefix } = self;
         format!("resource.name.startsWith(\"projects/_/buckets/{bucket}/objects/{prefix}/{with}\")")
     }
 }
 
-/// A key of Cloud KMS, by the parts of its name.
+/// A Cloud KMS key, split into the parts of its name.
 pub(super) struct Key {
     pub(super) project: String,
     pub(super) location: String,
     pub(super) ring: String,
     pub(super) name: String,
-    /// Whether it opens the servers, which look at the key itself before they use it (OpenBao,
+    /// Whether it is the servers' seal, for which they also read the key's metadata (OpenBao,
     /// website/content/docs/configuration/seal/gcpckms.mdx: `cloudkms.cryptoKeys.get`).
     pub(super) seals: bool,
 }
 
 impl Key {
-    /// The roles that the servers' account has on it.
+    /// Returns the roles that the servers' account needs on it.
     pub(super) fn roles(&self) -> &'static [&'static str] {
         const BOTH: [&str; 2] =
             ["roles/cloudkms.cryptoKeyEncrypterDecrypter", "roles/cloudkms.viewer"];
@@ -97,7 +97,7 @@ impl Key {
 }
 
 impl Needs {
-    /// What this document needs.
+    /// Collects the prerequisites of a document.
     pub(super) fn of(cluster: &Cluster) -> Self {
         let names = Names::of(cluster);
         let front = cluster.ingress.front.as_ref();
@@ -144,7 +144,7 @@ impl Needs {
         }
     }
 
-    /// Whether there is nothing to do.
+    /// Returns whether there are no prerequisites.
     pub(super) fn is_empty(&self) -> bool {
         self.address.is_none()
             && self.ssl_policy.is_none()
@@ -154,23 +154,23 @@ impl Needs {
             && !self.uses_keys()
     }
 
-    /// Whether the servers' account needs rights.
+    /// Returns whether the servers' account needs permissions.
     pub(super) fn uses_keys(&self) -> bool {
         self.uses_buckets() || self.key.is_some() || self.seal.is_some()
     }
 
-    /// Whether there is a bucket.
+    /// Returns whether any bucket is needed.
     pub(super) fn uses_buckets(&self) -> bool {
         self.bucket.is_some() || self.snapshots.is_some() || self.data.is_some()
     }
 
-    /// The bucket of the snapshots, when it is not that of the keys.
+    /// Returns the snapshot bucket, if it differs from the key bucket.
     pub(super) fn other_bucket(&self) -> Option<&Folder> {
         let keys = self.bucket.as_ref().map(|folder| &folder.bucket);
         self.snapshots.as_ref().filter(|snapshots| Some(&snapshots.bucket) != keys)
     }
 
-    /// What people must make themselves, a sentence each.
+    /// Returns one sentence for each resource that the user must create manually.
     pub(super) fn by_hand(&self) -> Vec<String> {
         let mut all = Vec::new();
         if let Some(policy) = &self.security_policy {
@@ -197,7 +197,7 @@ fn folder(store: &Store) -> Option<Folder> {
     }
 }
 
-/// Whether it is the address of an account; only such a text may stand in a script.
+/// Returns whether this is a valid account address, and therefore safe to put in a script.
 fn is_account(address: &str) -> bool {
     let part = |text: &str| {
         let allowed = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || "-.".contains(c);
@@ -210,7 +210,7 @@ fn reach(way: &Way) -> Reach {
     match way {
         way if way.is_global() => Reach::Global,
         Way::Gateway { class } if class.as_str().contains("external") => Reach::Regional,
-        // A Gateway of somebody else has an address of its own.
+        // A shared Gateway already has its own address.
         Way::SharedGateway { .. } => Reach::Global,
         Way::Ingress { .. } | Way::Gateway { .. } => Reach::Internal,
     }

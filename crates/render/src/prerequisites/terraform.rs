@@ -1,4 +1,4 @@
-//! As a file for Terraform or OpenTofu.
+//! Renders the prerequisites for Terraform or OpenTofu.
 
 use std::fmt::Write;
 
@@ -6,7 +6,7 @@ use vaultyard_model::Cluster;
 
 use super::needs::{DATA_ROLE, KEEPS, Key, Needs, PROBES, Reach, SNAPSHOTS};
 
-/// Resources of the provider `google`, for a module of their own.
+/// Renders resources of the `google` provider, as a standalone module.
 pub fn terraform(cluster: &Cluster) -> String {
     let needs = Needs::of(cluster);
     if needs.is_empty() {
@@ -57,8 +57,7 @@ pub fn terraform(cluster: &Cluster) -> String {
     file.0
 }
 
-/// The text of a file. Names from a document hold no character that a quoted text would have to
-/// escape.
+/// The text of the file. Names from a document contain no characters that need escaping.
 struct Blocks(String);
 
 impl Blocks {
@@ -66,7 +65,7 @@ impl Blocks {
         let _ = writeln!(self.0, "# {text}");
     }
 
-    /// A block, with each line as it stands.
+    /// Appends a block with these lines verbatim.
     fn block(&mut self, head: &str, lines: &[String]) {
         let _ = writeln!(self.0, "\n{head} {{");
         for line in lines {
@@ -138,7 +137,7 @@ fn ssl_policy(file: &mut Blocks, name: &str, reach: Reach) {
     file.resource(kind, "clients", &lines);
 }
 
-/// The servers' account, which GKE's workload identity vouches for.
+/// Declares the servers' account as a GKE workload identity member.
 fn member(file: &mut Blocks, needs: &Needs) {
     let (namespace, account) = &needs.account;
     if let Some(acts_as) = &needs.acts_as {
@@ -161,10 +160,10 @@ fn member(file: &mut Blocks, needs: &Needs) {
     file.block("locals", &[text("servers", &member)]);
 }
 
-/// A bucket whose resource is called so.
+/// Declares a bucket with this resource label.
 fn bucket(file: &mut Blocks, label: &str, bucket: &str) {
     let versioning = ["versioning {".to_owned(), raw("  enabled", "true"), "}".to_owned()];
-    // Every version of keys and data is kept for good, and a snapshot that was deleted only for a while.
+    // Every version of keys and data is retained. A deleted snapshot is retained only for a limited time.
     let versioning = versioning.into_iter().filter(|_| label != "snapshots");
     let lines: Vec<_> = [
         text("name", bucket),
@@ -187,9 +186,9 @@ fn bucket(file: &mut Blocks, label: &str, bucket: &str) {
     file.resource("google_storage_bucket", label, &lines);
 }
 
-/// The right to create objects in a bucket and to read them.
+/// Grants the permissions to create and read objects in a bucket.
 fn keeping(file: &mut Blocks, label: &str) {
-    // Those of the keys had these names before there was another bucket.
+    // The key bucket's grants have no suffix, to stay compatible with existing Terraform state.
     let named =
         |what: &str| if label == "keys" { what.to_owned() } else { format!("{what}_{label}") };
     for (what, role) in ["create", "read"].into_iter().zip(KEEPS) {
@@ -197,7 +196,7 @@ fn keeping(file: &mut Blocks, label: &str) {
     }
 }
 
-/// The right to delete what a condition is true of, within a bucket whose resource is called so.
+/// Grants the permission to delete the objects in a bucket that match a condition.
 fn removal(file: &mut Blocks, called: (&str, &str), title: &str, condition: &str) {
     let lines = [
         "condition {".to_owned(),
@@ -218,7 +217,7 @@ fn grant(file: &mut Blocks, (label, bucket): (&str, &str), role: &str, condition
     file.resource("google_storage_bucket_iam_member", label, &lines);
 }
 
-/// A key, whose resources are called so. Its ring is not made twice when it is that of the key before.
+/// Declares a key with this resource label. Reuses the key ring of `before` if it is the same.
 fn key(file: &mut Blocks, label: &str, key: &Key, before: Option<&Key>) {
     let Key { project, location, ring, name, .. } = key;
     let there = |key: &Key| (key.project.clone(), key.location.clone(), key.ring.clone());

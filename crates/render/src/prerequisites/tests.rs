@@ -1,4 +1,4 @@
-//! What is printed, for each kind of need.
+//! Tests of the output for each kind of prerequisite.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -38,7 +38,7 @@ fn keys_at_google(mut cluster: Cluster) -> Cluster {
     cluster
 }
 
-/// The snapshots lie in this bucket of Google.
+/// Stores the snapshots in this Google bucket.
 fn snapshots_at_google(mut cluster: Cluster, bucket: &str) -> Cluster {
     cluster.snapshots.store = Store::GoogleStorage {
         bucket: Bucket::new(bucket).unwrap(),
@@ -54,14 +54,14 @@ fn acting_as(account: &str) -> Cluster {
     cluster
 }
 
-/// The servers share a bucket, and their keys lie in another one.
+/// The servers share a bucket, and their keys are in another one.
 fn data_at_google() -> Cluster {
     let mut cluster = keys_at_google(sample::cluster(3));
     cluster.servers.bucket = Bucket::new("example-vault-data");
     cluster
 }
 
-/// The seal's key lies in the ring of the key that opens the recovery keys, or elsewhere.
+/// A cluster with a Cloud KMS seal, optionally in the same key ring as the key that encrypts the recovery keys.
 fn sealed(keys_in_its_ring: bool) -> Cluster {
     let mut cluster = vaultyard_testkit::matrix::sealed_by_google();
     if keys_in_its_ring {
@@ -111,7 +111,7 @@ fn what_is_no_account_is_not_written_into_a_script() {
     }
 }
 
-/// Who can delete a key, or overwrite it, can lose it.
+/// Permission to delete or overwrite a key would risk losing it.
 #[test]
 fn only_probes_and_snapshots_may_be_deleted() {
     let keys = keys_at_google(sample::cluster(3));
@@ -147,7 +147,7 @@ fn who_is_opened_by_the_key_of_the_keys_may_look_at_it_too() {
     }
 }
 
-/// A `gcloud` that knows what was created through it, and writes down what it is told, a call a line.
+/// A fake `gcloud` that remembers what it has created, and logs one line per call.
 const GCLOUD: &str = r#"
 gcloud() {
   printf '%s ' "$@" | tr '\n' ' ' >> "$CALLS"; echo >> "$CALLS"
@@ -158,7 +158,7 @@ gcloud() {
 }
 "#;
 
-/// What the script told `gcloud`, run in this folder by a shell that ends at the first failure.
+/// Runs the script in this directory, stopping at the first failure, and returns its `gcloud` calls.
 fn calls(folder: &Path, script: &str) -> Vec<String> {
     let file = folder.join("calls");
     let read = || std::fs::read_to_string(&file).unwrap_or_default();
@@ -171,7 +171,7 @@ fn calls(folder: &Path, script: &str) -> Vec<String> {
     read().lines().skip(before).map(str::to_owned).collect()
 }
 
-/// What is there already is not made again: the script may be run as often as one likes.
+/// The script is idempotent: existing resources are not created again.
 #[test]
 fn a_shell_runs_what_is_printed_to_its_end_and_a_second_time() {
     for (name, cluster) in matrix() {

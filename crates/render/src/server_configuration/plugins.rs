@@ -3,8 +3,8 @@
 use serde_json::{Value as Json, json};
 use vaultyard_model::cluster::Plugin;
 
-/// What a server needs for these plugins, whose programs lie in `folder`. It fetches none and registers none: each new leader would
-/// write its own into the catalog, and take out the version that the mounts still have.
+/// Returns the settings for these plugins, whose binaries are in `folder`. Automatic download and registration are off,
+/// because each new leader would register its own versions and remove those that mounts still use.
 pub(super) fn settings(folder: &str, plugins: &[Plugin]) -> Vec<(&'static str, Json)> {
     let mut all = vec![("plugin_directory", json!(folder))];
     if !plugins.is_empty() {
@@ -29,7 +29,7 @@ fn stanza(plugin: &Plugin) -> Json {
     json!({ plugin.kind.to_string(): { plugin.name.as_str(): fields } })
 }
 
-/// The [files](Plugin::file) of the plugins in a server's configuration.
+/// Returns the [files](Plugin::file) of the plugins in a server's configuration.
 pub fn plugin_files(configuration: &str) -> Vec<String> {
     fn within(stanza: &Json) -> Option<&Json> {
         stanza.as_object()?.values().next()

@@ -1,4 +1,4 @@
-//! The `seal` stanza: what opens a server by itself.
+//! The `seal` stanza, which configures auto-unseal.
 
 use std::path::Path;
 
@@ -7,8 +7,8 @@ use vaultyard_model::cluster::{
     AwsSeal, AzureSeal, GoogleSeal, KmipSeal, Pkcs11Seal, Seal, StaticSeal, TransitSeal,
 };
 
-/// The stanza of this seal. Its values are texts, as the server takes them. One that is given up is disabled (OpenBao,
-/// "Seal migration").
+/// Renders the stanza of this seal, with string values as the server expects. A seal that is being migrated away from
+/// is disabled (OpenBao, "Seal migration").
 pub(super) fn stanza(seal: &Seal, given_up: bool) -> Json {
     let entries = match seal {
         Seal::Transit(transit) => of_transit(transit),
@@ -29,8 +29,8 @@ pub(super) fn stanza(seal: &Seal, given_up: bool) -> Json {
 
 type Entries = Vec<(&'static str, Option<String>)>;
 
-/// A secret is named by its file: the server takes a path behind `file://` for what stands there. So
-/// the secret is in no configuration and in no environment.
+/// Refers to a secret by a `file://` path, which the server reads. This keeps the secret out of the configuration and
+/// the environment.
 fn in_file(path: &Path) -> String {
     format!("file://{}", path.display())
 }

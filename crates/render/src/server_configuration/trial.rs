@@ -1,4 +1,4 @@
-//! A configuration for a server that only reads it: the settings of a document, and as little else as a server takes.
+//! A minimal server configuration for validating a document's settings.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,7 @@ use vaultyard_model::{Software, Value};
 
 use super::{defaults, to_json, written};
 
-/// These settings for a server that is to listen nowhere, ask nobody, and keep its data in the folder `data`.
+/// Renders these settings for a server that has no listeners, contacts nothing, and stores its data in `data`.
 pub fn configuration_to_try(
     software: Software,
     settings: &BTreeMap<String, Value>,
@@ -19,10 +19,10 @@ pub fn configuration_to_try(
     all.insert("storage".to_owned(), json!({"raft": {"path": data, "node_id": "trial"}}));
     all.extend(defaults(software).map(|(key, value)| (key.to_owned(), value)));
     let is = |key: &str, name: &str| key.eq_ignore_ascii_case(name);
-    // Whoever is to fetch plugins by himself does so before anything else.
+    // A server with automatic plugin download fetches plugins before anything else.
     let fetches = settings.keys().any(|key| is(key, "plugin_auto_download"));
     for (key, value) in settings.iter().filter(|(key, _)| !(fetches && is(key, "plugin"))) {
-        // Of two keys that differ in case alone servers take the later one.
+        // If two keys differ only in case, servers use the later one.
         all.retain(|other, _| !is(other, key));
         all.insert(key.clone(), to_json(value));
     }

@@ -1,5 +1,5 @@
-//! The policy's expressions, in the Common Expression Language as Kubernetes has it. Lists and maps
-//! written as JSON are literals of that language too.
+//! The policy's expressions in Kubernetes' Common Expression Language (CEL). JSON lists and maps are valid CEL
+//! literals.
 
 use serde_json::{Value as Json, json};
 use vaultyard_model::Cluster;
@@ -14,12 +14,11 @@ use crate::kubernetes::server_pod::{
     TRANSIT, UNSEALER, command, key_files, seal_files, takes_transit_token,
 };
 
-/// What stands behind the repository of an image that is named by digest.
+/// Matches the part after the repository in an image reference with a digest.
 const DIGEST: &str = "^(:[A-Za-z0-9_.-]+)?@sha256:[0-9a-f]{64}$";
 
-/// The names that validations use. They are computed only where they are used, so what fits one
-/// kind of object alone may stand here. `dyn` keeps the API server from checking one kind's
-/// expressions against the other kinds' types.
+/// Returns the variables of the validations. They are evaluated lazily, so one may apply to a single kind. `dyn` stops
+/// the API server from type-checking one kind's expressions against the other kinds.
 pub(super) fn variables(
     cluster: &Cluster,
     names: &Names,
@@ -53,7 +52,7 @@ pub(super) fn variables(
     ]
 }
 
-/// What must be true, and what is said when it is not.
+/// Returns each validation's expression and failure message.
 pub(super) fn validations(names: &Names) -> [(String, String); 9] {
     let set = names.stateful_set();
     let account = json!(set);
@@ -153,7 +152,7 @@ pub(super) fn validations(names: &Names) -> [(String, String); 9] {
     ]
 }
 
-/// A condition on our own workloads; other people's are not looked at.
+/// Restricts a condition to Vaultyard's own workloads.
 fn held(condition: &str, message: String) -> (String, String) {
     (format!("!variables.isOurs || ({condition})"), message)
 }
@@ -181,7 +180,7 @@ fn server_volumes(cluster: &Cluster, names: &Names) -> String {
     ];
     allowed.extend(key_files(cluster).map(|files| (KEY_FILES, secret(&files.secret))));
     allowed.extend(seal_files(cluster).map(|KeyFiles { secret: name, entries }| {
-        // The server sees it, and the same Secret has what opens the keys.
+        // The server mounts this volume, and the same Secret holds the files that decrypt the keys.
         let entries = format!("v.secret.?items.orValue([]).all(i, i.key in {})", json!(entries));
         (SEAL_FILES, format!("{} && has(v.secret.items) && {entries}", secret(&name)))
     }));
@@ -207,8 +206,8 @@ fn proxy_volumes(cluster: &Cluster, names: &Names) -> String {
     volumes(&allowed)
 }
 
-/// Whether each volume of the pod is one of these, of the kind that belongs to it. A volume has one
-/// kind, which the API server sees to.
+/// Returns an expression that requires each volume to be one of these, with the matching source. The API server ensures
+/// that a volume has only one source.
 fn volumes(allowed: &[(&str, String)]) -> String {
     let each: Vec<String> = allowed
         .iter()
@@ -225,7 +224,7 @@ fn secret(name: &str) -> String {
     format!("v.?secret.?secretName.orValue('') == {}", json!(name))
 }
 
-/// A map or list as a literal whose values have no one type.
+/// Formats a map or list as a dynamically typed literal.
 fn literal(value: &Json) -> String {
     format!("dyn({value})")
 }

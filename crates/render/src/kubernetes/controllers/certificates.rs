@@ -1,4 +1,4 @@
-//! The controller that keeps the certificates.
+//! The controller that issues and renews the certificates.
 
 use k8s_openapi::api::core::v1::PodSpec;
 use k8s_openapi::api::rbac::v1::PolicyRule;
@@ -14,7 +14,7 @@ use crate::kubernetes::optional::front;
 use crate::kubernetes::pod::{self, PROVIDER, PROVIDER_FOLDER};
 use crate::kubernetes::role::{FOLLOW, KEEP, READ, rule};
 
-/// See above.
+/// The certificates controller.
 pub static CERTIFICATES: Controller = Controller {
     name: "certificates",
     component: Component::CertificatesController,
@@ -26,7 +26,7 @@ pub static CERTIFICATES: Controller = Controller {
     variables: |_| Vec::new(),
     alert: [
         "VaultyardNoCertificatesController",
-        "Servers and proxies go on by themselves until their certificates end: meanwhile nobody renews them.",
+        "Certificates are not being renewed. Servers and proxies keep running until their certificates expire.",
     ],
 };
 
@@ -50,18 +50,18 @@ fn rights(cluster: &Cluster, names: &Names, scope: Scope) -> Vec<PolicyRule> {
         rule("vaultyard.dev", "vaultclusters", [names.cluster().to_owned()], FOLLOW),
         rule("", "secrets", secrets, KEEP),
         rule("", "configmaps", [names.trust()], KEEP),
-        // What the cluster follows when its VaultCluster is refused or gone.
+        // The accepted document, for when the VaultCluster is rejected or deleted.
         rule("", "configmaps", [names.document()], READ),
     ];
     if cluster.existing_certificate().is_some() {
         rules.push(rule("", "secrets", public_secret(cluster, names), READ));
     }
     if cluster.dns.provider != DnsProvider::Embedded {
-        // How the names are.
+        // To report the state of the DNS records.
         let cluster = [names.cluster().to_owned()];
         rules.push(rule("vaultyard.dev", "vaultclusters/status", cluster, ["patch"]));
     }
-    // Where the name leads.
+    // To read the addresses for the host name.
     rules.extend(front::entrance(cluster, names).map(|(kind, name)| {
         let group = kind.api_version.split_once('/').map_or("", |(group, _)| group);
         rule(group, kind.plural, [name], FOLLOW)

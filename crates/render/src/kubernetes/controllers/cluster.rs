@@ -1,4 +1,4 @@
-//! The controller that keeps the objects of the cluster, rolls out its servers and writes its status.
+//! The controller that reconciles the cluster's objects, rolls out its servers and writes its status.
 
 use k8s_openapi::api::core::v1::EnvVar;
 use k8s_openapi::api::rbac::v1::PolicyRule;
@@ -12,7 +12,7 @@ use crate::kubernetes::pod;
 use crate::kubernetes::release::Release;
 use crate::kubernetes::role::{FOLLOW, KEEP, WRITE, rule, tokens_of};
 
-/// See above.
+/// The cluster controller.
 pub static CLUSTER: Controller = Controller {
     name: "cluster",
     component: Component::ClusterController,
@@ -24,8 +24,8 @@ pub static CLUSTER: Controller = Controller {
     variables,
     alert: [
         "VaultyardNoClusterController",
-        "Servers and proxies go on by themselves. Meanwhile nothing that is changed or deleted by hand is put back, no \
-         change of the document is followed, and the status is not kept true.",
+        "Servers and proxies keep running, but drift is not corrected, changes to the document are not applied, and \
+         the status is not updated.",
     ],
 };
 
@@ -35,7 +35,7 @@ fn rights(cluster: &Cluster, names: &Names, scope: Scope) -> Vec<PolicyRule> {
     }
     let others = super::of(cluster).filter(|row| row.name != CLUSTER.name);
     let mut rules = vec![
-        // Whether the other controllers are at work.
+        // To check that the other controllers are running.
         rule("coordination.k8s.io", "leases", others.map(|row| row.objects(names)), FOLLOW),
         tokens_of(names.node_reader()),
     ];
@@ -51,7 +51,8 @@ fn on_the_application(cluster: &Cluster, names: &Names) -> Vec<PolicyRule> {
         rule("", "configmaps", [names.document()], KEEP),
         rule("", "services", [names.service().to_owned(), names.servers()], KEEP),
         rule("apps", "statefulsets", [names.stateful_set().to_owned()], KEEP),
-        // Volumes grow by their claims, and then the StatefulSet is made anew around its pods. Claims say which volume is a server's.
+        // To expand volumes, it resizes the claims and recreates the StatefulSet. Claims also identify a server's
+        // volume.
         rule("", "persistentvolumeclaims", names.every_claim(), ["get", "patch"]),
         rule("apps", "statefulsets", [names.stateful_set().to_owned()], ["delete"]),
         rule("apps", "deployments", [names.proxy()], KEEP),
@@ -75,13 +76,13 @@ fn on_the_application(cluster: &Cluster, names: &Names) -> Vec<PolicyRule> {
     rules
 }
 
-/// What the document asks for in this namespace, and nothing of what it does not.
+/// Returns the rules for exactly the optional objects that the document requests in this namespace.
 fn optional(cluster: &Cluster, names: &Names, scope: Scope) -> Vec<PolicyRule> {
     let all = named(cluster, names, scope).into_iter();
     all.map(|((group, resource), objects)| rule(group, resource, objects, KEEP)).collect()
 }
 
-/// The images: it writes the workloads.
+/// Passes the images and ports, which it needs to write the workloads.
 fn variables(release: &Release) -> Vec<EnvVar> {
     let images = [
         pod::variable("VAULTYARD_IMAGE", &release.vaultyard),

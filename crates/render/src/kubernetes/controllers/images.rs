@@ -1,5 +1,5 @@
-//! The controller that holds the images that run against new advisories. It reads what strangers have written, so it reaches no server
-//! and may change nothing.
+//! The controller that checks the running images against new advisories. It parses untrusted data, so it has no access
+//! to the servers and may change nothing.
 
 use k8s_openapi::api::core::v1::{
     ConfigMapVolumeSource, EmptyDirVolumeSource, EnvVar, PodSpec, Volume,
@@ -15,15 +15,15 @@ use crate::kubernetes::release::Release;
 use crate::kubernetes::role::{FOLLOW, READ, rule};
 use crate::kubernetes::{pod, pull_secrets};
 
-/// Where it keeps advisories.
+/// The directory of the advisories.
 pub const ADVISORIES_FOLDER: &str = "/vaultyard/advisories";
-/// OpenVEX documents, and the certificates of authorities that are trusted beside the public ones.
+/// The directory of OpenVEX documents and of CA certificates that are trusted in addition to the public ones.
 pub const FILES_FOLDER: &str = "/vaultyard/image-files";
 
-/// All advisories of a distribution are in memory while they are sorted.
+/// The memory limit. All advisories of a distribution are in memory while they are sorted.
 const LIMIT_MIB: u64 = 1024;
 
-/// See above.
+/// The images controller.
 pub static IMAGES: Controller = Controller {
     name: "images",
     component: Component::ImagesController,
@@ -35,7 +35,7 @@ pub static IMAGES: Controller = Controller {
     variables,
     alert: [
         "VaultyardNoImagesController",
-        "The cluster goes on by itself. Meanwhile nobody notices new vulnerabilities in its images.",
+        "The cluster keeps running, but its images are not being checked for new vulnerabilities.",
     ],
 };
 
@@ -52,7 +52,7 @@ fn rights(_: &Cluster, names: &Names, scope: Scope) -> Vec<PolicyRule> {
 fn variables(release: &Release) -> Vec<EnvVar> {
     vec![
         pod::variable("VAULTYARD_IMAGE", &release.vaultyard),
-        // Where one of the two is set, nothing else is trusted.
+        // Setting either variable disables the default trust store, so set both.
         pod::variable("SSL_CERT_FILE", "/etc/ssl/certs/ca-certificates.crt"),
         pod::variable("SSL_CERT_DIR", FILES_FOLDER),
     ]

@@ -1,4 +1,4 @@
-//! The way from the pods of servers to the API server.
+//! Egress rules from the server pods to the API server.
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
@@ -9,8 +9,8 @@ use vaultyard_model::Cluster;
 use super::{https, to_block};
 use crate::kubernetes::ports::Ports;
 
-/// The rules, and the ports that they open to all addresses. A rehearsal has another cluster's data, so it gets no such port where the
-/// API server's addresses are known.
+/// Returns the rules, and the ports that they open to all addresses. A rehearsal holds another cluster's data, so it
+/// gets no such port if the API server's addresses are known.
 pub(super) fn ways(
     cluster: &Cluster,
     ports: &Ports,

@@ -1,4 +1,4 @@
-//! The ways out that the document opens for the servers.
+//! The egress rules that the document declares for the servers.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! The way out to where keys and snapshots are kept, what opens them and what opens the servers.
+//! Egress rules to the key and snapshot stores, the key encryption service and the seal.
 
 use std::collections::BTreeSet;
 
@@ -9,27 +9,27 @@ use vaultyard_model::cluster::{Encryption, Seal, Store, Transit, Web};
 use super::{port, to_block};
 use crate::kubernetes::pod;
 
-/// Where pods ask who they are, and on which ports. At Google they are led to a process of their node,
-/// in two ways.
+/// The addresses and ports of Google's metadata server. GKE redirects pods to a process on their node, in one of two
+/// ways.
 const GOOGLE_IDENTITY: [(&str, &[i32]); 2] =
     [("169.254.169.254/32", &[80, 8080]), ("169.254.169.252/32", &[987, 988])];
-/// At AWS: the role of the machine, and the pod identity by either protocol. A web identity is asked
-/// of a service like any other.
+/// The AWS credential endpoints: the instance role, and Pod Identity over IPv4 and IPv6. Web identity uses an ordinary
+/// service.
 const AWS_IDENTITY: [(&str, &[i32]); 3] =
     [("169.254.169.254/32", &[80]), ("169.254.170.23/32", &[80]), ("fd00:ec2::23/128", &[80])];
 
-/// At Azure: the identity of the machine.
+/// The Azure endpoint for the machine's managed identity.
 const AZURE_IDENTITY: (&str, &[i32]) = ("169.254.169.254/32", &[80]);
 
-/// Where the APIs of clouds answer.
+/// The port of cloud APIs.
 const CLOUDS: u16 = 443;
 
-/// What this document takes beyond the ports that are `open` to all addresses.
+/// Returns the rules that this document needs in addition to the ports that are `open` to all addresses.
 pub(super) fn ways(cluster: &Cluster, open: &BTreeSet<u16>) -> Vec<NetworkPolicyEgressRule> {
     let mut all = Vec::new();
     let ports = ports(cluster, open);
     if !ports.is_empty() {
-        // By port alone: addresses are of Services or of balancers, which no policy can name.
+        // Match by port only, because a policy cannot select the addresses of Services or load balancers.
         let ports = ports.into_iter().map(|number| port("TCP", number)).collect();
         all.push(NetworkPolicyEgressRule { to: None, ports: Some(ports) });
     }
@@ -50,12 +50,12 @@ pub(super) fn ways(cluster: &Cluster, open: &BTreeSet<u16>) -> Vec<NetworkPolicy
     all
 }
 
-/// To where pods of Google's clusters ask who they are.
+/// Returns the rules for Google's metadata server.
 pub(super) fn of_google() -> [NetworkPolicyEgressRule; 2] {
     GOOGLE_IDENTITY.map(|(block, ports)| to_block(block, ports))
 }
 
-/// The ports of those services.
+/// Returns the ports of the stores, the key encryption and the seal that are not already `open`.
 fn ports(cluster: &Cluster, open: &BTreeSet<u16>) -> BTreeSet<i32> {
     let encryptions = cluster.keys.encryptions().filter_map(|encryption| match encryption {
         Encryption::Transit(Transit { address, .. }) => Some(address),
@@ -74,7 +74,7 @@ fn ports(cluster: &Cluster, open: &BTreeSet<u16>) -> BTreeSet<i32> {
     let cloud = cluster.keys.encryptions().any(by_a_cloud).then_some(CLOUDS);
     let ports = ports.chain(seal).chain(cloud).filter(|port| !open.contains(port));
     let mut ports: BTreeSet<_> = ports.map(i32::from).collect();
-    // A policy judges by the port of the pod to which a Service leads: of another cluster that is the usual one.
+    // A policy sees the pod's port, not the Service's. For another Vault cluster, that is the standard API port.
     if takes_another_cluster(cluster) {
         ports.insert(pod::API);
     }

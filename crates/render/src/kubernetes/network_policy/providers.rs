@@ -1,5 +1,4 @@
-//! The way out to the authority of public certificates and to the DNS provider, as far as the usual ports are not
-//! theirs.
+//! Egress rules to the ACME server and the DNS provider, if they use non-standard ports.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +10,7 @@ use super::keys::of_google;
 use super::port;
 use crate::kubernetes::ports::Ports;
 
-/// What this document takes; by port alone, since addresses change.
+/// Returns the rules that this document needs. They match by port only, because addresses change.
 pub(crate) fn ways(cluster: &Cluster, open: &Ports) -> Vec<NetworkPolicyEgressRule> {
     let provider = &cluster.dns.provider;
     let mut web: BTreeSet<u16> = cluster.acme().iter().map(|acme| acme.directory.port()).collect();

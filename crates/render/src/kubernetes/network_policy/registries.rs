@@ -1,4 +1,4 @@
-//! The way out to the registries of the images and to the advisories, as far as the usual ports are not theirs.
+//! Egress rules to image registries and advisory sources, if they use non-standard ports.
 
 use std::collections::BTreeSet;
 
@@ -10,7 +10,7 @@ use super::keys::of_google;
 use super::port;
 use crate::kubernetes::release::Release;
 
-/// For the controller that watches images.
+/// Returns the rules for the images controller.
 pub(crate) fn ways(cluster: &Cluster, release: &Release) -> Vec<NetworkPolicyEgressRule> {
     let Some(watch) = &cluster.images.watch else { return Vec::new() };
     let hosts = [&release.vaultyard, &release.server].map(|it| it.split('/').next().unwrap_or(it));
@@ -18,7 +18,7 @@ pub(crate) fn ways(cluster: &Cluster, release: &Release) -> Vec<NetworkPolicyEgr
     to_hosts(&hosts, watch.advisories.as_ref().map(Page::port), &release.ports.https())
 }
 
-/// For the pods of servers, which fetch their plugins.
+/// Returns the rules for server pods, which download their plugins.
 pub(super) fn of_plugins(cluster: &Cluster, open: &BTreeSet<u16>) -> Vec<NetworkPolicyEgressRule> {
     let hosts = cluster.servers.plugins.iter().filter_map(|plugin| match &plugin.source {
         PluginSource::Image { name, plain_http, .. } => Some((name.host(), *plain_http)),
@@ -27,7 +27,7 @@ pub(super) fn of_plugins(cluster: &Cluster, open: &BTreeSet<u16>) -> Vec<Network
     to_hosts(&hosts.collect::<Vec<_>>(), None, open)
 }
 
-/// To registries, each with whether it speaks no TLS; by port alone, since addresses change.
+/// Returns the rules for these registries, each paired with whether it uses plain HTTP. They match by port only.
 fn to_hosts(
     hosts: &[(&str, bool)],
     more: Option<u16>,

@@ -1,4 +1,4 @@
-//! What stands before the proxies, and what it must know of them.
+//! The Ingress or Gateway in front of the proxies, and the settings that it needs.
 
 use serde_json::json;
 use vaultyard_model::Cluster;
@@ -13,14 +13,13 @@ use crate::kubernetes::object::Object;
 pub(super) const PORT: &str = "https";
 /// The same port as a number.
 pub(super) const PORT_NUMBER: i32 = 443;
-/// Where a proxy says that it lives. It says so too while no server leads: it holds requests then,
-/// which is better than what a load balancer without backends does.
+/// The proxy's health check path. It also succeeds while there is no leader, because holding requests is better than a
+/// load balancer without backends.
 pub(super) const HEALTH: &str = "/-/healthy";
-/// How much longer than the proxies whatever stands before them waits: the proxy's answer says why a
-/// request failed.
+/// How much longer the load balancer waits than the proxies, so that clients get the proxy's error message.
 const MARGIN_SECONDS: u64 = 10;
 
-/// The objects.
+/// Returns the Ingress or Gateway objects.
 pub(super) fn objects(cluster: &Cluster, names: &Names) -> Vec<Object> {
     match &cluster.ingress.front {
         None => Vec::new(),
@@ -33,8 +32,8 @@ pub(super) fn objects(cluster: &Cluster, names: &Names) -> Vec<Object> {
     }
 }
 
-/// The object whose status says where clients of the cluster's host name go; `None` where Vaultyard neither publishes the name nor
-/// looks what is served there, or somebody else keeps that object.
+/// Returns the object whose status has the addresses for the cluster's host name. Returns `None` if Vaultyard neither
+/// publishes the name nor checks its certificate, or if the object is managed externally.
 pub fn entrance(cluster: &Cluster, names: &Names) -> Option<(Resource, String)> {
     let is_private = matches!(cluster.certificates.public, Issuer::PrivateCa(_));
     if cluster.dns.provider == DnsProvider::Embedded && is_private {
@@ -48,20 +47,19 @@ pub fn entrance(cluster: &Cluster, names: &Names) -> Option<(Resource, String)> 
     }
 }
 
-/// The longest that a request can take at a proxy, in seconds: it waits for a leader, then for the
-/// server.
+/// Returns the longest that a request can take at a proxy, in seconds: the hold time plus the server's request timeout.
 pub(super) fn request_seconds(cluster: &Cluster) -> u64 {
     let hold = cluster.ingress.proxy.hold;
     let whole = hold.as_secs() + u64::from(hold.subsec_nanos() > 0);
     whole.saturating_add(cluster.servers.longest_request().as_secs())
 }
 
-/// After how many seconds a request is given up.
+/// Returns the load balancer's request timeout in seconds.
 pub(super) fn timeout_seconds(cluster: &Cluster) -> u64 {
     request_seconds(cluster) + MARGIN_SECONDS
 }
 
-/// What a load balancer must find on the proxies' Service.
+/// Returns the annotations that the load balancer needs on the proxies' Service.
 pub(in crate::kubernetes) fn service_annotations(
     cluster: &Cluster,
     names: &Names,
@@ -69,8 +67,7 @@ pub(in crate::kubernetes) fn service_annotations(
     let of_google = |front: &&Front| front.google.is_some();
     match cluster.ingress.front.as_ref().filter(of_google).map(|front| &front.way) {
         Some(Way::Ingress { .. }) => vec![
-            // Straight to the pods: with a detour over nodes, a proxy that goes away is still sent
-            // requests.
+            // Route directly to pods. Through nodes, a terminating proxy would still receive requests.
             ("cloud.google.com/neg", json!({"ingress": true}).to_string()),
             ("cloud.google.com/app-protocols", json!({PORT: "HTTPS"}).to_string()),
             (
@@ -82,11 +79,11 @@ pub(in crate::kubernetes) fn service_annotations(
     }
 }
 
-/// What the proxies' port speaks, where a Gateway of GKE has to be told.
+/// Returns the `appProtocol` of the proxies' port, if a GKE Gateway needs it.
 pub(in crate::kubernetes) fn application_protocol(cluster: &Cluster) -> Option<String> {
     let front = cluster.ingress.front.as_ref()?;
     let is_gateway = !matches!(front.way, Way::Ingress { .. });
-    // One that passes TLS on speaks TCP alone.
+    // A passthrough Gateway uses plain TCP.
     let speaks = is_gateway && front.tls != FrontTls::Passthrough;
     (speaks && front.google.is_some()).then(|| "HTTPS".to_owned())
 }

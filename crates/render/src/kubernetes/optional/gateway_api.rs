@@ -1,5 +1,5 @@
-//! The Gateway API: a Gateway or somebody else's, the routes, and that the proxies' certificate is
-//! verified.
+//! The Gateway API objects: a Gateway unless it is shared, the routes, and the policy that verifies the proxies'
+//! certificate.
 
 pub(super) mod backend_tls_policy;
 pub(super) mod gateway;
@@ -17,12 +17,12 @@ use crate::kubernetes::object::Object;
 
 /// The group and version of its kinds.
 const VERSION: &str = "gateway.networking.k8s.io/v1";
-/// The listener of a Gateway of ours that clients use.
+/// The name of our Gateway's HTTPS listener.
 const HTTPS: &str = "https";
-/// The listener that sends them there.
+/// The name of the listener that redirects to HTTPS.
 const HTTP: &str = "http";
 
-/// The objects.
+/// Returns the Gateway API objects.
 pub(super) fn objects(cluster: &Cluster, names: &Names, front: &Front) -> Vec<Object> {
     let mut all = Vec::new();
     if let Way::Gateway { class } = &front.way {
@@ -46,12 +46,12 @@ pub(super) fn objects(cluster: &Cluster, names: &Names, front: &Front) -> Vec<Ob
     all
 }
 
-/// A Gateway as others refer to it.
+/// Returns a reference to a Gateway.
 pub(super) fn reference(name: &str) -> Json {
     json!({"group": "gateway.networking.k8s.io", "kind": "Gateway", "name": name})
 }
 
-/// The Gateway of a route, and the listener when it is known.
+/// Returns a route's parent Gateway, with the listener if it is known.
 fn parent(names: &Names, front: &Front, listener: &str) -> Json {
     match &front.way {
         Way::SharedGateway { name, namespace, listener } => {
@@ -68,14 +68,14 @@ fn parent(names: &Names, front: &Front, listener: &str) -> Json {
     }
 }
 
-/// A Gateway of ours as the parent of a route.
+/// Returns our own Gateway as the parent of a route.
 fn own_parent(names: &Names, listener: &str) -> Json {
     let mut parent = reference(names.front());
     parent["sectionName"] = json!(listener);
     parent
 }
 
-/// Where routes lead: to the proxies.
+/// Returns the routes' backend, which is the proxies' Service.
 fn backends(names: &Names) -> Json {
     json!([{"group": "", "kind": "Service", "name": names.service(), "port": PORT_NUMBER, "weight": 1}])
 }

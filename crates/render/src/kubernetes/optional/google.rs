@@ -1,4 +1,4 @@
-//! What Google's load balancers are told, by an Ingress or by a Gateway.
+//! The settings of Google's load balancers, for an Ingress or a Gateway.
 
 pub(super) mod backend_config;
 pub(super) mod frontend_config;
@@ -14,20 +14,20 @@ use super::front::{request_seconds, timeout_seconds};
 use crate::kubernetes::names::Names;
 use crate::kubernetes::object::Object;
 
-/// The group and version of what GKE's Gateways read.
+/// The API version of GKE's Gateway policies.
 const GKE: &str = "networking.gke.io/v1";
-/// How often each of Google's probers asks, in seconds. There are dozens of them.
+/// The interval of each of Google's dozens of health check probers, in seconds.
 const CHECK_SECONDS: u64 = 5;
-/// How long it waits for an answer.
+/// The health check timeout.
 const ANSWER_SECONDS: u64 = 3;
-/// So many answers make a proxy healthy.
+/// The number of successful checks after which a proxy is healthy.
 const HEALTHY: u64 = 1;
-/// So many answers that do not come make it unhealthy.
+/// The number of failed checks after which a proxy is unhealthy.
 const UNHEALTHY: u64 = 2;
-/// The longest draining that Google takes.
+/// The longest draining timeout that Google accepts.
 const MOST_DRAINING_SECONDS: u64 = 3600;
 
-/// What an Ingress of GKE names: how backends are treated and, in front of the internet, clients.
+/// Returns the `BackendConfig` of a GKE Ingress, and its `FrontendConfig` if it faces the internet.
 pub(super) fn configs(
     cluster: &Cluster,
     names: &Names,
@@ -41,7 +41,7 @@ pub(super) fn configs(
     all
 }
 
-/// What GKE's Gateways read beside the routes.
+/// Returns the policies of a GKE Gateway.
 pub(super) fn policies(
     cluster: &Cluster,
     names: &Names,
@@ -55,8 +55,8 @@ pub(super) fn policies(
     all
 }
 
-/// How GKE's Gateways treat the proxies, also where they pass TLS on: 30 s is then how long a connection may rest, and a
-/// request that waits for a leader is longer silent.
+/// Returns the health check and backend policies. They are needed for TLS passthrough too, where the default 30 s is an
+/// idle timeout that a held request would exceed.
 pub(super) fn treatments(
     cluster: &Cluster,
     names: &Names,
@@ -68,20 +68,20 @@ pub(super) fn treatments(
     ]
 }
 
-/// The annotations of an Ingress of GKE.
+/// Returns the annotations of a GKE Ingress.
 pub(super) fn annotations(
     names: &Names,
     front: &Front,
     google: &GoogleLoadBalancer,
     class: &str,
 ) -> Vec<(&'static str, String)> {
-    // GKE does not look at `ingressClassName`.
+    // GKE ignores `ingressClassName`.
     let mut all = vec![("kubernetes.io/ingress.class", class.to_owned())];
     let global = front.way.is_global();
     if global {
         all.push(("networking.gke.io/v1beta1.FrontendConfig", names.front().to_owned()));
     } else {
-        // There is no redirect within a network, and a token must not come in the clear.
+        // Internal load balancers cannot redirect, and tokens must not be sent in plain text.
         all.push(("kubernetes.io/ingress.allow-http", "false".to_owned()));
     }
     let address = google.static_address.as_ref().map(|name| name.as_str().to_owned());
@@ -95,12 +95,12 @@ pub(super) fn annotations(
     all
 }
 
-/// Names as Google's annotations and options have them.
+/// Joins names in the format of Google's annotations and options.
 pub(super) fn joined(names: &[GoogleName]) -> String {
     names.iter().map(GoogleName::as_str).collect::<Vec<_>>().join(",")
 }
 
-/// How proxies are treated, in the words that both kinds have which say so.
+/// Returns the backend settings that `BackendConfig` and `GCPBackendPolicy` share.
 fn treatment(cluster: &Cluster, google: &GoogleLoadBalancer) -> Json {
     let wanted = google.connection_draining.map(|draining| draining.as_secs());
     let draining = wanted.unwrap_or_else(|| request_seconds(cluster)).min(MOST_DRAINING_SECONDS);
@@ -110,7 +110,7 @@ fn treatment(cluster: &Cluster, google: &GoogleLoadBalancer) -> Json {
     })
 }
 
-/// What a policy holds: it is attached to what it is about.
+/// Returns the spec of a policy that is attached to `target`.
 fn attached(default: Json, target: &Json) -> Json {
     json!({"spec": {"default": default, "targetRef": target}})
 }

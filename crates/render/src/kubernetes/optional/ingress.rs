@@ -19,10 +19,10 @@ use crate::kubernetes::object::Object;
 
 pub(super) const RESOURCE: Resource = resource("networking.k8s.io/v1", "Ingress", "ingresses");
 
-/// How many certificates there may be between the proxy's and the one that is trusted.
+/// The maximum number of certificates between the proxy's and the trusted root.
 const CHAIN_DEPTH: u8 = 3;
 
-/// The Ingress, and what it names, which comes first.
+/// Returns the Ingress, preceded by the objects that it refers to.
 pub(super) fn ingress(cluster: &Cluster, names: &Names, front: &Front, class: &str) -> Vec<Object> {
     let (mut all, given) = match &front.google {
         Some(google) => (
@@ -56,7 +56,7 @@ pub(super) fn ingress(cluster: &Cluster, names: &Names, front: &Front, class: &s
     all
 }
 
-/// The Secret with the certificate that clients see, when it is one in a Secret.
+/// Returns the Secret with the certificate that clients see, if it is in a Secret.
 pub(super) fn secret(cluster: &Cluster, front: &Front, names: &Names) -> Option<String> {
     match &front.tls {
         FrontTls::OwnCertificate => {
@@ -89,23 +89,20 @@ fn rule(cluster: &Cluster, names: &Names) -> IngressRule {
     }
 }
 
-/// Both controllers that are built on nginx go by this class, the community's and the vendor's. Each
-/// reads annotations of its own prefix only.
+/// Returns the annotations for both nginx-based controllers, the community's and the vendor's. Both use this class, and
+/// each reads only its own prefix.
 ///
-/// A request must not be tried again: what the first try did is not known to nginx, but is to the
-/// proxy. By itself nginx withholds only POST, LOCK and PATCH from a second try, so that a PUT, which
-/// is how most secrets are written, could be done twice. The community's controller is told to
-/// withhold all by any version; the vendor's since 5.4, and an older one does not know the annotation
-/// and tries again. Bodies and answers are passed on as they come: they hold secrets, which do not
-/// belong into temporary files. The vendor's has no annotation that keeps it from collecting the body
-/// of a request first.
+/// Retries must be disabled, because only the proxy knows what the first attempt did. By default nginx exempts only
+/// POST, LOCK and PATCH, so a PUT, which writes most secrets, could run twice. Every version of the community
+/// controller honours the annotation; the vendor's does since 5.4, and older versions still retry. Bodies and responses
+/// are streamed, to keep secrets out of temporary files. The vendor's controller has no annotation to disable request
+/// buffering.
 ///
-/// The community's verifies the proxy's certificate. The vendor's does not: it has no annotation for
-/// that, only a policy of a kind of its own, which is not made here. Its way to the proxy is encrypted,
-/// and who stands between the two is not noticed.
+/// The community controller verifies the proxy's certificate. The vendor's needs a custom resource for that, which is
+/// not rendered here, so its connection to the proxy is encrypted but open to a man-in-the-middle.
 ///
-/// Of the vendor's two redirects, `ssl-redirect` is for clients that reach it without TLS, and
-/// `redirect-to-https` for those whose TLS a load balancer in front of it has ended or not.
+/// Of the vendor's two redirects, `ssl-redirect` is for clients that connect without TLS, and `redirect-to-https` is
+/// for clients behind a load balancer that may terminate TLS.
 fn of_nginx(cluster: &Cluster, names: &Names) -> Vec<(&'static str, String)> {
     let seconds = timeout_seconds(cluster).to_string();
     let in_seconds = format!("{seconds}s");

@@ -1,4 +1,4 @@
-//! Who reads the metrics: monitors, alerts and a dashboard.
+//! The monitoring objects: pod monitors, alerts and a dashboard.
 
 mod alerts;
 pub(super) mod dashboard;
@@ -22,15 +22,15 @@ use crate::kubernetes::names::Names;
 use crate::kubernetes::network_policy::NAMESPACE;
 use crate::kubernetes::object::Object;
 
-/// The name of the port of our pods that has the metrics.
+/// The name of the pods' metrics port.
 const PORT: &str = "probes";
 const PATH: &str = "/metrics";
-/// How often they are read.
+/// The scrape interval.
 const EVERY: &str = "30s";
-/// Where GKE runs its collectors: the second on Autopilot.
+/// The namespaces of GKE's collectors. Autopilot uses the second.
 const GOOGLE_NAMESPACES: [&str; 2] = ["gmp-system", "gke-gmp-system"];
 
-/// The objects.
+/// Returns the monitoring objects.
 pub(super) fn objects(cluster: &Cluster, names: &Names) -> Vec<Object> {
     let monitoring = &cluster.monitoring;
     let mut all = Vec::new();
@@ -60,7 +60,7 @@ pub(super) fn objects(cluster: &Cluster, names: &Names) -> Vec<Object> {
     all
 }
 
-/// From where the metrics are read, as the NetworkPolicies have it; nothing: nobody reads them.
+/// Returns the network policy peers that scrape the metrics, if any.
 pub(in crate::kubernetes) fn scrapers(cluster: &Cluster) -> Vec<NetworkPolicyPeer> {
     let namespaces = match &cluster.monitoring.collector {
         None => return Vec::new(),
@@ -81,7 +81,7 @@ pub(in crate::kubernetes) fn scrapers(cluster: &Cluster) -> Vec<NetworkPolicyPee
     vec![NetworkPolicyPeer { namespace_selector: Some(selector), ..Default::default() }]
 }
 
-/// All pods of the cluster, those of the controllers too.
+/// Selects all pods of the cluster, including the controllers.
 fn selector(names: &Names) -> Json {
     json!({"matchLabels": {NAME: VAULTYARD, INSTANCE: names.cluster()}})
 }
@@ -90,7 +90,7 @@ fn endpoints() -> Json {
     json!([{"port": PORT, "path": PATH, "interval": EVERY}])
 }
 
-/// Metadata with a person's labels beside ours, which stay what they are.
+/// Returns metadata with the user's labels added. Ours take precedence.
 fn labelled(names: &Names, labels: &BTreeMap<String, String>) -> ObjectMeta {
     let mut metadata = metadata(names, Scope::Application, None, names.front());
     let ours = metadata.labels.take().unwrap_or_default();

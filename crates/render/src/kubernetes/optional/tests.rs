@@ -1,4 +1,4 @@
-//! What holds for the optional objects.
+//! Tests of the optional objects.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -83,8 +83,7 @@ fn a_probe_answers_within_its_interval_and_asks_for_what_the_proxy_says_while_no
     assert_eq!(check["port"], 8200);
 }
 
-/// Google's probers and proxies come from 130.211.0.0/22 and 35.191.0.0/16, as clients come from
-/// anywhere.
+/// Google's probers and proxies connect from 130.211.0.0/22 and 35.191.0.0/16, and clients from anywhere.
 #[test]
 fn the_proxies_are_open_to_balancers_and_their_metrics_are_not() {
     let cluster = behind(3, ingress("gce"), FrontTls::OwnCertificate, Some(PLAIN));
@@ -105,7 +104,7 @@ fn metrics_are_open_to_who_collects_them_alone() {
     }
 }
 
-/// The expression of the alert of this name.
+/// Returns the expression of the named alert.
 fn alert(rules: &Json, name: &str) -> Option<String> {
     let groups = rules["spec"]["groups"].as_array().unwrap().iter();
     let mut all = groups.flat_map(|group| group["rules"].as_array().unwrap());
@@ -113,7 +112,7 @@ fn alert(rules: &Json, name: &str) -> Option<String> {
     Some(found["expr"].as_str().unwrap().to_owned())
 }
 
-/// No series is no number: what is compared must be there when nothing is read any more.
+/// A missing series never fires an alert, so the expressions must default to zero.
 #[test]
 fn what_is_gone_is_alerted_of() {
     let all = everything(&watched(3, operator()));
@@ -126,7 +125,7 @@ fn what_is_gone_is_alerted_of() {
         ("VaultyardNoCertificatesController", "or vector(0)) < 1"),
     ] {
         let expression = alert(rules, name).unwrap();
-        // Anything that keeps labels would stand beside the zero instead of before it.
+        // A series with labels would not match the zero vector, so both would be returned.
         assert!(expression.ends_with(ending) && !expression.contains(" by "), "{expression}");
     }
 }
@@ -144,7 +143,7 @@ fn old_snapshots_are_alerted_of_where_they_are_taken_by_themselves() {
     assert!(expression.contains("or vector(0)) > 7200 and on() count("), "{expression}");
 }
 
-/// Google shows a rule the metrics of its own namespace only.
+/// Google evaluates a rule only against the metrics of its own namespace.
 #[test]
 fn rules_of_google_lie_where_their_metrics_are() {
     let all = everything(&watched(3, Collector::Google));
@@ -182,7 +181,7 @@ fn a_persons_labels_do_not_replace_ours() {
     assert_eq!(labels["app.kubernetes.io/managed-by"], "vaultyard");
 }
 
-/// Everything in front of the proxies names a port of their Service, and the host.
+/// Every Ingress and route refers to a port of the proxies' Service, and to the host.
 #[test]
 fn all_ways_lead_to_the_proxies() {
     for (name, mut cluster) in matrix::optional() {

@@ -1,13 +1,12 @@
-//! What a change of the document changes in the objects, as golden files; and that nothing which
-//! Kubernetes holds immutable is among it, but where `vaultyard_plan::change` refuses the document or the
-//! StatefulSet is made anew.
+//! Golden files of how document changes affect the objects. Also checks that no immutable field changes, unless
+//! `vaultyard_plan::change` refuses the document or the StatefulSet is recreated.
 
 use vaultyard_model::{Value, Zone};
 use vaultyard_testkit::matrix;
 
 use super::*;
 
-/// A change that a cluster follows.
+/// A supported change to a cluster.
 struct Step {
     name: &'static str,
     from: Cluster,
@@ -68,7 +67,7 @@ fn objects(step: &Step, after: bool) -> Vec<Object> {
     all
 }
 
-/// The paths at which two values differ.
+/// Collects the paths at which two values differ.
 fn differences(path: &str, before: &Json, after: &Json, all: &mut Vec<String>) {
     match (before, after) {
         (before, after) if before == after => {}
@@ -88,7 +87,7 @@ fn differences(path: &str, before: &Json, after: &Json, all: &mut Vec<String>) {
     }
 }
 
-/// What differs, a line for each field; objects that come or go are one line.
+/// Returns one line for each changed field and each added or removed object.
 fn told(step: &Step) -> Vec<String> {
     let (before, after) = (objects(step, false), objects(step, true));
     let mut lines = Vec::new();
@@ -116,7 +115,7 @@ fn what_a_change_changes_is_as_it_was() {
     }
 }
 
-/// Kubernetes' own documentation of each kind: what of its specification may change at all.
+/// Returns whether a field is mutable, according to the Kubernetes documentation.
 fn may_change(kind: &str, path: &str) -> bool {
     let below = |allowed: &[&str]| allowed.iter().any(|prefix| path.starts_with(prefix));
     match kind {
@@ -157,6 +156,6 @@ fn the_size_and_the_class_of_volumes_would_touch_what_is_immutable() {
     for (step, minded) in [(grown, "the cluster controller"), (named, "plan::change::reclassed")] {
         let lines = told(&step);
         let touched = lines.iter().any(|line| line.contains(".spec.volumeClaimTemplates"));
-        assert!(touched, "{minded} minds this for nothing: {lines:?}");
+        assert!(touched, "{minded} handles this needlessly: {lines:?}");
     }
 }

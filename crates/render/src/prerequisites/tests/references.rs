@@ -1,5 +1,5 @@
-//! What Terraform is given is of its language, and names nothing that it does not declare. What the
-//! provider makes of it only Google can show.
+//! Checks that the Terraform output is valid HCL and refers only to what it declares. The provider's behaviour can be
+//! tested only against Google Cloud.
 
 use std::collections::BTreeSet;
 
@@ -9,7 +9,7 @@ use hcl_edit::visit::{Visit, visit_traversal};
 
 use super::{matrix, terraform};
 
-/// What a file refers to, as `var.region`, `google_kms_key_ring.keys` and `data.google_project.gke`.
+/// The references in a file, such as `var.region`, `google_kms_key_ring.keys` and `data.google_project.gke`.
 #[derive(Default)]
 struct References(BTreeSet<String>);
 
@@ -41,8 +41,7 @@ fn declared(block: &Block) -> Vec<String> {
     }
 }
 
-/// What is declared twice, what is meant and not declared, and what is declared that only others could
-/// mean and nobody does.
+/// Returns duplicate declarations, undeclared references, and unused variables, locals and data sources.
 fn mistakes(text: &str) -> Vec<String> {
     let body: Body = text.parse().unwrap_or_else(|error| panic!("{error}\n{text}"));
     let mut references = References::default();

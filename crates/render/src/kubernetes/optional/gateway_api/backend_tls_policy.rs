@@ -1,4 +1,4 @@
-//! How a Gateway knows the proxies: they speak TLS, with a certificate for the name that clients use.
+//! The `BackendTLSPolicy` that makes a Gateway use TLS to the proxies and verify them against the cluster's host name.
 
 use serde_json::json;
 use vaultyard_model::Cluster;
@@ -12,8 +12,7 @@ use crate::kubernetes::optional::{Resource, resource};
 pub(in crate::kubernetes::optional) const RESOURCE: Resource =
     resource(VERSION, "BackendTLSPolicy", "backendtlspolicies");
 
-/// The certificate's authority stands in a ConfigMap, because no Gateway need be able to read one from
-/// a Secret.
+/// The CA certificate is in a ConfigMap, because Gateways are not required to read one from a Secret.
 pub(super) fn backend_tls_policy(cluster: &Cluster, names: &Names) -> Object {
     let spec = json!({
         "targetRefs": [{

@@ -1,4 +1,4 @@
-//! A Gateway of our own.
+//! The cluster's own Gateway.
 
 use serde_json::{Value as Json, json};
 use vaultyard_model::Cluster;

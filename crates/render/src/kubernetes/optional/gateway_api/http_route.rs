@@ -1,4 +1,4 @@
-//! The routes of clients: to the proxies, and from the listener without TLS to the one with it.
+//! The `HTTPRoute`s: one to the proxies, and one that redirects HTTP to HTTPS.
 
 use serde_json::json;
 use vaultyard_model::Cluster;
@@ -13,7 +13,7 @@ use crate::kubernetes::optional::{Resource, resource};
 pub(in crate::kubernetes::optional) const RESOURCE: Resource =
     resource(VERSION, "HTTPRoute", "httproutes");
 
-/// To the proxies. GKE knows no timeouts of routes: its policy has them.
+/// The route to the proxies. GKE does not support route timeouts, so its backend policy sets them.
 pub(super) fn http_route(cluster: &Cluster, names: &Names, front: &Front) -> Object {
     let mut rule = json!({
         "matches": [{"path": {"type": "PathPrefix", "value": "/"}}],
@@ -31,7 +31,7 @@ pub(super) fn http_route(cluster: &Cluster, names: &Names, front: &Front) -> Obj
     RESOURCE.object(names, names.front(), json!({"spec": spec}))
 }
 
-/// Sends who comes without TLS to where TLS is.
+/// The route that redirects HTTP to HTTPS.
 pub(super) fn redirect(cluster: &Cluster, names: &Names) -> Object {
     let spec = json!({
         "parentRefs": [own_parent(names, HTTP)],

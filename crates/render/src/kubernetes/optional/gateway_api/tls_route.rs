@@ -1,4 +1,4 @@
-//! The route of clients whose TLS the proxies end themselves.
+//! The `TLSRoute` for passthrough, where the proxies terminate TLS.
 
 use serde_json::json;
 use vaultyard_model::Cluster;

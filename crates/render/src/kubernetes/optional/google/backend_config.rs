@@ -1,4 +1,4 @@
-//! How an Ingress of GKE treats the proxies.
+//! The `BackendConfig` of a GKE Ingress.
 
 use serde_json::json;
 use vaultyard_model::Cluster;

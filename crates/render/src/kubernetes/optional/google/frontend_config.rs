@@ -1,4 +1,4 @@
-//! How an Ingress of GKE in front of the internet treats clients.
+//! The `FrontendConfig` of an internet-facing GKE Ingress.
 
 use serde_json::json;
 use vaultyard_model::cluster::GoogleLoadBalancer;

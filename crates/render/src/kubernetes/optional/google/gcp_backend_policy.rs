@@ -1,4 +1,4 @@
-//! How a Gateway of GKE treats the proxies.
+//! The `GCPBackendPolicy` of a GKE Gateway.
 
 use serde_json::json;
 use vaultyard_model::Cluster;

@@ -1,4 +1,4 @@
-//! Which TLS a Gateway of GKE speaks with clients.
+//! The `GCPGatewayPolicy` that sets a GKE Gateway's SSL policy.
 
 use serde_json::json;
 use vaultyard_model::cluster::GoogleName;

@@ -1,4 +1,4 @@
-//! How a Gateway of GKE asks the proxies for their health.
+//! The `HealthCheckPolicy` of a GKE Gateway.
 
 use serde_json::json;
 
@@ -13,7 +13,7 @@ pub(in crate::kubernetes::optional) const RESOURCE: Resource =
     resource(GKE, "HealthCheckPolicy", "healthcheckpolicies");
 
 pub(super) fn health_check_policy(names: &Names) -> Object {
-    // A port alone is refused: by default it is that of the backend
+    // A port without `portSpecification` is rejected, because that defaults to the backend's port
     // (GoogleCloudPlatform/gke-gateway-api, apis/networking/v1/healthcheck_types.go).
     let probe = json!({"requestPath": HEALTH, "portSpecification": "USE_FIXED_PORT", "port": API});
     let check = json!({

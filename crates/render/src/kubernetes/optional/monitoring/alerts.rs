@@ -1,4 +1,4 @@
-//! Rules for alerts, in the form that Google's Rules and prometheus-operator's PrometheusRule share.
+//! Alerting rules, in the format that Google's Rules and prometheus-operator's PrometheusRule share.
 
 use std::time::Duration;
 
@@ -8,45 +8,45 @@ use vaultyard_model::Cluster;
 use crate::kubernetes::controllers::{self, Controller};
 use crate::kubernetes::names::{MOST_SERVERS, Names};
 
-/// How much of a certificate's life is left when somebody must know: it is renewed when a third is.
+/// The alert fires when one sixth of a certificate's lifetime is left. Renewal happens at one third.
 const LIFE_LEFT: u64 = 6;
-/// After so many intervals without a snapshot somebody must know: one may have failed, and was tried again since.
+/// The number of intervals without a snapshot before the alert fires, which allows for one failure and a retry.
 const INTERVALS: u64 = 2;
 
 /// One alert.
 struct Alert {
     name: &'static str,
     expression: String,
-    /// How long it must hold.
+    /// How long the expression must be true before the alert fires.
     lasting: &'static str,
     severity: &'static str,
     summary: String,
     description: &'static str,
 }
 
-/// The labels of the servers' metrics, which their unsealers have.
+/// The label matchers for the servers' metrics, which their unsealers export.
 pub(super) fn of_servers(names: &Names) -> String {
     let most = MOST_SERVERS - 1;
     format!(r#"namespace="{}",pod=~"{}-[0-{most}]""#, names.namespace(), names.cluster())
 }
 
-/// The labels of the proxies' metrics.
+/// The label matchers for the proxies' metrics.
 pub(super) fn of_proxies(names: &Names) -> String {
     format!(r#"namespace="{}",pod=~"{}-.+""#, names.namespace(), names.proxy())
 }
 
-/// The labels of the metrics of a controller, whose Deployment has this name.
+/// The label matchers for the metrics of the controller with this Deployment name.
 fn of_controller(names: &Names, controller: &str) -> String {
     format!(r#"namespace="{}",pod=~"{controller}-.+""#, names.operations())
 }
 
-/// The rules about what serves.
+/// Returns the rules for the servers and proxies.
 pub(super) fn of_application(cluster: &Cluster, names: &Names) -> Json {
     group(names, names.namespace(), &alerts(cluster, names))
 }
 
-/// The rules about the controllers, whose metrics carry another namespace: Google's Rules see only the
-/// metrics of the namespace that they lie in.
+/// Returns the rules for the controllers. They are separate because Google's Rules see only the metrics of their own
+/// namespace.
 pub(super) fn of_operations(cluster: &Cluster, names: &Names) -> Json {
     let mut all = controller_alerts(cluster, names);
     all.extend([drift(names), frozen(names)]);
@@ -84,11 +84,11 @@ fn alerts(cluster: &Cluster, names: &Names) -> Vec<Alert> {
             ),
             lasting: "1m",
             severity: "critical",
-            summary: "A certificate of {{ $labels.pod }} ends in \
-                      {{ $value | humanizeDuration }} and was not renewed"
+            summary: "A certificate of {{ $labels.pod }} expires in \
+                {{ $value | humanizeDuration }} and has not been renewed"
                 .to_owned(),
-            description: "Look at the log of the certificates controller. When the certificate \
-                          ends, nobody can connect any more.",
+            description: "Check the log of the certificates controller. Connections will fail once \
+                the certificate expires.",
         }
     };
     let missing = |name, least: u8, lasting, severity| Alert {
@@ -97,12 +97,12 @@ fn alerts(cluster: &Cluster, names: &Names) -> Vec<Alert> {
         lasting,
         severity,
         summary: format!("{whole} has {{{{ $value }}}} of {} servers", replicas.count()),
-        description: "A pod does not run, or its metrics cannot be read. Without a majority of the \
-                      servers nobody leads, and nothing is answered.",
+        description: "A pod is not running, or its metrics cannot be scraped. Without a quorum of \
+            servers there is no leader, and no requests are served.",
     };
     let old = cluster.snapshots.interval.map(|interval| Alert {
         name: "VaultyardSnapshotOld",
-        // Where there is none at all, nothing would be compared; and where nobody tells, nothing is known.
+        // Treat a missing snapshot metric as zero, but fire only if at least one server is being scraped.
         expression: format!(
             "time() - (max(vaultyard_snapshot_taken_timestamp_seconds{{{servers}}}) or vector(0)) > {} \
              and on() count(vaultyard_server_sealed{{{servers}}}) > 0",
@@ -110,9 +110,9 @@ fn alerts(cluster: &Cluster, names: &Names) -> Vec<Alert> {
         ),
         lasting: "10m",
         severity: "warning",
-        summary: format!("No new snapshot of {whole} was taken"),
-        description: "It is due every `spec.snapshots.interval`, and twice that has passed. `vaultyard status` and the \
-                      log of the container unsealer of the server that leads say why none could be taken.",
+        summary: format!("{whole} has no recent snapshot"),
+        description: "No snapshot was taken for twice `spec.snapshots.interval`. Run `vaultyard status` and check the \
+            log of the leader's unsealer container.",
     });
     let mut all = vec![
         Alert {
@@ -121,18 +121,18 @@ fn alerts(cluster: &Cluster, names: &Names) -> Vec<Alert> {
             lasting: "2m",
             severity: "critical",
             summary: "{{ $labels.pod }} is sealed".to_owned(),
-            description: "Its unsealer should have unsealed it within seconds. `vaultyard why` and \
-                          the log of the container unsealer say what it waits for.",
+            description: "Its unsealer should have unsealed it within seconds. Run `vaultyard why` \
+                and check the log of the unsealer container.",
         },
         Alert {
             name: "VaultyardNoLeader",
-            // Where no server is read at all, there is no sum either, and nothing would be compared.
+            // If no server is scraped, the sum is empty and the comparison would never fire.
             expression: format!("(sum(vaultyard_server_leader{{{servers}}}) or vector(0)) < 1"),
             lasting: "1m",
             severity: "critical",
-            summary: format!("No server of {whole} leads"),
-            description: "Requests wait at the proxies and are then answered with 503. A majority \
-                          of the servers must be unsealed and reach each other.",
+            summary: format!("{whole} has no leader"),
+            description: "The proxies hold requests and then return 503. A quorum of servers must \
+                be unsealed and able to reach each other.",
         },
         missing("VaultyardServersMissing", replicas.count(), "5m", "warning"),
         missing("VaultyardMajorityMissing", replicas.quorum(), "2m", "critical"),
@@ -144,8 +144,8 @@ fn alerts(cluster: &Cluster, names: &Names) -> Vec<Alert> {
             ),
             lasting: "1m",
             severity: "warning",
-            summary: format!("Requests to {whole} found no leader in time, or lost it"),
-            description: "Clients saw a 502, 503 or 504. The metric's label outcome says why.",
+            summary: format!("Requests to {whole} timed out waiting for the leader, or lost it"),
+            description: "Clients received a 502, 503 or 504. The metric's `outcome` label gives the cause.",
         },
         Alert {
             name: "VaultyardLeaderUnsteady",
@@ -154,8 +154,8 @@ fn alerts(cluster: &Cluster, names: &Names) -> Vec<Alert> {
             ),
             lasting: "1m",
             severity: "warning",
-            summary: format!("The leader of {whole} changes again and again"),
-            description: "Look for slow disks, a slow network or servers without CPU.",
+            summary: format!("The leader of {whole} is changing frequently"),
+            description: "Check for slow disks, a slow network or CPU starvation on the servers.",
         },
         ends("VaultyardServerCertificateEnds", &servers, cluster.certificates.servers.lifetime),
         ends("VaultyardProxyCertificateEnds", &proxies, cluster.certificates.private_lifetime()),
@@ -164,8 +164,7 @@ fn alerts(cluster: &Cluster, names: &Names) -> Vec<Alert> {
     all
 }
 
-/// One for each controller, since nothing tells that a series is missing but the name of who should
-/// have had it.
+/// Returns one alert per controller, because a missing series can be detected only by its expected name.
 fn controller_alerts(cluster: &Cluster, names: &Names) -> Vec<Alert> {
     let alert = |row: &Controller| {
         let ([name, description], controller) = (row.alert, row.objects(names));
@@ -177,7 +176,7 @@ fn controller_alerts(cluster: &Cluster, names: &Names) -> Vec<Alert> {
             ),
             lasting: "2m",
             severity: "warning",
-            summary: format!("No pod of {controller} in {} works", names.operations()),
+            summary: format!("{controller} in {} has no active pod", names.operations()),
             description,
         }
     };
@@ -193,13 +192,13 @@ fn frozen(names: &Names) -> Alert {
         lasting: "1m",
         severity: "critical",
         summary: format!(
-            "A change of the servers of {}/{} does not go on",
+            "The rollout of {}/{} is frozen",
             names.namespace(),
             names.cluster()
         ),
-        description: "What is declared cannot be applied, or a server that was changed did not become as it should be; no \
-                      other one is touched. `vaultyard why` says more; `vaultyard apply` goes on, and `vaultyard \
-                      rollback` goes back where that is safe.",
+        description: "The document cannot be applied, or an updated server did not become healthy. No other server \
+            will be changed. Run `vaultyard why` for details, then `vaultyard apply` to resume, or \
+            `vaultyard rollback` to roll back if that is safe.",
     }
 }
 
@@ -209,7 +208,7 @@ fn not_restored(names: &Names) -> Alert {
     Alert {
         name: "VaultyardSnapshotNotRestored",
         expression: format!("max(vaultyard_condition{{{condition}}}) == 1"),
-        // A first snapshot has to be taken and restored.
+        // Allow time to take and restore the first snapshot.
         lasting: "1h",
         severity: "warning",
         summary: format!(
@@ -217,8 +216,8 @@ fn not_restored(names: &Names) -> Alert {
             names.namespace(),
             names.cluster()
         ),
-        description: "Nobody knows whether the cluster could be brought back from its snapshots. `vaultyard status` says \
-                      why; `vaultyard snapshot verify --restore` tries it again.",
+        description: "The cluster may not be restorable from its snapshots. Run `vaultyard status` for the cause, and \
+            `vaultyard snapshot verify --restore` to repeat the test.",
     }
 }
 
@@ -235,9 +234,9 @@ fn images(names: &Names) -> [Alert; 2] {
             expression: because("Refused"),
             lasting: "1m",
             severity: "warning",
-            summary: format!("{whole} runs an image that its policy refuses"),
-            description: "Nothing was stopped. `vaultyard status` names the vulnerability, and the command that leads to a \
-                          version without it.",
+            summary: format!("{whole} is running an image that violates its policy"),
+            description: "Nothing was stopped. `vaultyard status` shows the vulnerability and the command that \
+                upgrades to a fixed version.",
         },
         Alert {
             name: "VaultyardImagesNotChecked",
@@ -245,7 +244,7 @@ fn images(names: &Names) -> [Alert; 2] {
             lasting: "1h",
             severity: "warning",
             summary: format!("The images of {whole} cannot be checked for vulnerabilities"),
-            description: "Images or advisories cannot be fetched. `vaultyard status` says why.",
+            description: "Images or advisories cannot be fetched. Run `vaultyard status` for the cause.",
         },
     ]
 }
@@ -258,11 +257,11 @@ fn drift(names: &Names) -> Alert {
         lasting: "0s",
         severity: "warning",
         summary: format!(
-            "Objects of {}/{} were changed, and were put back",
+            "Objects of {}/{} were changed externally and were reverted",
             names.namespace(),
             names.cluster()
         ),
-        description: "Somebody or something changes objects of the cluster by hand. The condition \
-                      DriftCorrected of the VaultCluster says which.",
+        description: "A user or another controller is changing the cluster's objects. The \
+            VaultCluster's DriftCorrected condition shows which.",
     }
 }

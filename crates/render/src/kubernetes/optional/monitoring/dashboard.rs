@@ -14,12 +14,12 @@ pub(in crate::kubernetes::optional) const RESOURCE: Resource =
 /// The label by which Grafana's sidecar finds dashboards.
 const GRAFANA: &str = "grafana_dashboard";
 
-/// The columns of a dashboard.
+/// The number of grid columns in a dashboard.
 const WIDTH: usize = 24;
 /// The width and height of a panel.
 const PANEL: (usize, usize) = (8, 8);
 
-/// One panel: what it shows, in which unit, and by which expressions, each with its legend.
+/// A panel: its title, its unit, and its expressions with their legends.
 struct Panel {
     title: &'static str,
     unit: &'static str,

@@ -1,4 +1,4 @@
-//! Metrics read by prometheus-operator.
+//! The `PodMonitor` for prometheus-operator.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Metrics read by Google.
+//! The `PodMonitoring` for Google's managed Prometheus.
 
 use serde_json::json;
 

@@ -1,4 +1,4 @@
-//! Alerts by prometheus-operator.
+//! The `PrometheusRule` for prometheus-operator.
 
 use std::collections::BTreeMap;
 

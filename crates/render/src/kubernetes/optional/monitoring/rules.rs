@@ -1,4 +1,4 @@
-//! Alerts by Google.
+//! The `Rules` for Google's managed Prometheus.
 
 use serde_json::{Value as Json, json};
 
