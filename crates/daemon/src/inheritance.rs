@@ -26,7 +26,7 @@ pub struct Inheritance {
 }
 
 impl Inheritance {
-    /// Claims the inherited state for the cluster in `folder`. Call this before any other thread runs: it removes
+    /// Claims the inherited state for the cluster in `folder`. Call this while nothing else runs: it removes
     /// environment variables.
     pub fn claim(folder: &Path) -> Result<Self, Failure> {
         let mut given = ListenFd::from_env();

@@ -41,7 +41,7 @@ const LOOK: Duration = Duration::from_secs(5);
 const STAYS_OUT: Duration = Duration::from_secs(60);
 /// The timeout for the per-server reconcilers to finish their round and be restarted.
 const STANDS: Duration = Duration::from_secs(60);
-const WHY: &str = "restarted to apply the document";
+const WHY: &str = "the document changed";
 
 /// The named steps of an upgrade or scaling, in order. Each has two fault points: `rollout/STEP/before` and
 /// `rollout/STEP/after`.

@@ -1,4 +1,4 @@
-//! Detects manifest changes that cannot be applied to an existing cluster.
+//! Detects document changes that cannot be applied to an existing cluster.
 
 use std::fmt::{self, Display};
 use std::net::Ipv4Addr;
@@ -53,7 +53,7 @@ impl Display for Fault {
                 "the stored keys could not be decrypted afterwards; keep the old encryption in spec.keys.formerEncryption",
             ),
             Why::AtRest => f.write_str(
-                "a snapshot is required first, but the servers are stopped; start them with the previous manifest, then change the version",
+                "a snapshot is required first, but the servers are stopped; start them with the previous document, then change the version",
             ),
             Why::Version(refused) => refused.fmt(f),
         }
@@ -134,7 +134,7 @@ pub fn beyond_servers(old: &Cluster, new: &Cluster) -> bool {
     as_new != *new
 }
 
-/// Returns whether two manifests differ in more than the server version and binary.
+/// Returns whether two documents differ in more than the server version and binary.
 pub fn is_otherwise(one: &Cluster, other: &Cluster) -> bool {
     let mut as_other = one.clone();
     as_other.servers.version = other.servers.version.clone();

@@ -118,7 +118,7 @@ pub static OWNERSHIP: Row = Row {
 };
 /// Renews certificates and makes the servers load them.
 pub static CERTIFICATES: Row = row("certificates", Told::OfEveryServer);
-/// Maintains the publicly trusted certificate, if the manifest requests one.
+/// Maintains the publicly trusted certificate, if the document requests one.
 pub static PUBLIC_CERTIFICATE: Row = Row {
     wanted: |cluster| !matches!(cluster.certificates.public, Issuer::PrivateCa(_)),
     condition: Some(Shown {
@@ -128,7 +128,7 @@ pub static PUBLIC_CERTIFICATE: Row = Row {
     }),
     ..row("public-certificate", Told::OfCluster)
 };
-/// Reconciles the cluster's DNS records, if the manifest specifies a provider.
+/// Reconciles the cluster's DNS records, if the document specifies a provider.
 pub static NAMES: Row = Row {
     wanted: |cluster| cluster.dns.provider != DnsProvider::Embedded,
     condition: Some(Shown {
@@ -138,21 +138,21 @@ pub static NAMES: Row = Row {
     }),
     ..row("names", Told::OfCluster)
 };
-/// Replaces servers that do not match the manifest.
+/// Replaces servers that do not match the document.
 pub static ROLLOUT: Row = Row {
     condition: Some(Shown {
         kind: "RolledOut",
-        holds: ("Complete", "every server matches the manifest"),
+        holds: ("Complete", "every server matches the document"),
         waits: ["Progressing", "Frozen"],
     }),
     ..row("rollout", Told::OfCluster)
 };
-/// Registers plugins and moves mounts to them. Also runs after the last plugin is removed from the manifest.
+/// Registers plugins and moves mounts to them. Also runs after the last plugin is removed from the document.
 pub static PLUGINS: Row = Row {
     quiet: true,
     condition: Some(Shown {
         kind: "PluginsRunning",
-        holds: ("AsDeclared", "the plugin catalog and mounts match the manifest"),
+        holds: ("AsDeclared", "the plugin catalog and mounts match the document"),
         waits: ["Progressing", "Failed"],
     }),
     ..row("plugins", Told::OfLeader)
@@ -173,7 +173,7 @@ pub static RESTORE_TEST: Row = Row {
     }),
     ..row("restore-test", Told::OfLeader)
 };
-/// Checks running images against the image policy, if the manifest has one.
+/// Checks running images against the image policy, if the document has one.
 pub static IMAGE_POLICY: Row = Row {
     wanted: |cluster| cluster.images.policy.is_some(),
     condition: Some(Shown {

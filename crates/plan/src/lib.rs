@@ -10,9 +10,9 @@
 //! | [`shortfall`] | each server's health issues |
 //! | [`keepers`] | which reconcilers exist, and how each is reported |
 //! | [`status`] | the phase, its reason and the conditions |
-//! | [`change`] | which manifest changes an existing cluster rejects |
+//! | [`change`] | which document changes an existing cluster rejects |
 //! | [`production`] | why a cluster is not ready for production |
-//! | [`proposal`] | how a manifest change would affect running servers |
+//! | [`proposal`] | how a document change would affect running servers |
 //! | [`rollout`] | which server to replace next, and the preconditions |
 //! | `scale` | which server to add or remove next |
 //! | [`versions`] | which version changes are supported, and which are irreversible |

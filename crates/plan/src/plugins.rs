@@ -81,7 +81,7 @@ impl Seen {
         (is_new || !mounts.is_empty()).then_some(Delivery { plugin, register, mounts, former })
     }
 
-    /// Returns the catalog entries left by an earlier manifest.
+    /// Returns the catalog entries left by an earlier document.
     fn undeclared<'a>(&'a self, declared: &'a [Plugin]) -> impl Iterator<Item = &'a Registered> {
         let is_declared =
             |entry: &Registered| declared.iter().any(|it| it.to_string() == entry.to_string());
@@ -131,7 +131,7 @@ fn runs(mount: &Mount, entry: &Registered) -> bool {
     (&mount.running_version, &mount.running_checksum) == (&entry.version, &entry.checksum)
 }
 
-/// Returns the plan lines for the plugin changes between two manifests.
+/// Returns the plan lines for the plugin changes between two documents.
 pub fn changes(old: &[Plugin], new: &[Plugin]) -> Vec<String> {
     fn among<'a>(all: &'a [Plugin], one: &Plugin) -> Option<&'a Plugin> {
         all.iter().find(|it| (it.kind, &it.name) == (one.kind, &one.name))

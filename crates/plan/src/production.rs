@@ -15,7 +15,7 @@ pub struct Gap {
     pub what: &'static str,
     /// The risk.
     pub why: &'static str,
-    /// The manifest field or command that fixes it.
+    /// The document field or command that fixes it.
     pub mend: &'static str,
 }
 
@@ -25,7 +25,7 @@ impl fmt::Display for Gap {
     }
 }
 
-/// Facts that are not in the manifest.
+/// Facts that are not in the document.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Known {
     /// Whether the whole cluster runs on one machine.

@@ -1,4 +1,4 @@
-//! Previews how a manifest change affects running servers.
+//! Previews how a document change affects running servers.
 
 use std::fmt::{self, Display};
 use std::time::Duration;
@@ -97,7 +97,7 @@ pub struct Proposal {
 }
 
 impl Proposal {
-    /// Compares the server settings of two manifests. `passage` classifies the version change.
+    /// Compares the server settings of two documents. `passage` classifies the version change.
     pub fn between(old: &Cluster, new: &Cluster, passage: Passage) -> Self {
         let (before, after) = (&old.servers, &new.servers);
         let version = (before.version != after.version)
@@ -131,7 +131,7 @@ impl Proposal {
 impl Display for Proposal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.is_empty() {
-            return f.write_str("No changes: the servers match the manifest.");
+            return f.write_str("No changes: the servers match the document.");
         }
         if let Some((before, after, _)) = &self.version {
             writeln!(f, "~ spec.servers.version: {before} → {after}")?;
@@ -262,7 +262,7 @@ mod tests {
 
     #[test]
     fn nothing_is_proposed_for_the_same_document() {
-        assert_eq!(proposal(3, "2.6.2", 1), "No changes: the servers match the manifest.");
+        assert_eq!(proposal(3, "2.6.2", 1), "No changes: the servers match the document.");
     }
 
     #[test]

@@ -18,11 +18,11 @@ use crate::shutdown::{self, HandOver};
 /// The next rollout step.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Next<'a> {
-    /// Every server matches the manifest.
+    /// Every server matches the document.
     Done,
     /// Take a snapshot: an upgrade can be rolled back only by restoring data.
     Snapshot,
-    /// Replace this server with one that matches the manifest.
+    /// Replace this server with one that matches the document.
     Replace {
         /// The server to replace.
         server: &'a ServerName,
@@ -83,11 +83,11 @@ impl Display for RolloutHold {
 /// The desired state and constraints of a rollout.
 #[derive(Debug, Clone, Copy)]
 pub struct Wanted<'a> {
-    /// The version in the manifest.
+    /// The version in the document.
     pub version: &'a Version,
     /// The desired servers.
     pub servers: &'a BTreeSet<ServerName>,
-    /// The existing servers that differ from the manifest, and how.
+    /// The existing servers that differ from the document, and how.
     pub stale: &'a BTreeMap<ServerName, Stale>,
     /// Whether the snapshot for this version change exists, or none is required.
     pub snapshot: bool,
@@ -312,7 +312,7 @@ mod tests {
         let configuration = [(name(2), Stale::Configuration)].into();
         assert!(!without(&seen, &configuration));
         seen.probe = Probe::NotTried;
-        assert!(!without(&seen, &stale(&[2])), "nobody serves: there is nobody to take it from");
+        assert!(!without(&seen, &stale(&[2])), "there is no leader to take it from");
         assert_eq!(step(&seen, &stale(&[2])), "cannot read through the leader");
     }
 
@@ -333,7 +333,7 @@ mod tests {
         let other = Version::new("2.7.1").unwrap();
         seen.servers.get_mut(&name(2)).unwrap().health.as_mut().unwrap().version = Some(other);
         assert_eq!(step(&seen, &stale(&[1, 2])), "vault-2");
-        let held = "vault-2: it runs version 2.7.1, but the manifest specifies 2.7.2";
+        let held = "vault-2: it runs version 2.7.1, but the document specifies 2.7.2";
         assert_eq!(step(&seen, &stale(&[0, 1])), held);
         assert_eq!(settled(&seen, &version()).unwrap_err().to_string(), held);
         assert_eq!(settled(&healthy(), &version()), Ok(()));

@@ -1,7 +1,7 @@
 //! Scaling. Servers are added or removed one at a time, so that quorum always holds.
 //!
 //! Surplus servers are removed before any other change, highest ordinal first, whatever their state. New servers are
-//! added only once all existing ones match the manifest: one that joins with a newer version could become leader, and
+//! added only once all existing ones match the document: one that joins with a newer version could become leader, and
 //! on Kubernetes old pods may still claim a zone exclusively.
 
 use std::collections::BTreeSet;

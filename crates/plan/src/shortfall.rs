@@ -62,7 +62,7 @@ pub enum Shortfall {
         /// The free space in bytes.
         free: u64,
     },
-    /// Its version differs from the manifest.
+    /// Its version differs from the document.
     WrongVersion {
         /// The running version.
         is: Version,
@@ -142,7 +142,7 @@ impl fmt::Display for Shortfall {
                 write!(f, "its disk is nearly full: {} MiB left; free up space", free >> 20)
             }
             Self::WrongVersion { is, wanted } => {
-                write!(f, "it runs version {is}, but the manifest specifies {wanted}")
+                write!(f, "it runs version {is}, but the document specifies {wanted}")
             }
             Self::VersionUnknown => f.write_str("it does not report its version"),
         }
@@ -443,7 +443,7 @@ pub(crate) mod tests {
         let old = Version::new("2.6.2").unwrap();
         check(
             |seen| last(seen).health.as_mut().unwrap().version = Some(old),
-            &["it runs version 2.6.2, but the manifest specifies 2.7.2"],
+            &["it runs version 2.6.2, but the document specifies 2.7.2"],
         );
     }
 }

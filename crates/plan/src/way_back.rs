@@ -22,7 +22,7 @@ pub enum WayBack {
         /// The backup taken before the change.
         kept: Before,
     },
-    /// The old manifest would be rejected.
+    /// The old document would be rejected.
     None(Box<Fault>),
 }
 

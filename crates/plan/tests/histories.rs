@@ -143,7 +143,7 @@ impl Witness {
         );
         match remedy.signal {
             Signal::Terminate => {
-                let since = self.leaderless.expect("somebody leads, or there is no majority");
+                let since = self.leaderless.expect("there is a leader, or no quorum");
                 assert!(lasted(since) >= LEADERLESS_AFTER);
             }
             Signal::Kill if of_it.health.is_err() => {

@@ -264,7 +264,7 @@ impl World {
             Next::Done => return true,
             Next::Held(_) => return false,
             Next::Snapshot => {
-                assert!(self.leader.is_some(), "nobody leads, who would give it?");
+                assert!(self.leader.is_some(), "a snapshot needs a leader");
                 self.snapshot = true;
                 return false;
             }

@@ -1,8 +1,8 @@
 //! Measures how long an ACME server takes to issue certificates.
 //!
-//! `acme DIRECTORY AUTHORITY_FILE DNS_SERVER KEY_FILE ZONE COUNT` orders COUNT certificates concurrently, each with its
-//! own name and account, as separate clusters would. It answers DNS-01 challenges on DNS_SERVER and prints the seconds
-//! that each order took.
+//! `acme DIRECTORY AUTHORITY_FILE DNS_SERVER KEY_FILE ZONE COUNT` orders `COUNT` certificates concurrently, each with
+//! its own name and account, as separate clusters would. It answers DNS-01 challenges on `DNS_SERVER` and prints the
+//! seconds that each order took.
 
 use std::error::Error;
 use std::net::SocketAddr;

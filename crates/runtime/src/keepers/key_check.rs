@@ -162,7 +162,7 @@ mod tests {
             random,
             observed,
         });
-        assert_eq!(keeper.round(at(1)).await.waiting, None, "nobody leads");
+        assert_eq!(keeper.round(at(1)).await.waiting, None, "there is no leader");
         see.send_replace(Some(led_by(0)));
         assert_eq!(keeper.round(at(2)).await.waiting, None, "another looks");
         see.send_replace(Some(led_by(1)));

@@ -265,7 +265,7 @@ async fn a_server_that_outlived_its_supervisor_is_found_and_ended() {
     std::fs::write(folder.process(), &record).unwrap();
     assert!(leftovers(&yard.paths).unwrap().is_empty());
 
-    // A child of the test's own, in the server's folder: no supervisor watches it.
+    // An unsupervised child of the test, in the server's directory.
     let mut orphan = tokio::process::Command::new(bao())
         .args(["server", "-config=server.json"])
         .current_dir(folder.path())
