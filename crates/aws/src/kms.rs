@@ -91,7 +91,8 @@ impl AwsKms {
         act: &str,
         request: &Request<'_>,
     ) -> Result<T, CustodyError> {
-        let no_request = || CustodyError::Fatal(format!("{NAME} cannot {act}: cannot build the request"));
+        let no_request =
+            || CustodyError::Fatal(format!("{NAME} cannot {act}: cannot build the request"));
         let mut body = Zeroizing::new(Vec::with_capacity(ROOM));
         serde_json::to_writer(&mut *body, request).map_err(|_| no_request())?;
         let target = HeaderValue::from_str(&format!("TrentService.{operation}"));
@@ -107,7 +108,8 @@ impl AwsKms {
         // A parse error can quote the input, which may be a secret, so report only the position.
         serde_json::from_slice(&answer.body).map_err(|wrong| {
             let (line, column) = (wrong.line(), wrong.column());
-            self.service.odd(act, &format!("the response is malformed at line {line} column {column}"))
+            self.service
+                .odd(act, &format!("the response is malformed at line {line} column {column}"))
         })
     }
 

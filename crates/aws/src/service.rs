@@ -138,7 +138,9 @@ impl Service {
     /// Returns the error for a response that the real service would not send.
     pub(crate) fn odd(&self, act: &str, why: &str) -> CustodyError {
         let Self { name, base, .. } = self;
-        CustodyError::Fatal(format!("{name} cannot {act}: {why}; check that {base} is the right endpoint"))
+        CustodyError::Fatal(format!(
+            "{name} cannot {act}: {why}; check that {base} is the right endpoint"
+        ))
     }
 
     fn fatal(&self, act: &str, why: &dyn Display) -> CustodyError {

@@ -101,7 +101,9 @@ impl Location {
     /// Returns the remedy for a missing or damaged CA entry.
     pub(crate) fn remedy(&self) -> String {
         let (restored, put_away) = match &self.0.store {
-            StoreName::Folder(path) => (format!("the directory {}", path.display()), "move it away"),
+            StoreName::Folder(path) => {
+                (format!("the directory {}", path.display()), "move it away")
+            }
             StoreName::Entries(title) => {
                 (format!("the {title}"), "save a copy of it elsewhere and delete it")
             }

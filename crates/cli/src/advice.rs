@@ -13,8 +13,7 @@ use vaultyard_pipeline::PipelineError;
 use vaultyard_plan::versions::NoWayBack;
 use vaultyard_runtime::error::RuntimeError;
 
-const RESTORES: &str =
-    "run `vaultyard rollback --restore` to return to the old version and that snapshot; it asks for confirmation";
+const RESTORES: &str = "run `vaultyard rollback --restore` to return to the old version and that snapshot; it asks for confirmation";
 const WAITS: &str = "run `vaultyard why` to see what each server is waiting for";
 /// The hint for when the key shares of the restored data could not be stored as the newest generation.
 const OTHER_SHARES: &str = "the data is restored, but its key shares are not stored as the newest; run `vaultyard keys rekey`";
@@ -61,7 +60,9 @@ fn of_pipeline(error: &PipelineError) -> Option<String> {
             "a new key counts only after the current approvers have approved the release that adds it"
         }
         E::WhichEnvironment(_) => "select one with --environment",
-        E::NeverVerified { .. } => "use `vaultyard promote` to deploy another release; approvals still apply",
+        E::NeverVerified { .. } => {
+            "use `vaultyard promote` to deploy another release; approvals still apply"
+        }
         E::NoWayBack { environment, restores: true, .. } => {
             return Some(format!(
                 "run `vaultyard rollback {environment} --restore`; it asks for confirmation"
@@ -111,7 +112,9 @@ fn of_runtime(error: &RuntimeError) -> Option<String> {
         }
         E::NoWayBack(NoWayBack::Passed { snapshot: Some(_), .. }) => RESTORES,
         E::NotOfSnapshot { .. } => "a restore can only undo the last upgrade; nothing was changed",
-        E::KeysBesideCluster => "store the keys in googleStorage or s3, with an encryption other than local",
+        E::KeysBesideCluster => {
+            "store the keys in googleStorage or s3, with an encryption other than local"
+        }
         E::NoAddress { .. } => {
             "specify scheme, host and port, or unset it; http is allowed only for this machine"
         }
@@ -159,7 +162,9 @@ fn of_daemon(error: &DaemonError) -> Option<String> {
                     versions.join(", ")
                 ),
             };
-            return Some(format!("{fetched}, or set spec.servers.binary to the path of its binary"));
+            return Some(format!(
+                "{fetched}, or set spec.servers.binary to the path of its binary"
+            ));
         }
         E::BeyondServers => {
             "to apply everything, run `vaultyard down` and then `vaultyard up -f FILE`"

@@ -17,7 +17,8 @@ const OF_DELIVERY: [&str; 6] =
 fn the_pages_about_the_commands_are_fresh() {
     let mut all = Arguments::command();
     all.build();
-    let generated = "This page is generated from the help texts that `vaultyard COMMAND --help` prints.";
+    let generated =
+        "This page is generated from the help texts that `vaultyard COMMAND --help` prints.";
     let mut page = format!(
         "# Commands\n\n{generated} The commands for releases and images are on a [separate page](commands-delivery.md).\n"
     );

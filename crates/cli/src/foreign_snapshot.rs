@@ -82,9 +82,8 @@ fn asked_for() -> Result<Written, Failure> {
     let mut shares = Vec::new();
     loop {
         let which = shares.len() + 1;
-        let prompt =
-            format!("Unseal key {which} of the source cluster (leave empty to finish): ");
-            let typed = rpassword::prompt_password(prompt).map_err(cannot("read", "the unseal key"))?;
+        let prompt = format!("Unseal key {which} of the source cluster (leave empty to finish): ");
+        let typed = rpassword::prompt_password(prompt).map_err(cannot("read", "the unseal key"))?;
         let typed = Zeroizing::new(typed);
         if typed.trim().is_empty() {
             break;

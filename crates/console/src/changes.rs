@@ -142,9 +142,13 @@ impl fmt::Display for Change {
             Self::Leader { now: None, before: None } => f.write_str("no leader"),
             Self::Added { server } => write!(f, "{server} is added"),
             Self::Removed { server } => write!(f, "{server} is removed"),
-            Self::Ended { server, reason } => write!(f, "the process of {server} exited ({reason})"),
+            Self::Ended { server, reason } => {
+                write!(f, "the process of {server} exited ({reason})")
+            }
             Self::State { server, now: "silent", .. } => write!(f, "{server} is not responding"),
-            Self::State { server, now, before: "silent" } => write!(f, "{server} is responding: {now}"),
+            Self::State { server, now, before: "silent" } => {
+                write!(f, "{server} is responding: {now}")
+            }
             Self::State { server, now, before } => write!(f, "{server}: {before} → {now}"),
             Self::Version { server, now } => write!(f, "{server} runs version {now}"),
             Self::Vote { server, votes: true } => write!(f, "{server} is a voter"),

@@ -50,7 +50,9 @@ fn snapshots(all: &[Listed], now: Timestamp) -> String {
     let newest = format!("{} old", age(newest, now));
     match proven {
         None => format!("{newest}; none is restore-tested"),
-        Some(proven) => format!("{newest}; the newest restore-tested one is {} old", age(proven, now)),
+        Some(proven) => {
+            format!("{newest}; the newest restore-tested one is {} old", age(proven, now))
+        }
     }
 }
 

@@ -233,7 +233,12 @@ fn a_leader_that_ends_is_told_in_order() {
     );
     assert_eq!(
         texts(&leaderless(ready(3, 3)), &ready(3, 3)),
-        ["vault-0 is responding: unsealed", "vault-0 is the leader", "proxy is ready", "the cluster is Ready"]
+        [
+            "vault-0 is responding: unsealed",
+            "vault-0 is the leader",
+            "proxy is ready",
+            "the cluster is Ready"
+        ]
     );
 }
 
@@ -296,11 +301,7 @@ fn conditions_are_told_when_they_come_change_and_go() {
         between(&ready(3, 3), &generated).iter().map(Change::to_string).collect();
     assert_eq!(
         texts,
-        [
-            "RootTokenRevoked is false",
-            "GeneratedRootToken is true",
-            "KeyBesideData is false"
-        ]
+        ["RootTokenRevoked is false", "GeneratedRootToken is true", "KeyBesideData is false"]
     );
 }
 

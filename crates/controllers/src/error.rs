@@ -88,7 +88,9 @@ pub enum ControllerError {
     #[error("{0}")]
     SharesNotKept(Failure),
     /// No server binary is available for a restore.
-    #[error("cannot start a temporary server: this pod's server, whose binary it uses, is not running")]
+    #[error(
+        "cannot start a temporary server: this pod's server, whose binary it uses, is not running"
+    )]
     NoServerHere,
     /// The server binary is older than the snapshot.
     #[error("the snapshot was written by version {snapshot}, but the servers run {here}")]

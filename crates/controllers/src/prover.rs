@@ -100,9 +100,7 @@ impl Prover {
                 child.kill().await.ok();
                 info!("the temporary server has stopped");
             }
-            Err(error) => {
-                self.tell(&format!("cannot start the server binary: {}", chain(&error)))
-            }
+            Err(error) => self.tell(&format!("cannot start the server binary: {}", chain(&error))),
         }
         self.unwanted().await;
     }

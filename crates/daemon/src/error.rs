@@ -90,7 +90,9 @@ pub enum DaemonError {
     #[error("cannot change the server version: {0}")]
     WouldLose(Lost),
     /// The declared version cannot read a snapshot's data.
-    #[error("cannot restore a snapshot from {taken} into a cluster that declares {declared}: {refused}")]
+    #[error(
+        "cannot restore a snapshot from {taken} into a cluster that declares {declared}: {refused}"
+    )]
     SnapshotOfOtherVersion {
         /// Its version.
         taken: Version,

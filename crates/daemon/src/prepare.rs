@@ -326,9 +326,7 @@ pub async fn end_leftovers(
     let (staying, ending): (Vec<_>, Vec<_>) = all.into_iter().partition(|it| go_on.includes(it));
     for leftover in ending {
         let pid = leftover.identity.pid;
-        progress.waiting(format!(
-            "stopping process {pid}, a server left by a killed Vaultyard"
-        ));
+        progress.waiting(format!("stopping process {pid}, a server left by a killed Vaultyard"));
         leftover.end().await.map_err(cannot("stop", format!("process {pid}")))?;
         progress.done(format!("stopped process {pid}, left by a killed Vaultyard"));
     }

@@ -263,7 +263,9 @@ impl LocalRollout {
         let mut members = self.members.clone();
         let stand = members.wait_for(|now| now.processes.len() == usize::from(standing));
         let stand = timeout(STANDS, stand).await;
-        let late = || refused(what, "timed out waiting for the other servers' reconcilers to stop".to_owned());
+        let late = || {
+            refused(what, "timed out waiting for the other servers' reconcilers to stop".to_owned())
+        };
         stand.ok().and_then(Result::ok).map(drop).ok_or_else(late)
     }
 

@@ -35,7 +35,8 @@ fn starts(text: &str) -> impl Iterator<Item = (usize, &str)> {
 /// # Errors
 /// Returns why the name is invalid.
 pub fn name(text: &str) -> Result<RecordName, String> {
-    let ascii = idna::domain_to_ascii(text).map_err(|_| format!("{text:?} is not a valid DNS name"))?;
+    let ascii =
+        idna::domain_to_ascii(text).map_err(|_| format!("{text:?} is not a valid DNS name"))?;
     RecordName::new(&ascii).map_err(|error| format!("a label of {text:?} {error}"))
 }
 

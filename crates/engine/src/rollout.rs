@@ -106,9 +106,7 @@ impl Roller {
         self.way.take_if(|way| way.is_other(&standing));
         let frozen = self.why_frozen();
         let Some(seen) = seen else {
-            return Ok(
-                frozen.map_or_else(|| left.waits("checking the servers"), stays_frozen)
-            );
+            return Ok(frozen.map_or_else(|| left.waits("checking the servers"), stays_frozen));
         };
         let wanted = Wanted {
             version: &standing.version,

@@ -215,8 +215,7 @@ impl GoogleDns {
         let path = format!("{}/rrsets?name={name}&type={}", zone.path, set.kind);
         let Page { rrsets, .. } = self.get("read a record", &path).await?;
         let found = rrsets.into_iter().find(|it| read(it).as_ref() == Some(set));
-        let moved =
-            || format!("{} {} was changed by another client", set.name, set.kind);
+        let moved = || format!("{} {} was changed by another client", set.name, set.kind);
         found.ok_or_else(|| ZoneError::Moved(moved()))
     }
 

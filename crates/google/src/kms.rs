@@ -81,8 +81,9 @@ impl GoogleKms {
         request: &impl Serialize,
     ) -> Result<GoogleResponse, CustodyError> {
         let mut bytes = Zeroizing::new(Vec::with_capacity(ROOM));
-        serde_json::to_writer(&mut *bytes, request)
-            .map_err(|_| CustodyError::Fatal(format!("{NAME} cannot {act}: cannot build the request")))?;
+        serde_json::to_writer(&mut *bytes, request).map_err(|_| {
+            CustodyError::Fatal(format!("{NAME} cannot {act}: cannot build the request"))
+        })?;
         let path = format!("/v1/{}:{verb}", self.key);
         let body = Body { kind: "application/json", bytes };
         let answer = self.service.ask(act, Method::POST, &path, Some(body)).await?;

@@ -150,13 +150,17 @@ impl Service {
     /// Returns the error for a response that the real service would not send.
     pub(crate) fn odd(&self, act: &str, why: &str) -> CustodyError {
         let Self { name, base, .. } = self;
-        CustodyError::Fatal(format!("{name} cannot {act}: {why}; check that {base} is the right endpoint"))
+        CustodyError::Fatal(format!(
+            "{name} cannot {act}: {why}; check that {base} is the right endpoint"
+        ))
     }
 
     /// Returns the error for data that was corrupted in transit.
     pub(crate) fn damaged(&self, act: &str) -> CustodyError {
-        let text =
-            format!("{} cannot {act}: checksum mismatch, the data was corrupted in transit", self.name);
+        let text = format!(
+            "{} cannot {act}: checksum mismatch, the data was corrupted in transit",
+            self.name
+        );
         CustodyError::Retryable(text)
     }
 

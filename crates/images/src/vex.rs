@@ -75,7 +75,9 @@ pub enum NoStatements {
     #[error("not a valid OpenVEX document")]
     Json(#[from] NoJson),
     /// The document has an unsupported version.
-    #[error("the document's context is {0:?}, but only {CONTEXT} is supported; convert it with `vexctl merge`")]
+    #[error(
+        "the document's context is {0:?}, but only {CONTEXT} is supported; convert it with `vexctl merge`"
+    )]
     Version(String),
     /// A required field is missing.
     #[error("statement {number} of {document:?}, about {vulnerability}, has no {missing}")]

@@ -29,7 +29,7 @@ impl Forward {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))
             .await
             .map_err(cannot("listen on", "127.0.0.1"))?;
-            let address = listener.local_addr().map_err(cannot("listen on", "127.0.0.1"))?;
+        let address = listener.local_addr().map_err(cannot("listen on", "127.0.0.1"))?;
         Ok(Self { listener, address, to })
     }
 

@@ -28,8 +28,10 @@ pub async fn check(api: &Api, new: &Cluster, progress: &Progress) -> Result<(), 
     for plugin in new.servers.plugins.iter().filter(|it| !old.contains(it)) {
         match plugins::check(plugin, progress).await {
             Err(why) if why.kind() != Kind::BadInput => {
-                progress
-                    .say(format!("Note: {}; the pods will try with their own registry credentials", why.message()));
+                progress.say(format!(
+                    "Note: {}; the pods will try with their own registry credentials",
+                    why.message()
+                ));
             }
             checked => checked?,
         }

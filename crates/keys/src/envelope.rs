@@ -186,7 +186,9 @@ pub enum OpenError {
         column: usize,
     },
     /// A newer version of Vaultyard wrote it.
-    #[error("has format {0}, but this version of Vaultyard reads format {FORMAT}; upgrade Vaultyard")]
+    #[error(
+        "has format {0}, but this version of Vaultyard reads format {FORMAT}; upgrade Vaultyard"
+    )]
     Newer(u32),
     /// It was modified after it was written.
     #[error(

@@ -87,15 +87,15 @@ pub enum GenerateRootError {
         there: usize,
     },
     /// The response contains no token.
-    #[error("the server's response contains no token; it may still have created a valid root token")]
+    #[error(
+        "the server's response contains no token; it may still have created a valid root token"
+    )]
     NotAToken,
     /// The attempt or the token cannot be recorded, so no token is returned.
     #[error("cannot write the record of root tokens: {0}")]
     Record(#[from] io::Error),
     /// The token was generated but cannot be revoked.
-    #[error(
-        "cannot revoke a new root token, which is still valid: the server {error}; {how}"
-    )]
+    #[error("cannot revoke a new root token, which is still valid: the server {error}; {how}")]
     Lives {
         /// The cause.
         error: CallError,

@@ -113,7 +113,9 @@ pub enum RecordError {
         column: usize,
     },
     /// A newer version of Vaultyard wrote it.
-    #[error("has format {0}, but this version of Vaultyard reads format {FORMAT}; upgrade Vaultyard")]
+    #[error(
+        "has format {0}, but this version of Vaultyard reads format {FORMAT}; upgrade Vaultyard"
+    )]
     Newer(u32),
 }
 

@@ -168,8 +168,7 @@ fn a_token_or_key_that_is_not_there_is_said() {
         run(async {
             let absent = wrap(&encryption(folder, "no-such-token", "unseal")).await.unwrap_err();
             assert!(absent.is_retryable(), "a module can be plugged in: {absent}");
-            for (key, said) in [("no-such-key", "has 0 AES keys"), ("twice", "has 2 AES keys")]
-            {
+            for (key, said) in [("no-such-key", "has 0 AES keys"), ("twice", "has 2 AES keys")] {
                 let Err(CustodyError::Fatal(text)) = wrap(&encryption(folder, "vault", key)).await
                 else {
                     panic!("{key}")

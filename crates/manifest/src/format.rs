@@ -251,7 +251,9 @@ impl Format {
             Self::AbsolutePath => "a path that begins with /",
             Self::Guarded => "the name of a guarded operation",
             Self::ObjectName => "a Kubernetes object name: a-z and 0-9, with - and . in between",
-            Self::GoogleName => "a Google Cloud resource name: at most 63 characters a-z, 0-9 and -",
+            Self::GoogleName => {
+                "a Google Cloud resource name: at most 63 characters a-z, 0-9 and -"
+            }
             Self::Bucket => "a bucket name: 3 to 222 characters a-z, 0-9, -, _ and .",
             Self::Prefix => "an object name prefix, such as clusters/vault",
             Self::GoogleKey => {

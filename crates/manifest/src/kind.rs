@@ -45,7 +45,9 @@ impl DocumentKind {
     /// Returns a hint on where to use this kind, for when it was passed to the wrong command.
     pub(crate) fn taken_by(self) -> &'static str {
         match self {
-            Self::Cluster => "pass it to `vaultyard up`, or reference it in spec.base of a Pipeline",
+            Self::Cluster => {
+                "pass it to `vaultyard up`, or reference it in spec.base of a Pipeline"
+            }
             Self::Pipeline => "pass it to `vaultyard deliver`",
             Self::Verification => "reference it in spec.verification of a Pipeline",
         }

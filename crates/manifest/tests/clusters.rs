@@ -179,7 +179,11 @@ fn stores_and_encryptions_arrive_with_their_defaults() {
     assert_eq!(google.encryption.to_string(), key);
 
     let aws = read(include_str!("good/keys-aws.yaml")).keys;
-    assert_eq!(aws.store.to_string(), "s3://vault-keys/vault in eu-central-1", "the default prefix");
+    assert_eq!(
+        aws.store.to_string(),
+        "s3://vault-keys/vault in eu-central-1",
+        "the default prefix"
+    );
     let Store::S3 { endpoint: Some(endpoint), .. } = aws.store else { panic!("an endpoint") };
     assert_eq!(endpoint.to_string(), "http://127.0.0.1:9000");
     let Encryption::AwsKms { key, endpoint: None, .. } = aws.encryption else { panic!("a key") };

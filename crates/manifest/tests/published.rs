@@ -169,7 +169,10 @@ fn a_wrong_path_is_answered_with_the_right_one() {
         ("spec.keys.treshold", "did you mean \"threshold\"?"),
         ("spec.replicas", "did you mean spec.servers.replicas?"),
         ("spec.keys.shares.many", "spec.keys.shares has no fields"),
-        ("spec.ingress.colour", "valid fields: proxy, className, gatewayApi, tls, gce, annotations"),
+        (
+            "spec.ingress.colour",
+            "valid fields: proxy, className, gatewayApi, tls, gce, annotations",
+        ),
     ] {
         assert_eq!(explain(path).unwrap_err().hint, hint);
         assert_eq!(outline(path).unwrap_err().hint, hint);

@@ -26,8 +26,7 @@ use crate::{PipelineError, Way};
 const PATIENCE: &str = "--timeout=10m";
 /// Starts a local cluster at its previous addresses.
 const START: &[&str] = &["up", "--detach", PATIENCE];
-const RESTART: &str =
-    "the change affects more than the servers, so the cluster is restarted; requests fail during the restart";
+const RESTART: &str = "the change affects more than the servers, so the cluster is restarted; requests fail during the restart";
 
 /// The variable that marks a command as started by a delivery.
 pub const BY_DELIVERY: &str = "VAULTYARD_DELIVERY";

@@ -281,14 +281,18 @@ mod tests {
         let minor = refuse(&old, &of("2.6.2"));
         assert!(minor.iter().all(Fault::is_refused_passage));
         let minor = minor.iter().map(Fault::to_string).collect::<Vec<_>>().join("\n");
-        let expected = "cannot change spec.servers.version from 2.7.2 to 2.6.2: 2.6 cannot read data";
+        let expected =
+            "cannot change spec.servers.version from 2.7.2 to 2.6.2: 2.6 cannot read data";
         assert!(minor.starts_with(expected), "{minor}");
     }
 
     #[test]
     fn other_addresses_and_other_volumes_are_named() {
         let fault = moved(Some(FIRST), Ipv4Addr::new(127, 0, 1, 10)).unwrap().to_string();
-        assert!(fault.starts_with("cannot change the first address from 127.0.0.10 to 127.0.1.10"), "{fault}");
+        assert!(
+            fault.starts_with("cannot change the first address from 127.0.0.10 to 127.0.1.10"),
+            "{fault}"
+        );
         let old = sample::cluster(3);
         let mut new = old.clone();
         new.servers.volume_bytes = 20 << 30;

@@ -65,7 +65,9 @@ impl fmt::Display for Ailment {
                 write!(f, "it is the leader, but has not answered a read for {}", Short(*time))
             }
             Self::Failing(error) => write!(f, "it is the leader, but fails every request: {error}"),
-            Self::Silent(time) => write!(f, "it is running, but has not responded for {}", Short(*time)),
+            Self::Silent(time) => {
+                write!(f, "it is running, but has not responded for {}", Short(*time))
+            }
             Self::Leaderless(time) => {
                 write!(f, "a quorum is unsealed, but there has been no leader for {}", Short(*time))
             }

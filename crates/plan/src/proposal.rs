@@ -197,7 +197,9 @@ fn more(count: u8) -> String {
     match count {
         1 => "1 server is added; the rollout waits until it is a voter.".to_owned(),
         some => {
-            format!("{some} servers are added one at a time, each once the previous one is a voter.")
+            format!(
+                "{some} servers are added one at a time, each once the previous one is a voter."
+            )
         }
     }
 }
@@ -231,9 +233,7 @@ pub fn way_back(before: &Version, after: &Version, passage: Passage, kept: Befor
 /// Describes how this many servers are replaced. Completes the phrase "the servers are".
 pub fn how_replaced(servers: u8) -> &'static str {
     match servers {
-        1 => {
-            "replaced; with no other server, requests wait and may time out"
-        }
+        1 => "replaced; with no other server, requests wait and may time out",
         _ => {
             "replaced one at a time, the leader last; requests wait briefly during the leader change"
         }
@@ -333,7 +333,10 @@ are lost";
         let mut new = old.clone();
         new.servers.version = Version::new("2.7.3").unwrap();
         let said = Proposal::between(&old, &new, Passage::BothWays).to_string();
-        assert!(said.contains("snapshot    none: bucket storage does not support snapshots"), "{said}");
+        assert!(
+            said.contains("snapshot    none: bucket storage does not support snapshots"),
+            "{said}"
+        );
         assert!(said.ends_with("while all servers are stopped"), "{said}");
     }
 

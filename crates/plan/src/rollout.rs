@@ -72,9 +72,7 @@ impl Display for RolloutHold {
             Self::NotServed => f.write_str("cannot read through the leader"),
             Self::TwoLeaders => f.write_str("two servers claim to be the leader"),
             Self::NoSuccessor(why) => write!(f, "cannot stop the leader: {why}"),
-            Self::NoMajority => {
-                f.write_str("too few servers are healthy to remove one from raft")
-            }
+            Self::NoMajority => f.write_str("too few servers are healthy to remove one from raft"),
             Self::Hindered(why) => f.write_str(why),
         }
     }

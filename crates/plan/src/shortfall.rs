@@ -341,8 +341,10 @@ pub(crate) mod tests {
         let full = Exit { code: Some(2), signal: None, no_space: true, ..killed };
         check(
             |seen| last(seen).process = ended(full),
-            &["its process exited (exit code 2: no space left on its disk; free up space, no data is \
-               lost), 3 times in a row; restarting in 4.0s"],
+            &[
+                "its process exited (exit code 2: no space left on its disk; free up space, no data is \
+               lost), 3 times in a row; restarting in 4.0s",
+            ],
         );
     }
 

@@ -47,7 +47,9 @@ pub fn hand_over<'a>(seen: &'a Observed, server: &ServerName, wanted: &Version) 
     match own.map(|own| (own.state(), own.pid())) {
         Some((Some(State::Active), _)) => {}
         // On a busy machine, the leader may respond late once.
-        Some((None, Some(_))) => return HandOver::NotYet("it does not report whether it is the leader"),
+        Some((None, Some(_))) => {
+            return HandOver::NotYet("it does not report whether it is the leader");
+        }
         _ => return HandOver::Nothing,
     }
     if seen.leader() != Some(server) {

@@ -199,9 +199,8 @@ fn stuck(input: &Input<'_>) -> Option<String> {
 fn at_rest(seen: &Observed) -> String {
     let runs = |seen: &&ServerSeen| seen.health.is_ok();
     match seen.servers.values().filter(runs).count() {
-        0 => {
-            "the cluster is stopped; data and keys are kept, and `vaultyard up` starts it again".to_owned()
-        }
+        0 => "the cluster is stopped; data and keys are kept, and `vaultyard up` starts it again"
+            .to_owned(),
         left => format!("the cluster is stopping: {left} of its servers still respond"),
     }
 }

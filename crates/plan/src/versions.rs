@@ -160,7 +160,10 @@ impl Display for NoWayBack {
             Self::Passed { towards, refused, snapshot, taken } => {
                 let to = &refused.to;
                 let why = if refused.why == Why::Unproven { "is not known to" } else { "cannot" };
-                write!(f, "cannot roll back: {towards} has been leader, and {to} {why} read its data. ")?;
+                write!(
+                    f,
+                    "cannot roll back: {towards} has been leader, and {to} {why} read its data. "
+                )?;
                 match snapshot {
                     Some(snapshot) => write!(
                         f,
@@ -334,8 +337,7 @@ mod tests {
         let broken = "2.5 and 2.6.2 cannot run in one cluster: they forward requests to each other by \
                       different names (openbao#3899); 2.5 can be upgraded to 2.6.3 or later, 2.7";
         assert_eq!(bao("2.5.3", "2.6.2").unwrap_err(), broken);
-        let unknown =
-            "there is no known upgrade path from 2.5 to this version; 2.5 can be upgraded to 2.6.3 or later, 2.7";
+        let unknown = "there is no known upgrade path from 2.5 to this version; 2.5 can be upgraded to 2.6.3 or later, 2.7";
         assert_eq!(bao("2.5.3", "2.8.0").unwrap_err(), unknown);
         let nowhere = "there is no known upgrade path from 2.7 to this version; 2.7 can be upgraded to later releases of 2.7";
         assert_eq!(bao("2.7.2", "2.8.0").unwrap_err(), nowhere);

@@ -56,9 +56,7 @@ pub enum CopyError {
     #[error(transparent)]
     Store(#[from] StoreError),
     /// The media type is not supported.
-    #[error(
-        "{digest} in {place} is not an image (media type {media_type:?}); specify another tag"
-    )]
+    #[error("{digest} in {place} is not an image (media type {media_type:?}); specify another tag")]
     Unknown {
         /// The repository or layout.
         place: String,
@@ -78,7 +76,9 @@ pub enum CopyError {
         there: String,
     },
     /// The target's name has a digest that differs from the source's.
-    #[error("the image's digest is {found}, but the target specifies {wanted}; use a tag for the target")]
+    #[error(
+        "the image's digest is {found}, but the target specifies {wanted}; use a tag for the target"
+    )]
     OtherDigest {
         /// The source's digest.
         found: Digest,

@@ -43,7 +43,9 @@ pub enum LoginError {
         why: String,
     },
     /// The credential helper failed.
-    #[error("cannot get credentials from {program}: {why}; to debug, run: echo HOST | {program} get")]
+    #[error(
+        "cannot get credentials from {program}: {why}; to debug, run: echo HOST | {program} get"
+    )]
     Helper {
         /// Its name.
         program: String,

@@ -84,8 +84,9 @@ impl FromStr for ImageName {
         let (rest, digest) = match text.split_once('@') {
             None => (text, None),
             Some((rest, digest)) => {
-                let digest =
-                    digest.parse().map_err(|_| wrong("expected sha256: and 64 hexadecimal digits after @"))?;
+                let digest = digest
+                    .parse()
+                    .map_err(|_| wrong("expected sha256: and 64 hexadecimal digits after @"))?;
                 (rest, Some(digest))
             }
         };
@@ -94,7 +95,9 @@ impl FromStr for ImageName {
             _ => (rest, None),
         };
         if tag.is_some_and(|tag| !is_tag(tag)) {
-            return Err(wrong("a tag must be 1 to 128 letters, digits or . _ - and not start with . or -"));
+            return Err(wrong(
+                "a tag must be 1 to 128 letters, digits or . _ - and not start with . or -",
+            ));
         }
         let (host, repository) = match rest.split_once('/') {
             Some((host, path)) if is_host(host) => (host.to_owned(), path.to_owned()),

@@ -108,7 +108,9 @@ pub async fn data(leader: Authorised<'_>, progress: &Progress) -> Result<File, F
     let engines = mounts.map_err(failed)?.into_iter().filter(|it| it.purpose == Purpose::Secrets);
     let (kept, emptied): (Vec<_>, Vec<_>) = engines.partition(|it| keeps_to_itself(&it.kind));
     for mount in emptied {
-        progress.done(format!("{mount} is empty in the copy, so that it cannot revoke external credentials"));
+        progress.done(format!(
+            "{mount} is empty in the copy, so that it cannot revoke external credentials"
+        ));
     }
     let kept = kept.into_iter().map(|it| it.uuid).collect();
     let isolated = spawn_blocking(move || isolate(archive, &kept)).await.map_err(failed)?;

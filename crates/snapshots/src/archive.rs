@@ -174,10 +174,7 @@ pub(crate) mod tests {
             said(&[(META, INDEX), (STATE, b"other"), (SUMS, good)]),
             "was changed or damaged: state.bin does not match its checksum"
         );
-        assert_eq!(
-            said(&[(META, INDEX), (SUMS, good)]),
-            "is incomplete: state.bin is missing"
-        );
+        assert_eq!(said(&[(META, INDEX), (SUMS, good)]), "is incomplete: state.bin is missing");
         assert_eq!(
             said(&[(META, INDEX), (STATE, b"state")]),
             "is incomplete: SHA256SUMS is missing"

@@ -122,7 +122,8 @@ impl Owner<'_> {
             return None;
         }
         if label(MANAGED_BY) != Some(VAULTYARD) {
-            let whose = label(MANAGED_BY).unwrap_or("an unknown owner (it has no managed-by label)");
+            let whose =
+                label(MANAGED_BY).unwrap_or("an unknown owner (it has no managed-by label)");
             return Some(whose.to_owned());
         }
         match self {

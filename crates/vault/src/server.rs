@@ -179,7 +179,9 @@ impl Server for Client {
         };
         // Keys of the other kind would be stored with the wrong type.
         if given.is_empty() {
-            return Err(CallError::Malformed("it contains no shares of the requested kind".to_owned()));
+            return Err(CallError::Malformed(
+                "it contains no shares of the requested kind".to_owned(),
+            ));
         }
         Ok(InitialKeys {
             shares: given.into_iter().map(|share| share.0).collect(),

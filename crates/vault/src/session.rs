@@ -145,7 +145,8 @@ impl Session {
     }
 
     fn client(&self, server: &ServerName) -> Result<Arc<Client>, CallError> {
-        let unknown = || CallError::Unreachable(format!("{server} is not a server of this cluster"));
+        let unknown =
+            || CallError::Unreachable(format!("{server} is not a server of this cluster"));
         self.servers().clients.get(server).cloned().ok_or_else(unknown)
     }
 

@@ -42,9 +42,8 @@ pub(super) async fn on_kubernetes(
 pub(super) async fn approve(common: &Common, hash: &str) -> Result<ExitCode, Failure> {
     if hash.len() != HASH || !hash.bytes().all(|byte| byte.is_ascii_hexdigit()) {
         let what = format!("invalid hash {hash:?}: expected {HASH} hexadecimal digits");
-        return Err(
-            Failure::text(Kind::BadInput, what).hint("run `vaultyard dns` to see the pending deletions and their hash")
-        );
+        return Err(Failure::text(Kind::BadInput, what)
+            .hint("run `vaultyard dns` to see the pending deletions and their hash"));
     }
     let found = find_cluster::cluster(common).await?;
     let object = ClusterObject::new(found.api.clone(), &found.names);
@@ -56,7 +55,8 @@ pub(super) async fn approve(common: &Common, hash: &str) -> Result<ExitCode, Fai
 
 /// Returns the error for `dns approve` on a local cluster, which publishes only its own host name.
 pub(super) fn nothing_waits() -> Failure {
-    let what = "no deletion is pending: on one machine, only the cluster's own host name is published";
+    let what =
+        "no deletion is pending: on one machine, only the cluster's own host name is published";
     Failure::text(Kind::BadInput, what)
 }
 

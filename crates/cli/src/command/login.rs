@@ -41,10 +41,7 @@ fn refuse_a_copy(cluster: &Cluster) -> Result<(), Failure> {
     if !cluster.is_rehearsal() {
         return Ok(());
     }
-    Err(Failure::text(
-        Kind::Refused,
-        "cannot log in: this cluster is a rehearsal copy",
-    ))
+    Err(Failure::text(Kind::Refused, "cannot log in: this cluster is a rehearsal copy"))
 }
 
 fn show(

@@ -35,7 +35,8 @@ fn text(common: &Common, target: Target, arguments: &Render) -> Result<String, F
     if target == Target::Kubernetes {
         return kubernetes::objects(common, file, &arguments.images);
     }
-    let unknown = || Failure::text(Kind::Failed, "cannot find the path of the vaultyard executable");
+    let unknown =
+        || Failure::text(Kind::Failed, "cannot find the path of the vaultyard executable");
     let program = system::own_program().ok_or_else(unknown)?.display().to_string();
     if arguments.template {
         return Ok(systemd_template(&program));

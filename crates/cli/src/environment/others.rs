@@ -50,9 +50,8 @@ pub(crate) fn overruled(
         names.into_iter().filter_map(move |name| variable(&name).map(|value| (name, value)))
     };
     let tokens: Vec<_> = set("TOKEN").map(|(name, _)| name).collect();
-    let tokens = (!tokens.is_empty()).then(|| {
-        format!("{0} in this shell overrides that token: unset {0}", tokens.join(" "))
-    });
+    let tokens = (!tokens.is_empty())
+        .then(|| format!("{0} in this shell overrides that token: unset {0}", tokens.join(" ")));
     let elsewhere = set("ADDR").chain(set("AGENT_ADDR")).filter(|(_, value)| !is_ours(value));
     let elsewhere = elsewhere.map(|(name, value)| {
         format!("{name} in this shell points to {value}, another cluster: eval \"$({env})\"")

@@ -150,9 +150,11 @@ impl Found {
         let gone = || Failure::text(Kind::Failed, "the VaultCluster was deleted");
         let object = object.map_err(failed)?.ok_or_else(gone)?;
         let silent = || {
-            Failure::text(Kind::Failed, "the cluster controller has not reported a status yet").hint(
-                format!("check its pods with `kubectl get pods --namespace {}`", self.names.operations()),
-            )
+            Failure::text(Kind::Failed, "the cluster controller has not reported a status yet")
+                .hint(format!(
+                    "check its pods with `kubectl get pods --namespace {}`",
+                    self.names.operations()
+                ))
         };
         status(&object).ok_or_else(silent)
     }

@@ -99,7 +99,8 @@ pub(crate) async fn rekey(
     output::ask::confirm(NEW_SHARES, place.found.names.cluster(), yes, 1)?;
     place.refuse_unless_rolled_out().await?;
     let Wanted { shares, threshold } = wanted;
-    let (made, _) = place.ask(Work::Rekey { shares, threshold }, "is generating new shares").await?;
+    let (made, _) =
+        place.ask(Work::Rekey { shares, threshold }, "is generating new shares").await?;
     let number = |field: &str| made[field].as_u64().unwrap_or_default();
     let said = new_shares(number("shares"), number("threshold"), made["recovery"] == true);
     output::data(said)?;
@@ -158,7 +159,8 @@ impl<'a> OperationTarget<'a> {
             None => Ok(()),
             Some(under_way) => {
                 let what = format!("servers are being replaced: {}", under_way.message);
-                Err(Failure::text(Kind::Failed, what).hint("try again when the rollout is complete"))
+                Err(Failure::text(Kind::Failed, what)
+                    .hint("try again when the rollout is complete"))
             }
         }
     }

@@ -25,7 +25,8 @@ pub(crate) fn leader(status: &Status) -> Result<&str, Failure> {
 }
 
 pub(crate) fn leaderless() -> Failure {
-    Failure::text(Kind::Failed, "the cluster has no leader").hint("run `vaultyard why` to see what each server is waiting for")
+    Failure::text(Kind::Failed, "the cluster has no leader")
+        .hint("run `vaultyard why` to see what each server is waiting for")
 }
 
 /// Prints the token and its accessor.

@@ -57,7 +57,8 @@ impl Challenges for ByProxies {
             match answered {
                 Ok(answer) if answer == proof.authorization => right += 1,
                 said if Instant::now() > until => {
-                    let why = said.err().unwrap_or_else(|| "a proxy gave a wrong response".to_owned());
+                    let why =
+                        said.err().unwrap_or_else(|| "a proxy gave a wrong response".to_owned());
                     let what = format!("the proxies do not answer the ACME challenge yet: {why}");
                     return Err(ChallengeError::Retryable(what));
                 }

@@ -285,7 +285,10 @@ impl ClusterKeepers {
                 before: Before::default(),
             };
             let report = self.running.start(&keepers::NAMES, None, keeper, never());
-            name = After { report: Some(report), why: "waiting for the host name to resolve to this cluster" };
+            name = After {
+                report: Some(report),
+                why: "waiting for the host name to resolve to this cluster",
+            };
         }
         if let Some(acme) = acme.filter(|_| name_first) {
             let mut keeper = public_certificate(target_ports, acme, provider.as_ref(), served)?;

@@ -42,7 +42,9 @@ pub enum StatementError {
         bytes: usize,
     },
     /// Another version of Vaultyard wrote it.
-    #[error("the statement has format {found}, but this version of Vaultyard supports only {FORMAT}")]
+    #[error(
+        "the statement has format {found}, but this version of Vaultyard supports only {FORMAT}"
+    )]
     Format {
         /// Its format.
         found: u64,

@@ -158,9 +158,10 @@ impl PowerDns {
                 *self.id.lock().unwrap_or_else(PoisonError::into_inner) = Some(path.clone());
                 return Ok(path);
             }
-            rest = rest.split_once('.').map(|(_, rest)| rest).ok_or_else(|| {
-                self.refused(&format!("no zone contains {}", self.below))
-            })?;
+            rest = rest
+                .split_once('.')
+                .map(|(_, rest)| rest)
+                .ok_or_else(|| self.refused(&format!("no zone contains {}", self.below)))?;
         }
     }
 

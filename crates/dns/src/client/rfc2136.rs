@@ -59,7 +59,8 @@ impl Rfc2136 {
                 ResponseCode::NoError | ResponseCode::NXDomain | ResponseCode::Refused
             );
             if !goes_on || name.num_labels() < 2 {
-                let what = format!("{} is not authoritative for {} ({code})", self.server, self.below);
+                let what =
+                    format!("{} is not authoritative for {} ({code})", self.server, self.below);
                 return Err(if code == ResponseCode::ServFail {
                     ZoneError::Retryable(what)
                 } else {
@@ -168,7 +169,9 @@ impl DnsZone for Rfc2136 {
             | ResponseCode::NXDomain => ZoneError::Moved(format!(
                 "{server} rejected the update ({code}): another client changed the records"
             )),
-            ResponseCode::ServFail => ZoneError::Retryable(format!("the update failed on {server} ({code})")),
+            ResponseCode::ServFail => {
+                ZoneError::Retryable(format!("the update failed on {server} ({code})"))
+            }
             _ => ZoneError::Fatal(format!(
                 "{server} refused the update ({code}); allow updates for this key, and check both clocks"
             )),

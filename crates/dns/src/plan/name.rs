@@ -23,7 +23,10 @@ pub(super) fn step(
     let (usable, dropped): (Vec<&Wanted>, Vec<&Wanted>) =
         candidates.iter().partition(|it| !(addresses && it.kind == RecordKind::Cname));
     for one in dropped {
-        row.withhold(one.kind, "a CNAME conflicts with the address records requested for this name");
+        row.withhold(
+            one.kind,
+            "a CNAME conflicts with the address records requested for this name",
+        );
     }
     // Delete first, to make room for new records.
     for kind in KINDS {
@@ -114,7 +117,9 @@ impl Row<'_, '_> {
             }
             let excludes = [kind, wanted.kind].contains(&RecordKind::Cname);
             if excludes && !self.step.delete.contains(now) {
-                let why = format!("it conflicts with an existing {kind} record that is not being deleted");
+                let why = format!(
+                    "it conflicts with an existing {kind} record that is not being deleted"
+                );
                 return self.withhold(wanted.kind, why);
             }
         }

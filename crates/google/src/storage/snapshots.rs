@@ -66,7 +66,9 @@ impl GoogleStorage {
         if last.is_some_and(|last| last + 1 == sent) {
             return Ok(());
         }
-        Err(CustodyError::Retryable(format!("cannot {act}: only part of the uploaded data was stored")))
+        Err(CustodyError::Retryable(format!(
+            "cannot {act}: only part of the uploaded data was stored"
+        )))
     }
 
     async fn send(
@@ -108,7 +110,8 @@ impl SnapshotStore for GoogleStorage {
             let page: Page = self.service.json(&act, &answer)?;
             for Item { name, size } in page.items {
                 let bytes = size.parse();
-                let bytes = bytes.map_err(|_| self.service.odd(&act, "an object size is not a number"))?;
+                let bytes =
+                    bytes.map_err(|_| self.service.odd(&act, "an object size is not a number"))?;
                 if let Some(name) = name.strip_prefix(&folder) {
                     all.push(Stored { name: name.to_owned(), bytes });
                 }
@@ -148,7 +151,8 @@ impl SnapshotStore for GoogleStorage {
         let act = format!("create gs://{}/{place}", self.bucket);
         let Some(path) = self.begin(&act, &place).await? else { return Ok(false) };
         let (whole, mut from, mut sum) = (pieces.length(), 0, Growing::default());
-        let unread = |error| CustodyError::Fatal(format!("cannot read the data to upload: {error}"));
+        let unread =
+            |error| CustodyError::Fatal(format!("cannot read the data to upload: {error}"));
         while let Some(piece) = pieces.next().await.map_err(unread)? {
             sum.add(&piece);
             let sent = piece.len() as u64;
@@ -162,7 +166,9 @@ impl SnapshotStore for GoogleStorage {
                 409 => return Err(Self::conflict(&act)),
                 412 => return Ok(false),
                 200..=399 => {
-                    return Err(self.service.odd(&act, "the upload did not complete with its last chunk"));
+                    return Err(self
+                        .service
+                        .odd(&act, "the upload did not complete with its last chunk"));
                 }
                 _ => return self.unless_there(&place, &act, &answer).await.map(|()| false),
             }

@@ -44,5 +44,8 @@ async fn the_nearest_zone_is_taken_and_only_public_ones_can_be_asked() {
     assert_eq!(servers, Ok(Some(Vec::new())));
     let none = zone(&service, "vault.example.org", Visibility::Public).records().await;
     let Err(ZoneError::Fatal(why)) = none else { panic!("{none:?}") };
-    assert!(why.contains("the project p has no public zone that contains vault.example.org"), "{why}");
+    assert!(
+        why.contains("the project p has no public zone that contains vault.example.org"),
+        "{why}"
+    );
 }

@@ -45,9 +45,7 @@ pub enum ImportError {
         why: String,
     },
     /// The content exceeds the size limit.
-    #[error(
-        "cannot import {path}: its uncompressed size exceeds the limit for advisories"
-    )]
+    #[error("cannot import {path}: its uncompressed size exceeds the limit for advisories")]
     TooLarge {
         /// The file.
         path: PathBuf,
@@ -64,7 +62,9 @@ pub enum ImportError {
         first: String,
     },
     /// Another process holds the lock.
-    #[error("another process is changing the advisories in {folder}; try again when it has finished")]
+    #[error(
+        "another process is changing the advisories in {folder}; try again when it has finished"
+    )]
     Busy {
         /// The directory.
         folder: PathBuf,

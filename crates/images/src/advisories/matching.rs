@@ -71,7 +71,9 @@ impl Database {
             findings.asked.push(table.about.clone());
             // The release may be newer than the advisories, or past its end of life.
             if !table.has_any(&record::name_of_package(&release, "")) {
-                let why = format!("{source} has no advisories for this release; check that it is supported");
+                let why = format!(
+                    "{source} has no advisories for this release; check that it is supported"
+                );
                 findings.unmatched.push((release, why));
                 continue;
             }

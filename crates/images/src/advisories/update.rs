@@ -60,7 +60,9 @@ pub enum UpdateError {
         why: String,
     },
     /// The server returned an error status.
-    #[error("cannot download {address}: the server returned {status}; the advisories are unchanged")]
+    #[error(
+        "cannot download {address}: the server returned {status}; the advisories are unchanged"
+    )]
     Refused {
         /// The URL.
         address: String,

@@ -31,7 +31,9 @@ impl Verdict {
             Refusal::Vulnerable { finding, why, expired } => {
                 let why = match expired {
                     None => why.to_string(),
-                    Some(expired) => format!("{why}, the exception by {} has expired", expired.owner),
+                    Some(expired) => {
+                        format!("{why}, the exception by {} has expired", expired.owner)
+                    }
                 };
                 Some(row(true, finding, why))
             }

@@ -60,7 +60,12 @@ impl fmt::Display for Refusal {
                 match expired {
                     None => Ok(()),
                     Some(it) => {
-                        write!(f, ", and the exception by {} expired on {}", it.owner, Day(it.expires))
+                        write!(
+                            f,
+                            ", and the exception by {} expired on {}",
+                            it.owner,
+                            Day(it.expires)
+                        )
                     }
                 }
             }
@@ -97,11 +102,7 @@ impl fmt::Display for Refusal {
                 )
             }
             Self::AgeUnknown { limit } => {
-                write!(
-                    f,
-                    "it has no build date, and the maximum age is {}",
-                    Period(*limit)
-                )
+                write!(f, "it has no build date, and the maximum age is {}", Period(*limit))
             }
         }
     }
@@ -126,7 +127,9 @@ impl Refusal {
             },
             Self::NotSigned { .. } => "sign it, or use a signed image".to_owned(),
             Self::PackagesUnread { .. } => "use an image that can be scanned completely".to_owned(),
-            Self::NoAdvisories { .. } | Self::OldAdvisories { .. } => "update the advisories".to_owned(),
+            Self::NoAdvisories { .. } | Self::OldAdvisories { .. } => {
+                "update the advisories".to_owned()
+            }
             Self::OldImage { .. } => "use a newer image".to_owned(),
             Self::AgeUnknown { .. } => {
                 "use an image with a build date, or remove the limit from the policy".to_owned()

@@ -109,9 +109,7 @@ fn consequences(
     let servers = servers.or_else(|| {
         taken_over.then(|| Consequence {
             of: "servers".to_owned(),
-            what:
-                "reload the log level within two minutes; none is restarted"
-                    .to_owned(),
+            what: "reload the log level within two minutes; none is restarted".to_owned(),
         })
     });
     let proxies = renewed("Deployment", &names.proxy()).then(|| Consequence {
@@ -136,9 +134,7 @@ fn consequences(
     let change = followed.is_some_and(|it| it.servers.version != cluster.servers.version);
     let snapshot = (change || other_image).then(|| Consequence {
         of: "snapshot".to_owned(),
-        what: kept
-            .said("is taken first, and stored on the leader's volume")
-            .to_owned(),
+        what: kept.said("is taken first, and stored on the leader's volume").to_owned(),
     });
     [controllers, proxies, servers, order, time, volumes, snapshot]
         .into_iter()

@@ -30,7 +30,9 @@ pub(super) enum Failure {
     Call(#[from] CallError),
     #[error("{}: the server {error}", identity.as_str())]
     As { identity: Identity, error: CallError },
-    #[error("the initial root token is revoked and the administrator cannot log in: the server {0}")]
+    #[error(
+        "the initial root token is revoked and the administrator cannot log in: the server {0}"
+    )]
     NoWayIn(CallError),
     #[error("cannot generate a root token from the stored shares: {0}")]
     WayBack(#[from] GenerateRootError),

@@ -233,6 +233,9 @@ mod tests {
         fs::write(&file, "AGE-SECRET-KEY-1NONSENSE\n").unwrap();
         fs::set_permissions(&file, fs::Permissions::from_mode(0o600)).unwrap();
         let text = said().await.to_string();
-        assert!(text.contains("does not contain an age identity") && !text.contains("NONSENSE"), "{text}");
+        assert!(
+            text.contains("does not contain an age identity") && !text.contains("NONSENSE"),
+            "{text}"
+        );
     }
 }

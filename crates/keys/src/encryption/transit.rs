@@ -105,7 +105,8 @@ impl TransitEncryption {
             self.client.log_in_as_service_account(mount.as_str(), role.as_str(), &jwt, LOGIN);
         let login = login.await.map_err(|error| {
             let act = format!("log in as {role} at auth/{mount}");
-            let needs = "the role in spec.keys.encryption.transit.auth must accept this service account";
+            let needs =
+                "the role in spec.keys.encryption.transit.auth must accept this service account";
             self.failed(&act, &error, needs)
         })?;
         let Login { token, lease } = login;

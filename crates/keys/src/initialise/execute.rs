@@ -79,7 +79,10 @@ impl Unsealer {
         match store.read(&name).await? {
             Some(object) if object.bytes == bytes => {}
             _ => {
-                return Err(lasting(format!("{} does not return {name} as it was written", store.describe())));
+                return Err(lasting(format!(
+                    "{} does not return {name} as it was written",
+                    store.describe()
+                )));
             }
         }
         self.memory.recorded = Some(generation);
@@ -167,7 +170,8 @@ impl Unsealer {
 
     async fn answer_envelope(&mut self) -> Result<Vec<u8>, Trouble> {
         let held = self.secrets.answer.as_mut();
-        let HeldAnswer { keys, envelope } = held.ok_or_else(|| lasting("there is no init response"))?;
+        let HeldAnswer { keys, envelope } =
+            held.ok_or_else(|| lasting("there is no init response"))?;
         if let Some(envelope) = envelope {
             return Ok(envelope.clone());
         }

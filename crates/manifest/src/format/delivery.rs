@@ -160,7 +160,10 @@ mod tests {
     #[test]
     fn a_request_begins_after_the_version() {
         assert!(RequestPath::read("sys/health?standbyok=true").is_ok());
-        assert_eq!(RequestPath::read("/v1/sys/health"), Err(Some("remove the /v1/ prefix".to_owned())));
+        assert_eq!(
+            RequestPath::read("/v1/sys/health"),
+            Err(Some("remove the /v1/ prefix".to_owned()))
+        );
         for wrong in ["", "/sys/health", "a b", "a#b"] {
             assert_eq!(RequestPath::read(wrong), Err(None), "{wrong}");
         }

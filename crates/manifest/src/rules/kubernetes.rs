@@ -54,10 +54,7 @@ fn fault(toleration: &Toleration) -> Option<(&'static str, &'static str)> {
         return Some(("with operator Exists cannot have a value", "remove one of them"));
     }
     if *operator == Operator::Equal && key.is_empty() {
-        return Some((
-            "with operator Equal must have a key",
-            "set key, or use operator: Exists",
-        ));
+        return Some(("with operator Equal must have a key", "set key, or use operator: Exists"));
     }
     if toleration_seconds.is_some() && *effect != Some(Effect::NoExecute) {
         return Some((

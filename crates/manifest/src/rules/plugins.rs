@@ -27,7 +27,10 @@ impl Rules<'_, '_> {
             let (why, hint) = if plugin.image.is_some() == plugin.file.is_some() {
                 ("must have exactly one source", "set either image or file")
             } else if before.any(|it| (it.r#type, &it.name) == (plugin.r#type, &plugin.name)) {
-                ("can have only one version at a time", "keep only the entry for the version to run")
+                (
+                    "can have only one version at a time",
+                    "keep only the entry for the version to run",
+                )
             } else if !plugin.env.iter().all(is_set) {
                 ("accepts only variable assignments in env", "write each as NAME=value")
             } else {

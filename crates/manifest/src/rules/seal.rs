@@ -24,7 +24,11 @@ impl Rules<'_, '_> {
         let (path, servers) = (format!("{path}.{}", seal.kind()), &spec.servers);
         match &seal {
             Seal::Transit(transit) if spec.seal.is_some() && !transit.address.tls() => {
-                self.broken(Rule::TransitInTheClear, &[&format!("{path}.address")], "use an https:// address");
+                self.broken(
+                    Rule::TransitInTheClear,
+                    &[&format!("{path}.address")],
+                    "use an https:// address",
+                );
             }
             Seal::Transit(_) => {}
             Seal::Kmip(_) | Seal::Static(_) => self.needs_openbao(servers, &path, "2.4"),

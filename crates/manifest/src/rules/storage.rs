@@ -18,12 +18,12 @@ impl Rules<'_, '_> {
             return self.broken(Rule::NoBucketOfOpenBao, &[BUCKET, "spec.servers.software"], hint);
         }
         if spec.snapshots.interval.is_some() {
-            let hint = "remove spec.snapshots.interval, and turn on object versioning for the bucket";
+            let hint =
+                "remove spec.snapshots.interval, and turn on object versioning for the bucket";
             self.broken(Rule::NoSnapshotsOfBucket, &["spec.snapshots.interval", BUCKET], hint);
         }
         if spec.snapshots.restore_test.is_some() {
-            let (field, hint) =
-                ("spec.snapshots.restoreTest", "remove spec.snapshots.restoreTest");
+            let (field, hint) = ("spec.snapshots.restoreTest", "remove spec.snapshots.restoreTest");
             self.broken(Rule::NoSnapshotsOfBucket, &[field, BUCKET], hint);
         }
         // Parse errors have already been reported.

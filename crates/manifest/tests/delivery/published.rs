@@ -14,7 +14,10 @@ fn check(name: &str, generated: &str) {
         fs::write(&path, generated).unwrap();
     }
     let written = fs::read_to_string(&path).unwrap_or_default();
-    assert!(written == generated, "{name}.txt is stale; regenerate it with UPDATE_GOLDEN=1 cargo test");
+    assert!(
+        written == generated,
+        "{name}.txt is stale; regenerate it with UPDATE_GOLDEN=1 cargo test"
+    );
 }
 
 #[test]

@@ -79,7 +79,11 @@ mod tests {
         for (version, mended) in [("2.7.1", "2.7.3"), ("2.6.5", "2.6.6"), ("2.5.5", "2.6.6")] {
             let said = of(Software::OpenBao, version).unwrap();
             assert!(said.starts_with(&format!("openbao {mended} is available")), "{said}");
-            assert_eq!(said.ends_with("; it also has older vulnerabilities"), version != "2.6.5", "{said}");
+            assert_eq!(
+                said.ends_with("; it also has older vulnerabilities"),
+                version != "2.6.5",
+                "{said}"
+            );
         }
     }
 

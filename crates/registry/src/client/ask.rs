@@ -127,8 +127,9 @@ impl Repository {
         match failed {
             Failed::Passing(why, _) if why.contains("InvalidContentType") => {
                 let name = &self.host.name;
-                let why =
-                    format!("the registry does not use TLS; if that is intended, add --plain-http {name}");
+                let why = format!(
+                    "the registry does not use TLS; if that is intended, add --plain-http {name}"
+                );
                 Failed::Final(self.odd(act, why))
             }
             other => other,
@@ -152,7 +153,8 @@ impl Repository {
     /// Resolves a path or URL against the registry's base URL.
     pub(super) async fn url(&self, path: &str) -> Result<Url, Failed> {
         let base = self.host.base().await.map_err(|why| Failed::Passing(why, None))?;
-        let wrong = |error| self.odd("send a request", format!("{path:?} is not a valid URL: {error}"));
+        let wrong =
+            |error| self.odd("send a request", format!("{path:?} is not a valid URL: {error}"));
         base.join(path).map_err(|error| Failed::Final(wrong(error)))
     }
 

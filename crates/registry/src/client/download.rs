@@ -61,7 +61,9 @@ impl Download {
                         self.patience.renew();
                         return Ok(Some(bytes));
                     }
-                    Ok(None) => format!("the download stopped after {} of {} bytes", self.at, self.size),
+                    Ok(None) => {
+                        format!("the download stopped after {} of {} bytes", self.at, self.size)
+                    }
                     Err(why) => why,
                 },
             };

@@ -57,8 +57,9 @@ impl Repository {
         let tag = fallback_tag(subject);
         match self.manifest(&tag, None).await {
             Ok((_, bytes)) => {
-                let wrong =
-                    |error| self.odd("list referrers", format!("{tag} is not a valid index: {error}"));
+                let wrong = |error| {
+                    self.odd("list referrers", format!("{tag} is not a valid index: {error}"))
+                };
                 Ok(serde_json::from_slice::<Index>(&bytes).map_err(wrong)?.manifests)
             }
             Err(StoreError::Missing { .. }) => Ok(Vec::new()),

@@ -52,11 +52,15 @@ impl Repository {
                 // Prefer our own scope, because mounting needs a second one that the challenge omits.
                 let scopes =
                     if scope.is_empty() { asked.as_deref().unwrap_or(scope) } else { scope };
-                let realm = answer.url().join(&realm).map_err(|_| denied("the realm is not a valid URL"))?;
+                let realm = answer
+                    .url()
+                    .join(&realm)
+                    .map_err(|_| denied("the realm is not a valid URL"))?;
                 self.token_from(realm, service.as_deref(), scopes, login.as_ref()).await?
             }
         };
-        let value = HeaderValue::from_str(&token).map_err(|_| denied("the token has invalid characters"))?;
+        let value = HeaderValue::from_str(&token)
+            .map_err(|_| denied("the token has invalid characters"))?;
         self.host.keep_token(scope, sensitive(value));
         Ok(())
     }
@@ -70,7 +74,10 @@ impl Repository {
     ) -> Result<Zeroizing<String>, Failed> {
         let denied = |why: String| Failed::Final(self.denied(LOG_IN, why));
         if login.is_some() && !self.host.is_private(&realm) {
-            return Err(denied(format!("refusing to send credentials to {} without TLS", realm.authority())));
+            return Err(denied(format!(
+                "refusing to send credentials to {} without TLS",
+                realm.authority()
+            )));
         }
         let service = service.map(|service| ("service", service));
         let request = match login {
@@ -93,7 +100,8 @@ impl Repository {
                 match other {
                     Some(Login::Password { user, password }) => {
                         let value = HeaderValue::from_str(&basic(user, password));
-                        let value = value.map_err(|_| denied("cannot encode the password".to_owned()))?;
+                        let value =
+                            value.map_err(|_| denied("cannot encode the password".to_owned()))?;
                         request.header(header::AUTHORIZATION, sensitive(value))
                     }
                     _ => request,

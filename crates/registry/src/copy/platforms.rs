@@ -130,7 +130,8 @@ fn require(source: &Store, wanted: &[Platform], there: &[&Platform]) -> Result<(
     let lacks = |wanted: &&Platform| !there.iter().any(|there| is_meant(wanted, there));
     let Some(missing) = wanted.iter().find(lacks) else { return Ok(()) };
     let listed: Vec<String> = there.iter().map(ToString::to_string).collect();
-    let there = if listed.is_empty() { "no platform information".to_owned() } else { listed.join(", ") };
+    let there =
+        if listed.is_empty() { "no platform information".to_owned() } else { listed.join(", ") };
     Err(CopyError::NoPlatform { place: source.place(), wanted: missing.to_string(), there })
 }
 

@@ -46,7 +46,9 @@ fn read(path: &Path) -> io::Result<BTreeMap<String, (u64, u64)>> {
         }
     }
     if !found.contains_key("index.json") {
-        return Err(io::Error::other("index.json is missing; expected an uncompressed OCI archive"));
+        return Err(io::Error::other(
+            "index.json is missing; expected an uncompressed OCI archive",
+        ));
     }
     Ok(found)
 }

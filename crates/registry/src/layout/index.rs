@@ -17,7 +17,8 @@ impl Layout {
         let empty =
             Index { schema_version: 2, media_type: Some(OCI_INDEX.to_owned()), manifests: vec![] };
         let Some(bytes) = self.small_file(INDEX).await? else { return Ok(empty) };
-        let wrong = |error| self.odd("list images", format!("{INDEX} is not a valid index: {error}"));
+        let wrong =
+            |error| self.odd("list images", format!("{INDEX} is not a valid index: {error}"));
         serde_json::from_slice(&bytes).map_err(wrong)
     }
 

@@ -71,8 +71,9 @@ impl Hidden {
 
 /// Finds the most specific entry for a repository. Errors never quote the file.
 pub(super) fn find(text: &[u8], host: &str, repository: &str) -> Result<Answer, String> {
-    let file: File = serde_json::from_slice(text)
-        .map_err(|wrong| format!("parse error at line {} column {}", wrong.line(), wrong.column()))?;
+    let file: File = serde_json::from_slice(text).map_err(|wrong| {
+        format!("parse error at line {} column {}", wrong.line(), wrong.column())
+    })?;
     let server = if host == "docker.io" { DOCKER } else { host };
     let ask = |name: &str| {
         // The name becomes part of an executable's name, so it must not contain a path.

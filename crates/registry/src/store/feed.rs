@@ -136,7 +136,9 @@ impl<'a> Feed<'a> {
             };
             self.rest = match next {
                 Some(bytes) => bytes,
-                None => return Err(self.damaged(format!("it is truncated after {} bytes", self.at))),
+                None => {
+                    return Err(self.damaged(format!("it is truncated after {} bytes", self.at)));
+                }
             };
         }
         let left = self.blob.size - self.at;

@@ -127,7 +127,10 @@ impl AccessKeeper {
                     self.access = Some(access);
                 }
                 Err(LoadError::NoKeys { .. }) => {
-                    return waits("waiting for initialisation before setting up auth methods", SOON);
+                    return waits(
+                        "waiting for initialisation before setting up auth methods",
+                        SOON,
+                    );
                 }
                 Err(LoadError::Store { error, .. }) if error.is_retryable() => {
                     return waits(&error.to_string(), CALM);

@@ -68,10 +68,17 @@ impl ExistingCertificate {
         let certificate = certificate.map_err(|error| stuck(error.to_string()))?;
         if !is_for(&certificate, &self.host) {
             let names: Vec<_> = certificate.sans.iter().map(ToString::to_string).collect();
-            return Err(stuck(format!("the certificate is for {}, not for {}", names.join(", "), self.host)));
+            return Err(stuck(format!(
+                "the certificate is for {}, not for {}",
+                names.join(", "),
+                self.host
+            )));
         }
         if certificate.not_after <= now {
-            return Err(stuck(format!("the certificate expired at {}; renew it", certificate.not_after)));
+            return Err(stuck(format!(
+                "the certificate expired at {}; renew it",
+                certificate.not_after
+            )));
         }
         if now < certificate.not_before {
             let reason = format!(

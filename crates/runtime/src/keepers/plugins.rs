@@ -124,7 +124,9 @@ impl<S: Site> PluginKeeper<S> {
                     .map(|reason| Waiting { reason, stuck: true }));
             }
             if !now.rolled_out {
-                return Ok(waits("waiting until every server has the plugins before registering them"));
+                return Ok(waits(
+                    "waiting until every server has the plugins before registering them",
+                ));
             }
             for step in due {
                 let Some(refusal) = steps::execute(leader, &step).await? else { continue };

@@ -211,8 +211,9 @@ impl PublicCertificate {
             *serial == certificate.serial && now.duration_since(*since) >= UNSEEN
         };
         let Some(Before { issued, .. }) = self.found.before.take_if(is_late) else { return Ok(()) };
-        let reason =
-            format!("the new certificate was never served, so the previous one was restored: {why}");
+        let reason = format!(
+            "the new certificate was never served, so the previous one was restored: {why}"
+        );
         tracing::warn!("{reason}");
         let failed = |why: String| Lacking::of(why, HELD);
         let until = now + NEXT_TRY;

@@ -86,9 +86,7 @@ impl RestoreTestKeeper {
             (None, None, Some(UnderWay { name, .. })) => {
                 Some(format!("restoring snapshot {name} into a temporary server"))
             }
-            (None, None, None) => {
-                Some("there is no snapshot to restore yet".to_owned())
-            }
+            (None, None, None) => Some("there is no snapshot to restore yet".to_owned()),
         })
     }
 

@@ -113,8 +113,7 @@ impl Trial {
         let store = of(format!("cannot store the keys in {}", keys.store), &self.store);
         let encryption =
             || of(format!("cannot encrypt the keys with {}", keys.encryption), &self.encryption);
-        let snapshots =
-            || of(format!("cannot store snapshots in {snapshots}"), &self.snapshots);
+        let snapshots = || of(format!("cannot store snapshots in {snapshots}"), &self.snapshots);
         store.or_else(encryption).or_else(snapshots)
     }
 }

@@ -57,13 +57,9 @@ impl fmt::Display for NoRoom {
         let (nodes, says) = match self {
             Self::Short { nodes, resource } => (nodes, format!("with insufficient {resource}")),
             Self::Taken { nodes } => (nodes, "in a zone that has another server".to_owned()),
-            Self::OtherZone { nodes } => {
-                (nodes, "outside its allowed zones".to_owned())
-            }
+            Self::OtherZone { nodes } => (nodes, "outside its allowed zones".to_owned()),
             Self::NoVolume { nodes } => (nodes, "without space for its volume".to_owned()),
-            Self::VolumeElsewhere { nodes } => {
-                (nodes, "without access to its volume".to_owned())
-            }
+            Self::VolumeElsewhere { nodes } => (nodes, "without access to its volume".to_owned()),
             Self::Closed { nodes, why } => (nodes, format!("not accepting pods ({why})")),
             Self::Claim { message } => return write!(f, "its claim has no volume: {message}"),
             Self::Other(words) => return f.write_str(words),

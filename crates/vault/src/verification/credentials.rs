@@ -145,6 +145,9 @@ mod tests {
         let read = |_: &Path| Ok(Secret::from("two words".to_owned()));
         let login = CheckLogin::Token { file: "/f".into() };
         let refused = Credentials::of(&login, &read).err();
-        assert_eq!(refused, Some(Reason::Credentials("/f: does not contain a valid token".to_owned())));
+        assert_eq!(
+            refused,
+            Some(Reason::Credentials("/f: does not contain a valid token".to_owned()))
+        );
     }
 }

@@ -16,11 +16,7 @@ async fn a_certificate_that_clients_do_not_believe_fails_every_check_at_once() {
     let table = [
         (&right, valid, ""),
         (&right, over, "it expired at 2089-12-31T00:00:00Z"),
-        (
-            &right,
-            "1970-01-01T00:00:00Z",
-            "it is not valid before 1975-01-01T00:00:00Z",
-        ),
+        (&right, "1970-01-01T00:00:00Z", "it is not valid before 1975-01-01T00:00:00Z"),
         (&other_name, valid, "it is valid for vault.test, not for other.test"),
         (&other_authority, valid, "it was not issued by a trusted CA"),
     ];

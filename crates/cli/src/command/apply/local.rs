@@ -270,11 +270,17 @@ async fn with_plugins(
     local::plugins::fetch(&document.cluster, &known.state.paths().binaries(), progress).await?;
     if let Some(first) = edit::plugins_first(&known.document.cluster, document, Target::Local)? {
         let first = Wish::of(known.clone(), first)?;
-        progress.say(format!("Installing the plugins first, on {}:", first.document.cluster.servers.version));
+        progress.say(format!(
+            "Installing the plugins first, on {}:",
+            first.document.cluster.servers.version
+        ));
         bring(&first, None, control, status, how, progress).await?;
         wish.known.document = first.document;
         wish.refuse_removed().await?;
-        progress.say(format!("The plugins are running. Upgrading to {}:", wish.document.cluster.servers.version));
+        progress.say(format!(
+            "The plugins are running. Upgrading to {}:",
+            wish.document.cluster.servers.version
+        ));
         status = control.status().await.map_err(failed)?;
     }
     bring(&wish, edit, control, status, how, progress).await

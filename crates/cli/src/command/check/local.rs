@@ -60,7 +60,10 @@ pub(crate) async fn run(common: &Common, arguments: &Document) -> Result<ExitCod
     let stays = if kept.is_some() { Addresses::Kept } else { Addresses::Open };
     prepare::refuse(addresses::check_but(&layout, &ours), stays)?;
     output::data(match running {
-        Some(_) => format!("addresses   {} and the following ones belong to this cluster", layout.proxy.ip()),
+        Some(_) => format!(
+            "addresses   {} and the following ones belong to this cluster",
+            layout.proxy.ip()
+        ),
         None => format!("addresses   {} and the following ones are free", layout.proxy.ip()),
     })?;
     let found = program::look(&document.cluster, &folder.join("binaries")).await?;
@@ -95,7 +98,9 @@ pub(crate) async fn run(common: &Common, arguments: &Document) -> Result<ExitCod
         let file = arguments.file.as_deref().map(|file| format!(" -f {}", quoted_path(file)));
         let plan = format!("plan{}", file.unwrap_or_default());
         let plan = SameCluster::of(common, system::variable).command(&plan);
-        output::data(format!("cluster     is running; `{plan}` shows what this document would change"))?;
+        output::data(format!(
+            "cluster     is running; `{plan}` shows what this document would change"
+        ))?;
     }
     Ok(ExitCode::SUCCESS)
 }

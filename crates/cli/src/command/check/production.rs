@@ -45,7 +45,8 @@ pub(crate) async fn run(
     };
     let rows = gaps.iter().map(row).collect();
     output::data(output::table(&["MISSING", "REASON", "FIX"], rows).trim_end())?;
-    let (count, things) = (gaps.len(), if gaps.len() == 1 { "issue blocks" } else { "issues block" });
+    let (count, things) =
+        (gaps.len(), if gaps.len() == 1 { "issue blocks" } else { "issues block" });
     let what = format!("{count} {things} {} from production", cluster.name);
     Err(Failure::text(Kind::Failed, what)
         .hint("run `vaultyard explain FIELD` for the documentation of a field"))

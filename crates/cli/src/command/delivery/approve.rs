@@ -49,7 +49,9 @@ fn key(arguments: &Approve) -> Result<PrivateKey, Failure> {
     let bad = |what: &str| Failure::text(Kind::BadInput, format!("{file} {what}"));
     let text = read_text(&arguments.key)?;
     if PublicKey::from_openssh(text.trim()).is_ok() {
-        return Err(bad("is a public key").hint("pass the private key, usually the same path without .pub"));
+        return Err(
+            bad("is a public key").hint("pass the private key, usually the same path without .pub")
+        );
     }
     let key = PrivateKey::from_openssh(text).map_err(|why| {
         bad(&format!("cannot be used: {why}"))

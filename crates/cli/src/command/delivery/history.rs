@@ -92,9 +92,8 @@ fn verify(
     if let (Some(expect), [(name, log)]) = (expect, logs) {
         let head: Digest = expect.parse().map_err(bad_input)?;
         if !log.holds(&head) {
-            let what = format!(
-                "the log of {name} has no entry {head}: it was truncated or rewritten"
-            );
+            let what =
+                format!("the log of {name} has no entry {head}: it was truncated or rewritten");
             return Err(Failure::text(Kind::Failed, what));
         }
     }

@@ -89,7 +89,8 @@ async fn keys(cluster: &Cluster, state: &StateDirectory) -> Keys {
 
 fn warning(state: &StateDirectory, keys: &Keys) -> String {
     let root = state.paths().root();
-    let deleted = |at: &Path| format!("the unseal keys in {} and their encryption key, ", at.display());
+    let deleted =
+        |at: &Path| format!("the unseal keys in {} and their encryption key, ", at.display());
     let (deleted, stay) = match keys {
         Keys::Inside => (deleted(root), ""),
         Keys::Owned(directory) => (deleted(directory), ""),

@@ -97,8 +97,7 @@ pub(in crate::command) fn show_plan(arguments: &DnsPlan) -> Result<ExitCode, Fai
 fn wanted(record: &DnsRecord) -> Result<Wanted, String> {
     let name = zone_file::name(&record.name)?;
     let kind = RecordKind::named(&record.kind);
-    let kind =
-        kind.ok_or_else(|| format!("unsupported record type {:?}", record.kind))?;
+    let kind = kind.ok_or_else(|| format!("unsupported record type {:?}", record.kind))?;
     if record.targets.is_empty() {
         return Err("there are no targets".to_owned());
     }

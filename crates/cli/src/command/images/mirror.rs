@@ -39,7 +39,10 @@ pub(super) async fn run(asked: &Mirror) -> Result<ExitCode, Failure> {
     listening.abort();
     let receipt = receipt?;
     for left in &receipt.left {
-        eprintln!("skipped {} ({}): it no longer exists in the source", left.digest, left.media_type);
+        eprintln!(
+            "skipped {} ({}): it no longer exists in the source",
+            left.digest, left.media_type
+        );
     }
     if let Some((file, passing)) = asked.sbom.as_ref().zip(passing) {
         let all = passing.finish(&target.store).await.map_err(failed)?;

@@ -21,7 +21,8 @@ pub(super) async fn run(target: Target, arguments: &TakeOver) -> Result<ExitCode
     };
     let cluster = document::from_file(&arguments.file, target)?.cluster;
     if cluster.seal.is_some() {
-        let text = "cannot take over the unseal keys of vault-init: spec.seal configures auto-unseal";
+        let text =
+            "cannot take over the unseal keys of vault-init: spec.seal configures auto-unseal";
         let hint = "remove spec.seal; nothing was changed";
         return Err(Failure::text(Kind::BadInput, text).hint(hint));
     }

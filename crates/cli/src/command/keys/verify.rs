@@ -92,7 +92,9 @@ fn text(found: &VerifiedKeys) -> String {
         format!("Encryption   {}", found.encryption),
     ];
     if found.key_beside_data {
-        lines.push("             encryption key stored with the data: for evaluation only".to_owned());
+        lines.push(
+            "             encryption key stored with the data: for evaluation only".to_owned(),
+        );
     }
     lines.push(match &found.last_unsealed {
         None if found.recovery => {

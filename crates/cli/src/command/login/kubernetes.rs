@@ -73,7 +73,9 @@ fn may_not(error: ApiError, names: &Names) -> Failure {
                  resources: [serviceaccounts/token], resourceNames: [{account}], verbs: [create]}}"
             ))
         }
-        Reason::NotFound => failed(error).hint("run `vaultyard up --target kubernetes` to create it"),
+        Reason::NotFound => {
+            failed(error).hint("run `vaultyard up --target kubernetes` to create it")
+        }
         _ => failed(error),
     }
 }

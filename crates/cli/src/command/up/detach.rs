@@ -44,7 +44,8 @@ pub(crate) fn up(common: &Common, file: Option<&Path>) -> Vec<OsString> {
 pub(crate) fn run(common: &Common, words_of_it: Vec<OsString>) -> Result<ExitCode, Failure> {
     let folder = local::state::folder(common.state.as_deref())?;
     let words = memfd_create("words", MemfdFlags::CLOEXEC);
-    let mut words = File::from(words.map_err(cannot("capture", "the output of the background process"))?);
+    let mut words =
+        File::from(words.map_err(cannot("capture", "the output of the background process"))?);
     let mut background = start(words_of_it, &words)?;
     let progress = output::progress(common.quiet);
     let seen = crate::command::wait(watch(&mut background, &folder, &progress));
@@ -62,7 +63,8 @@ pub(crate) fn run(common: &Common, words_of_it: Vec<OsString>) -> Result<ExitCod
         }
         StartOutcome::Ready => Ok(ExitCode::SUCCESS),
         StartOutcome::Late => {
-            let late = format!("the cluster is serving but not ready, in the background as process {pid}");
+            let late =
+                format!("the cluster is serving but not ready, in the background as process {pid}");
             Err(Failure::text(Kind::NotInTime, late)
                 .hint("run `vaultyard why` to see what is missing, or `vaultyard down` to stop it"))
         }
@@ -86,7 +88,9 @@ fn start(arguments: Vec<OsString>, words: &File) -> Result<Child, Failure> {
     let program = system::own_program_or_refuse()?;
     let mut command = Command::new(&program);
     command.args(arguments).stdin(Stdio::null()).stdout(Stdio::null());
-    command.stderr(words.try_clone().map_err(cannot("capture", "the output of the background process"))?);
+    command.stderr(
+        words.try_clone().map_err(cannot("capture", "the output of the background process"))?,
+    );
     system::start_in_background(&mut command).map_err(cannot("start", &program))
 }
 
@@ -100,8 +104,7 @@ async fn watch(
     let mut stops = Stops::listen()?;
     let (began, mut crashes) = (Instant::now(), Crashes::default());
     loop {
-        let waited =
-            background.try_wait().map_err(cannot("wait for", "the background process"));
+        let waited = background.try_wait().map_err(cannot("wait for", "the background process"));
         if let Some(status) = waited? {
             let code = status.code().and_then(|code| u8::try_from(code).ok()).unwrap_or(1);
             return Ok(StartOutcome::Ended(code));

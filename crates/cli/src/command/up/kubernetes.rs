@@ -142,9 +142,13 @@ pub(crate) async fn bring(
         protection::change(api, &document.cluster, &release).await.map_err(|why| {
             why.hint("deliver the plugins in a separate release before the version change")
         })?;
-        progress.say(format!("Installing the plugins first, on {}:", document.cluster.servers.version));
+        progress
+            .say(format!("Installing the plugins first, on {}:", document.cluster.servers.version));
         apply(common, api, &Wish { document, release, ..*wish }, progress).await?;
-        progress.say(format!("The plugins are running. Upgrading to {}:", wish.document.cluster.servers.version));
+        progress.say(format!(
+            "The plugins are running. Upgrading to {}:",
+            wish.document.cluster.servers.version
+        ));
     }
     apply(common, api, wish, progress).await
 }

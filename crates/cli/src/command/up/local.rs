@@ -113,8 +113,7 @@ async fn live(
         Ok(Outcome::Stop) => Err(Failure::text(Kind::Interrupted, "stopped before it was ready")
             .hint("nothing is lost; run `vaultyard up` to resume")),
         Err(failure) if failure.kind() == Kind::NotInTime => {
-            Err(failure
-                .hint("run `vaultyard up` to resume, or `vaultyard logs` for details"))
+            Err(failure.hint("run `vaultyard up` to resume, or `vaultyard logs` for details"))
         }
         Err(failure) => {
             // Total data loss can be detected only while the servers run. An error here must not mask the original one.

@@ -58,9 +58,7 @@ pub(super) async fn execute(
         Step::EndTrial(entry) => end_trial(leader, entry).await?,
         Step::Remove(entry) => {
             leader.deregister(entry).await?;
-            info!(
-                "removed the plugin {entry} from the catalog: it is no longer declared or used"
-            );
+            info!("removed the plugin {entry} from the catalog: it is no longer declared or used");
         }
     }
     Ok(None)

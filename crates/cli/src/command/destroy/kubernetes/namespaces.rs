@@ -55,8 +55,9 @@ pub(super) async fn delete_empty(
         }
         if Instant::now() > deadline {
             let what = format!("{namespace} still exists after {DEADLINE:?}");
-            return Err(Failure::text(Fault::NotInTime, what)
-                .hint("its status shows what blocks the deletion, which completes once that is resolved"));
+            return Err(Failure::text(Fault::NotInTime, what).hint(
+                "its status shows what blocks the deletion, which completes once that is resolved",
+            ));
         }
         sleep(PAUSE).await;
     }

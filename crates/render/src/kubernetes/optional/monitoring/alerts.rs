@@ -191,11 +191,7 @@ fn frozen(names: &Names) -> Alert {
         expression: format!("max(vaultyard_condition{{{condition}}}) == 1"),
         lasting: "1m",
         severity: "critical",
-        summary: format!(
-            "The rollout of {}/{} is frozen",
-            names.namespace(),
-            names.cluster()
-        ),
+        summary: format!("The rollout of {}/{} is frozen", names.namespace(), names.cluster()),
         description: "The document cannot be applied, or an updated server did not become healthy. No other server \
             will be changed. Run `vaultyard why` for details, then `vaultyard apply` to resume, or \
             `vaultyard rollback` to roll back if that is safe.",
