@@ -100,7 +100,7 @@ const LAYERS: &[Layer] = &[
         never: &["kube*", "clap*", "indicatif", "ratatui", "comfy-table", CONTROLLERS] },
     Layer { package: CONTROLLERS, ours: &["vaultyard-*"],
         never: &["clap*", "indicatif", "ratatui", "comfy-table", DAEMON] },
-    Layer { package: "vaultyard-console", ours: &["vaultyard-*"],
+    Layer { package: "vaultyard-terminal", ours: &["vaultyard-*"],
         never: &["clap"] },
     Layer { package: "vaultyard-installer", ours: &["vaultyard-*"],
         never: &["clap*", "indicatif", "ratatui", "comfy-table", DAEMON] },

@@ -6,6 +6,7 @@ mod images;
 pub mod keys;
 mod listings;
 pub mod operation;
+mod phase;
 pub mod plan;
 mod plugins;
 pub mod report;
@@ -20,6 +21,7 @@ pub use control::{
 pub use dns::{DnsPlan, DnsRecord, OwnershipRecord, WithheldRecord};
 pub use images::{ListedAdvisories, MirroredImage};
 pub use listings::{ListedBinary, ListedCertificate};
+pub use phase::{Phase, Role};
 pub use plugins::ListedPlugin;
 pub use snapshots::{Found, Listed, Restored};
 pub use status::{Certificate, Condition, Controller, LastEnd, Server, Status};

@@ -1,10 +1,20 @@
 //! `vaultyard plan --output json`.
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+/// The plan for a cluster on either target.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(untagged)]
+pub enum Plan {
+    /// On one machine.
+    Local(LocalPlan),
+    /// On Kubernetes.
+    Kubernetes(KubernetesPlan),
+}
+
 /// The plan for a local cluster.
-#[derive(Serialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct LocalPlan {
     /// The version change, if any.
@@ -28,7 +38,7 @@ pub struct LocalPlan {
 }
 
 /// A change of version.
-#[derive(Serialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct VersionMove {
     /// The current version.
     pub from: String,
@@ -39,7 +49,7 @@ pub struct VersionMove {
 }
 
 /// The plan for a cluster on Kubernetes, in the order in which it would be applied.
-#[derive(Serialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct KubernetesPlan {
     /// The cluster's name.
@@ -60,7 +70,7 @@ pub struct KubernetesPlan {
 }
 
 /// The planned change to one object.
-#[derive(Serialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Change {
     /// The action.
@@ -75,7 +85,7 @@ pub struct Change {
     /// Its name.
     pub name: String,
     /// The fields that would change.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub fields: Vec<Field>,
     /// The reason for the action, or why it is unknown.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -83,7 +93,7 @@ pub struct Change {
 }
 
 /// An action on an object.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Action {
     /// The object does not exist yet.
@@ -97,7 +107,7 @@ pub enum Action {
 }
 
 /// A field that would change. Null means that the field is absent.
-#[derive(Serialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Field {
     /// The field's path, such as `.spec.replicas`.
     pub path: String,
@@ -108,7 +118,7 @@ pub struct Field {
 }
 
 /// A side effect of the changes.
-#[derive(Debug, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Consequence {
     /// The subject, such as `servers`.
     pub of: String,
@@ -125,11 +135,6 @@ impl Change {
 }
 
 impl KubernetesPlan {
-    /// Returns whether there is nothing to do.
-    pub fn is_empty(&self) -> bool {
-        self.changes.is_empty() && self.under_way.is_none()
-    }
-
     /// Returns whether the server version changes.
     pub fn changes_version(&self) -> bool {
         self.consequences.iter().any(|consequence| consequence.of == "snapshot")

@@ -7,6 +7,7 @@ use vaultyard_model::status;
 use vaultyard_plan::proposal::Expected;
 
 use crate::control::Record;
+use crate::phase::{Phase, Role};
 use crate::snapshots::Listed;
 
 /// The status of a cluster; see `vaultyard_model::status::Status`.
@@ -17,8 +18,8 @@ pub struct Status {
     pub name: String,
     /// `local` or `kubernetes`.
     pub target: String,
-    /// The phase, such as `Ready`.
-    pub phase: String,
+    /// The phase.
+    pub phase: Phase,
     /// The reason for the phase.
     pub reason: String,
     /// The address for clients.
@@ -54,8 +55,8 @@ pub struct Server {
     pub initialized: Option<bool>,
     /// Whether it is sealed.
     pub sealed: Option<bool>,
-    /// `leader`, `standby` or `none`.
-    pub role: String,
+    /// Its role.
+    pub role: Role,
     /// Whether it is a Raft voter.
     pub voter: Option<bool>,
     /// The highest raft index that it has applied.
@@ -104,6 +105,16 @@ pub struct Controller {
 }
 
 impl Status {
+    /// Returns whether the phase is [`Phase::Ready`].
+    pub fn is_ready(&self) -> bool {
+        self.phase == Phase::Ready
+    }
+
+    /// Returns the name of the leader, if there is one.
+    pub fn leader(&self) -> Option<&str> {
+        self.servers.iter().find(|it| it.role == Role::Leader).map(|it| it.name.as_str())
+    }
+
     /// Returns the `RolledOut` condition if a rollout is in progress.
     pub fn under_way(&self) -> Option<&Condition> {
         let rolled_out = self.conditions.iter().find(|condition| condition.kind == "RolledOut");
@@ -119,7 +130,7 @@ impl Status {
 
     /// Estimates the order and duration of a rollout in which every server takes `each`.
     pub fn expected(&self, each: Duration) -> Expected {
-        let servers = self.servers.iter().map(|it| (it.name.as_str(), it.role == "leader"));
+        let servers = self.servers.iter().map(|it| (it.name.as_str(), it.role == Role::Leader));
         Expected::of(servers, each)
     }
 
@@ -148,7 +159,7 @@ impl From<&status::Status> for Status {
         Self {
             name: status.name.to_string(),
             target: status.target.to_owned(),
-            phase: status.phase.as_str().to_owned(),
+            phase: status.phase.into(),
             reason: status.reason.clone(),
             address: status.address.clone(),
             servers: status.servers.iter().map(Server::from).collect(),
@@ -169,7 +180,7 @@ impl From<&status::ServerStatus> for Server {
             version: server.version.as_ref().map(ToString::to_string),
             initialized: server.initialized,
             sealed: server.sealed,
-            role: server.role.as_str().to_owned(),
+            role: server.role.into(),
             voter: server.voter,
             applied_index: server.applied_index,
             certificate: server.certificate.as_ref().map(|certificate| Certificate {

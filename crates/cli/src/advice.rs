@@ -8,7 +8,7 @@ use vaultyard_controllers::protection::NotApproved;
 use vaultyard_daemon::error::DaemonError;
 use vaultyard_delivery::approval::{Refusal, Refused};
 use vaultyard_delivery::log::Untrusted;
-use vaultyard_installer::forward::ForwardError;
+use vaultyard_admin::kubernetes::port_forward::ForwardError;
 use vaultyard_pipeline::PipelineError;
 use vaultyard_plan::versions::NoWayBack;
 use vaultyard_runtime::error::RuntimeError;

@@ -18,7 +18,7 @@ use vaultyard_model::Version;
 
 pub(crate) use certificates::{Certificates, CertificatesCommand};
 pub(crate) use delivery::{
-    Approve, Deliver, Environment, EnvironmentCommand, History, HistoryCommand, Maintenance,
+    Approve, Deliver, History, HistoryCommand, Maintenance,
     PipelineFile, Promote, Rollback,
 };
 pub(crate) use dns::{Dns, DnsCommand, DnsNaming, DnsOwnership, DnsPlan, DnsPolicy};
@@ -123,9 +123,6 @@ Examples:
     Promote(Promote),
     /// Allow manual changes to a protected environment for an approved period
     Maintenance(Maintenance),
-    /// Internal steps that `deliver` runs on an environment's cluster
-    #[command(hide = true)]
-    Environment(Environment),
     /// Show or verify the audit logs of a pipeline's environments
     History(History),
     /// Show the status of the cluster

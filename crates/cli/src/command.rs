@@ -1,43 +1,42 @@
-//! Command dispatch, with one module per command. This is the only place that selects the implementation for a target.
+//! Command dispatch, with one module per command. A command reads arguments, prompts and prints; `vaultyard_admin` acts.
 
-pub(crate) mod apply;
+mod apply;
 mod binaries;
 mod certificates;
-pub(crate) mod check;
+mod check;
 mod completions;
 mod controller;
 mod delivery;
-pub(crate) mod destroy;
+mod destroy;
 mod dns;
-pub(crate) mod down;
+mod down;
 mod env;
-mod environment;
 mod explain;
 #[cfg(feature = "fault-injection")]
 mod fault_points;
 mod images;
-pub(crate) mod keys;
-pub(crate) mod login;
+mod keys;
+mod login;
 mod logs;
-pub(crate) mod plan;
+mod plan;
 mod plugins;
 mod render;
 mod replace;
 mod restart;
-mod rollback;
 mod run;
-pub(crate) mod snapshot;
+mod snapshot;
 mod status;
-pub(crate) mod up;
+mod up;
 mod why;
 
 use std::future::Future;
 use std::process::ExitCode;
 
 use vaultyard_runtime::failure::{Failure, Kind, cannot};
+use vaultyard_runtime::progress::Progress;
+use vaultyard_runtime::stops::Stops;
 
-use crate::arguments::{self, Arguments, Certificates, Command, Dns, DnsCommand, Target};
-use crate::kubernetes::operations;
+use crate::arguments::{self, Arguments, Certificates, Command, Common, Dns, DnsCommand, Target};
 
 /// Runs the parsed command.
 pub(crate) fn run(arguments: Arguments) -> Result<ExitCode, Failure> {
@@ -48,43 +47,33 @@ pub(crate) fn run(arguments: Arguments) -> Result<ExitCode, Failure> {
         wait(delivery::look_at(&mut common, pipeline, name))?;
     }
     let common = &common;
-    delivery::guard::refuse_by_hand(common, &command)?;
     match (command, common.target) {
         (Command::Up(up), Local) => up::local::run(common, &up),
         (Command::Up(up), Kubernetes) => wait(up::kubernetes::run(common, &up)),
         (Command::Run(run), Local) => wait(run::run(common, &run)),
-        (Command::Run(_), Kubernetes) => here_alone("run"),
-        (Command::Check(check), target) if check.production => {
-            wait(check::production::run(common, target, check.document.file.as_deref()))
+        (Command::Run(_), Kubernetes) => local_only("run"),
+        (Command::Check(check), _) if check.production => {
+            wait(check::production::run(common, check.document.file.as_deref()))
         }
         (Command::Check(check), Local) => wait(check::local::run(common, &check.document)),
         (Command::Check(check), Kubernetes) => {
             wait(check::kubernetes::run(common, check.document.file.as_deref()))
         }
-        (Command::Plan(plan), Local) => wait(apply::local::plan(common, &plan)),
-        (Command::Plan(plan), Kubernetes) => wait(plan::kubernetes::run(common, &plan)),
-        (Command::Apply(apply), Local) => wait(apply::local::run(common, apply)),
-        (Command::Apply(apply), Kubernetes) => wait(apply::kubernetes::run(common, apply)),
-        (Command::Upgrade(change), Local) => wait(apply::local::upgrade(common, &change)),
-        (Command::Upgrade(change), Kubernetes) => wait(apply::kubernetes::upgrade(common, &change)),
-        (Command::Rollback(back), target) => match (back.environment.as_deref(), target) {
-            (Some(name), _) => wait(delivery::roll_back(common, name, &back)),
-            (None, Local) if back.restore => rollback::local::run(common, &back),
-            (None, Kubernetes) if back.restore => wait(rollback::kubernetes::run(common, &back)),
-            (None, Local) => wait(apply::local::rollback(common, &back.change)),
-            (None, Kubernetes) => wait(apply::kubernetes::rollback(common, &back.change)),
+        (Command::Plan(plan), _) => wait(plan::run(common, &plan)),
+        (Command::Apply(apply), _) => wait(apply::run(common, &apply)),
+        (Command::Upgrade(upgrade), _) => wait(apply::upgrade(common, &upgrade)),
+        (Command::Rollback(back), _) => match back.environment.as_deref() {
+            Some(name) => wait(delivery::roll_back(common, name, &back)),
+            None if back.restore => wait(apply::rollback::with_restore(common, &back)),
+            None => wait(apply::rollback::run(common, &back.change)),
         },
         (Command::Deliver(deliver), _) => wait(delivery::deliver(common, &deliver)),
         (Command::Approve(approve), _) => wait(delivery::approve::run(common, &approve)),
         (Command::Promote(promote), _) => wait(delivery::promote(common, &promote)),
         (Command::History(history), _) => wait(delivery::history::run(common, &history)),
         (Command::Maintenance(asked), _) => wait(delivery::maintenance(common, &asked)),
-        (Command::Environment(asked), Local) => environment::local::run(common, &asked),
-        (Command::Environment(asked), Kubernetes) => {
-            wait(environment::kubernetes::run(common, &asked))
-        }
-        (Command::Status(status), target) => wait(status::run(common, target, &status)),
-        (Command::Why { server }, target) => wait(why::run(common, target, server.as_deref())),
+        (Command::Status(status), _) => wait(status::run(common, &status)),
+        (Command::Why { server }, _) => wait(why::run(common, server.as_deref())),
         (Command::Logs { server, follow, tail }, Local) => {
             wait(logs::local::run(common, server.as_deref(), follow, tail))
         }
@@ -96,12 +85,10 @@ pub(crate) fn run(arguments: Arguments) -> Result<ExitCode, Failure> {
         (Command::Env { forward_for: Some(session) }, Kubernetes) => {
             wait(env::kubernetes::forward(common, session))
         }
-        (Command::Login { print }, Local) => wait(login::here(common, print)),
-        (Command::Login { print }, Kubernetes) => wait(login::there(common, print)),
-        (Command::Down, Local) => wait(down::local::run(common)),
-        (Command::Down, Kubernetes) => wait(down::kubernetes::run(common)),
+        (Command::Login { print }, _) => wait(login::run(common, print)),
+        (Command::Down, _) => wait(down::run(common)),
         (Command::Restart, Local) => wait(restart::run(common)),
-        (Command::Restart, Kubernetes) => here_alone("restart"),
+        (Command::Restart, Kubernetes) => local_only("restart"),
         (Command::Replace { .. }, Local) => {
             let what = "`replace` supports only clusters on Kubernetes";
             Err(Failure::text(Kind::BadInput, what)
@@ -110,14 +97,10 @@ pub(crate) fn run(arguments: Arguments) -> Result<ExitCode, Failure> {
         (Command::Replace { server, yes }, Kubernetes) => {
             wait(replace::run(common, &server, yes.as_deref()))
         }
-        (Command::Destroy(destroy), Local) => wait(destroy::local::run(common, &destroy)),
-        (Command::Destroy(destroy), Kubernetes) => wait(destroy::kubernetes::run(common, &destroy)),
+        (Command::Destroy(destroy), _) => wait(destroy::run(common, &destroy)),
         (Command::Keys(keys), Local) => wait(keys::local::run(common, &keys)),
         (Command::Keys(keys), Kubernetes) => wait(keys::kubernetes::run(common, &keys)),
-        (Command::Snapshot(snapshot), Local) => snapshot::run(common, &snapshot),
-        (Command::Snapshot(snapshot), Kubernetes) => {
-            wait(operations::of_snapshots(common, &snapshot))
-        }
+        (Command::Snapshot(snapshot), _) => wait(snapshot::run(common, &snapshot)),
         (Command::Certificates(Certificates { command: Some(command), .. }), target) => {
             let goal = certificates::rotation::Goal::from(command);
             match target {
@@ -142,7 +125,7 @@ pub(crate) fn run(arguments: Arguments) -> Result<ExitCode, Failure> {
         (Command::Images(command), target) => wait(images::run(common, command, target)),
         (Command::Plugins(output), _) => wait(plugins::run(common, &output)),
         (Command::Binaries(binaries), Local) => wait(binaries::run(common, &binaries)),
-        (Command::Binaries(_), Kubernetes) => here_alone("binaries"),
+        (Command::Binaries(_), Kubernetes) => local_only("binaries"),
         (Command::Render(render), target) => render::run(common, target, &render),
         (Command::Explain { path, recursive }, _) => explain::run(path.as_deref(), recursive),
         (Command::Controller(which), _) => controller::run(common.verbose, which),
@@ -154,7 +137,7 @@ pub(crate) fn run(arguments: Arguments) -> Result<ExitCode, Failure> {
 }
 
 /// Refuses a local-only command when the target is Kubernetes, so that it cannot act on the wrong cluster.
-fn here_alone(name: &str) -> Result<ExitCode, Failure> {
+fn local_only(name: &str) -> Result<ExitCode, Failure> {
     let what =
         format!("`{name}` supports only clusters on this machine, but the target is kubernetes");
     Err(Failure::text(Kind::BadInput, what)
@@ -172,4 +155,23 @@ pub(crate) fn wait<T>(work: impl Future<Output = Result<T, Failure>>) -> Result<
     let answer = runtime.block_on(work);
     runtime.shutdown_background();
     answer
+}
+
+/// Runs `work` with a progress display, and removes the display before anything else is printed.
+async fn with_progress<T>(common: &Common, work: impl AsyncFnOnce(&Progress) -> Result<T, Failure>) -> Result<T, Failure> {
+    let progress = crate::output::progress(common.quiet);
+    let result = work(&progress).await;
+    progress.end();
+    result
+}
+
+/// Runs work that can be abandoned at any point, until Ctrl-C.
+async fn interruptible<T>(work: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
+    let mut stops = Stops::listen()?;
+    tokio::select! {
+        biased;
+        _ = stops.next() => Err(Failure::text(Kind::Interrupted, "stopped waiting")
+            .hint("the applied changes continue in the cluster; run the command again to resume")),
+        result = work => result,
+    }
 }

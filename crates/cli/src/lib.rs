@@ -8,11 +8,9 @@ mod command;
 mod commands_page;
 mod environment;
 mod foreign_snapshot;
-mod kubernetes;
 mod output;
-mod plan_file;
 mod shell;
-mod source;
+mod target;
 
 use std::process::ExitCode;
 
@@ -24,8 +22,14 @@ pub fn run(version: &'static str) -> ExitCode {
     failure::advise_by(advice::of);
     let arguments = arguments::read(version);
     let same = shell::SameCluster::of(&arguments.common, system::variable);
+    let in_background = matches!(&arguments.command, arguments::Command::Up(up) if up.in_background);
     match command::run(arguments) {
         Ok(code) => code,
+        // The process that started this one reports the failure.
+        Err(failure) if in_background => {
+            serde_json::to_writer(std::io::stdout(), &vaultyard_api::Refusal::from(&failure)).ok();
+            ExitCode::from(failure.kind() as u8)
+        }
         Err(failure) => {
             eprintln!("Error: {}", same.in_text(failure.message()));
             if let Some(hint) = failure.what_to_do() {

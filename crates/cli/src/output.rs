@@ -1,19 +1,20 @@
 //! Standard output: human-readable tables, and JSON and YAML.
 
+pub(crate) mod applied;
 pub(crate) mod document;
 pub(crate) mod keys;
 pub(crate) mod root_token;
-pub(crate) mod servers;
 pub(crate) mod snapshots;
-pub(crate) mod verdict;
 pub(crate) mod watch;
 
+use std::process::ExitCode;
+
 use serde::Serialize;
-pub(crate) use vaultyard_console::{ask, changes, or_dash, progress, status, table};
+pub(crate) use vaultyard_terminal::{ask, or_dash, progress, status, table};
 use vaultyard_runtime::failure::{Failure, failed};
 pub(crate) use vaultyard_runtime::system::print as data;
 
-use crate::arguments::Format;
+use crate::arguments::{Common, Format};
 
 /// Prints `value` in the requested format. `table` produces the human-readable form.
 pub(crate) fn print<T: Serialize>(
@@ -26,4 +27,12 @@ pub(crate) fn print<T: Serialize>(
         Format::Json => data(serde_json::to_string_pretty(value).map_err(failed)?),
         Format::Yaml => data(serde_saphyr::to_string(value).map_err(failed)?.trim_end()),
     }
+}
+
+/// Ends a command with a message on standard error, unless `--quiet` is given.
+pub(crate) fn note(common: &Common, message: impl std::fmt::Display) -> Result<ExitCode, Failure> {
+    if !common.quiet {
+        eprintln!("{message}");
+    }
+    Ok(ExitCode::SUCCESS)
 }

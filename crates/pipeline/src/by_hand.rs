@@ -1,23 +1,13 @@
 //! Manual actions: promoting a release, and starting a maintenance.
 
-use std::path::Path;
-
 use jiff::Timestamp;
+use vaultyard_admin::Protection;
 use vaultyard_delivery::canonical::Digest;
 use vaultyard_delivery::log::{Approved, Event, Log};
-use vaultyard_durable as durable;
 use vaultyard_model::ClusterName;
-use vaultyard_runtime::failure::{Failure, bad_input, cannot, refused};
-use vaultyard_target_local::state::paths::PROTECTED;
+use vaultyard_runtime::failure::{Failure, bad_input, refused};
 
 use crate::{PipelineError, Subject, Way, notify};
-
-/// Returns whether this state directory belongs to an environment that currently forbids manual changes.
-#[must_use]
-pub fn is_protected(state: &Path, now: Timestamp) -> bool {
-    let until = std::fs::read_to_string(state.join(PROTECTED));
-    until.is_ok_and(|until| until.parse::<Timestamp>().ok().is_none_or(|until| until <= now))
-}
 
 /// Records on an environment's cluster, if it exists, which release it may run and whether manual changes are allowed.
 pub(crate) async fn protect(
@@ -25,22 +15,14 @@ pub(crate) async fn protect(
     environment: &ClusterName,
     digest: &Digest,
 ) -> Result<(), Failure> {
-    let Way { folder, .. } = way;
-    if way.place.is_kubernetes {
-        let permit = folder.permit(environment, digest, way.clock.now())?;
-        return way.cluster(environment, &folder.release(digest)?)?.show(&permit).await;
-    }
-    let (state, log) = (folder.environment(environment), folder.history(environment)?);
-    if !state.join("state.json").exists() {
-        return Ok(());
-    }
-    let until = maintenance_end(&log).map(|until| until.to_string());
-    let file = state.join(PROTECTED);
-    let noted = match folder.policy(environment, &log, None)? {
-        Some(_) => durable::replace(&file, until.unwrap_or_default().as_bytes(), 0o600),
-        None => durable::remove(&file),
+    let (Way { folder, .. }, log) = (way, way.folder.history(environment)?);
+    let protection = Protection {
+        permit: folder.permit(environment, digest, way.clock.now())?,
+        needs_approval: folder.policy(environment, &log, None)?.is_some(),
+        maintenance_until: maintenance_end(&log),
     };
-    noted.map_err(cannot("change", &file))
+    let cluster = way.cluster(environment, &folder.release(digest)?)?;
+    cluster.admin.protect(&cluster.request.document.cluster, &protection).await
 }
 
 /// Returns when the last maintenance ends.

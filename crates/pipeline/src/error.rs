@@ -102,7 +102,7 @@ pub enum PipelineError {
         /// What is wrong with it.
         why: String,
     },
-    /// A command on an environment failed with this message.
+    /// A step in an environment failed with this message.
     #[error("{0}")]
     Command(String),
     /// The environment cannot be copied.

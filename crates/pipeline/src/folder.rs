@@ -2,14 +2,13 @@
 //!
 //! | file | holds |
 //! |---|---|
-//! | `lock`, `*.lock` | nothing; one command at a time changes the pipeline, a cluster, the logs |
+//! | `lock`, `*.lock` | nothing; one command at a time changes the pipeline or the logs |
 //! | `releases/DIGEST.json` | a release |
 //! | `approvals/DIGEST-ENVIRONMENT-ID.json` | an approval of it |
 //! | `notified.json` | how many entries of each log were sent to the webhook |
 //! | `metrics.prom` | the state of each environment, for the textfile collector of Prometheus' node exporter |
 //! | `binaries/` | the server binaries, for all environments |
 //! | `ENVIRONMENT.log` | the environment's audit log |
-//! | `ENVIRONMENT.json`, `.permit` | the inputs of the last command on its cluster |
 //! | `ENVIRONMENT.plan` | the plan of the pending release |
 //! | `ENVIRONMENT/` | the state directory of its cluster |
 

@@ -1,6 +1,6 @@
 //! Deploys releases through the environments of a pipeline, by carrying out the decisions of `vaultyard_delivery`.
 //!
-//! Each environment is a separate cluster, managed with the same commands that a user would run (`cluster`). Every step
+//! Each environment is a separate cluster, managed through `vaultyard_admin` (`cluster`). Every step
 //! is recorded in the environment's log (`logs`), from which the next call resumes.
 
 mod apart;
@@ -8,6 +8,7 @@ mod approvals;
 mod bucket;
 mod by_hand;
 mod cluster;
+mod clusters;
 mod deliver;
 mod documents;
 mod error;
@@ -16,12 +17,13 @@ mod load;
 mod logs;
 mod metrics;
 mod notify;
-mod place;
 mod plan;
 mod rehearsal;
 mod releases;
 mod rollback;
 mod steps;
+#[cfg(test)]
+mod tests;
 mod verdicts;
 mod verify;
 mod vulnerabilities;
@@ -30,12 +32,11 @@ mod way_back;
 mod written;
 
 pub use approvals::{Approval, Subject};
-pub use by_hand::{begin_maintenance, is_protected, promote};
-pub use cluster::BY_DELIVERY;
+pub use by_hand::{begin_maintenance, promote};
+pub use clusters::{Clusters, RealClusters};
 pub use deliver::{Ending, deliver, deliver_written, environment_of};
 pub use error::PipelineError;
 pub use folder::Folder;
-pub use place::Place;
 pub use plan::Plan;
 pub use rollback::{Data, plan_restore, roll_back};
 pub use vulnerabilities::Vulnerabilities;

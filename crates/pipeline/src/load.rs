@@ -7,25 +7,27 @@ use std::time::Duration;
 use futures_util::FutureExt;
 use tokio::time::{Instant, sleep};
 use vaultyard_delivery::release::Release;
-use vaultyard_runtime::failure::Failure;
+use vaultyard_runtime::failure::{Failure, failed};
 use vaultyard_vault::verification::Reason;
 use vaultyard_vault::verification::replay::{Replay, Replayed};
 
 use crate::cluster::Cluster;
-use crate::verify::Client;
+use crate::verify::{Client, SERVED};
 
 /// The pause between two rounds of checks, and between two reads.
 const PAUSE: Duration = Duration::from_millis(20);
 
 /// Applies the release to the copy under load. Returns `Ok(Err)` if a request failed.
-pub(crate) async fn bring(
+pub(crate) async fn apply(
     copy: &Cluster<'_>,
     original: &Cluster<'_>,
     release: &Release,
 ) -> Result<Result<(), String>, Failure> {
     let mut client = Client::of(copy, release).await?;
-    client.keep_what_passes().await;
-    let (mut replay, recorded) = (client.replay()?, copy.load(original).await?);
+    client.keep_what_passes().await?;
+    let target = client.endpoint.target()?;
+    let mut replay = Replay::new(&target, SERVED, copy.way.clock.now()).map_err(failed)?;
+    let recorded = copy.admin.recorded_reads(&original.location, &copy.progress).await?;
     let mut reads = Vec::new();
     for read in &recorded {
         reads.extend(replay.send(read).await.is_ok().then_some(read));
@@ -38,10 +40,10 @@ pub(crate) async fn bring(
     ));
 
     let is_over = Cell::new(false);
-    let change = copy.bring().inspect(|_| is_over.set(true));
-    let (brought, checked, read) =
+    let change = copy.apply().inspect(|_| is_over.set(true));
+    let (applied, checked, read) =
         tokio::join!(change, check(&client, &is_over), read(&mut replay, &reads, &is_over));
-    brought?;
+    applied?;
     Ok(match (checked, read) {
         (Err(why), _) => Err(format!("during the rollout, {why}")),
         (_, Err(why)) => Err(format!("a read replayed from {of} failed: {why}")),
@@ -57,7 +59,7 @@ pub(crate) async fn bring(
 
 /// Repeats the checks, and returns how many passed and the longest round. Each round runs to completion, so that it
 /// leaves no secret or token behind.
-async fn check(client: &Client, is_over: &Cell<bool>) -> Result<(u32, Duration), String> {
+async fn check(client: &Client<'_>, is_over: &Cell<bool>) -> Result<(u32, Duration), String> {
     let (mut passed, mut longest) = (0, Duration::ZERO);
     while !is_over.get() {
         let began = Instant::now();

@@ -3,6 +3,7 @@
 use jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use vaultyard_api::plan as api;
 use vaultyard_delivery::canonical::Digest;
 use vaultyard_delivery::course::{Next, Stage, Why};
 use vaultyard_delivery::difference::{Difference, differences};
@@ -29,6 +30,8 @@ pub struct Plan {
     pub rollback: Option<String>,
     /// The output of `vaultyard plan`: objects, servers and restarts.
     pub steps: Option<String>,
+    /// The same as data, like `vaultyard plan --output json`.
+    pub cluster_plan: Option<api::Plan>,
     /// The vulnerabilities that it fixes and introduces; `None` if the software does not change.
     pub vulnerabilities: Option<Vulnerabilities>,
     /// The release's verdicts for this environment.
@@ -37,10 +40,12 @@ pub struct Plan {
 
 /// The cached part of a plan. It requires the cluster, registries and advisories, which an approver may not reach.
 #[derive(Serialize, Deserialize)]
-struct Found {
+struct CachedPlan {
     between: [Digest; 2],
     at: Timestamp,
     steps: String,
+    #[serde(default)]
+    cluster_plan: Option<api::Plan>,
     vulnerabilities: Option<Vulnerabilities>,
 }
 
@@ -59,12 +64,11 @@ pub(crate) async fn of(
             .found(environment, &between)
             .is_none_or(|it| at.duration_since(it.at).abs() > FRESH)
         {
-            let steps = way.cluster(environment, release)?.plan().await;
-            let steps = steps.unwrap_or_else(|why| format!("No plan: {}", why.message()));
+            let (steps, cluster_plan) = way.cluster(environment, release)?.plan().await;
             let releases = [&folder.release(&between[0])?, release];
             let vulnerabilities =
                 vulnerabilities::between(way, environment, releases, inventories).await?;
-            let text = serde_json::to_vec(&Found { between, at, steps, vulnerabilities })
+            let text = serde_json::to_vec(&CachedPlan { between, at, steps, cluster_plan, vulnerabilities })
                 .map_err(failed)?;
             let file = folder.of_environment(environment, "plan");
             durable::replace(&file, &text, 0o600).map_err(cannot("write", &file))?;
@@ -96,20 +100,22 @@ impl Folder {
         let before = self.release(&running)?;
         let back = way_back::between([&before, release], environment)?;
         let found = self.found(environment, &[running, digest.clone()]);
+        let cluster_plan = found.as_ref().and_then(|it| it.cluster_plan.clone());
         let (steps, vulnerabilities) = found.map(|it| (it.steps, it.vulnerabilities)).unzip();
         Ok(Plan {
             changes: differences(&content(&before, environment), &content(release, environment)),
             rollback_class: Some(back.class()),
             rollback: Some(back.to_string()),
             steps,
+            cluster_plan,
             vulnerabilities: vulnerabilities.flatten(),
             verdicts,
         })
     }
 
-    fn found(&self, environment: &ClusterName, between: &[Digest; 2]) -> Option<Found> {
+    fn found(&self, environment: &ClusterName, between: &[Digest; 2]) -> Option<CachedPlan> {
         let text = std::fs::read(self.of_environment(environment, "plan")).ok()?;
-        serde_json::from_slice::<Found>(&text).ok().filter(|it| it.between == *between)
+        serde_json::from_slice::<CachedPlan>(&text).ok().filter(|it| it.between == *between)
     }
 }
 

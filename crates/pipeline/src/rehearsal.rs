@@ -30,7 +30,7 @@ pub(crate) async fn rehearse(
         }
         Ok(Ok(Err(reason))) => reason,
         Ok(Err(failure)) if failure.kind() == Kind::Interrupted => return Err(failure),
-        Ok(Err(failure)) => failure.message().to_owned(),
+        Ok(Err(failure)) => way.report(environment, &failure),
         Err(_) => format!("the rehearsal timed out after {:?}", rehearsal.time_limit),
     };
     way.note(environment, digest, Event::RehearsalFailed { reason: reason.clone() }).await?;
@@ -45,15 +45,15 @@ async fn attempt(
 ) -> Result<Result<(), String>, Failure> {
     let release = way.folder.release(digest)?;
     let (copy, original) = (way.cluster(environment, &release)?, way.cluster(of, &release)?);
-    if copy.copy(&original).await? {
-        if let Err(why) = load::bring(&copy, &original, &release).await? {
+    if copy.copy_from(&original).await? {
+        if let Err(why) = load::apply(&copy, &original, &release).await? {
             return Ok(Err(why));
         }
     } else if way.folder.history(of)?.standing().verified_since.is_some() {
         return Ok(Err(format!("cannot find the cluster of {of} where the release declares it")));
     } else {
         // The original does not exist yet, so the release will create a new cluster.
-        copy.bring().await?;
+        copy.apply().await?;
     }
     Ok(Client::of(&copy, &release).await?.verify().await.map(drop))
 }
@@ -67,7 +67,8 @@ pub(crate) async fn clear_away(way: &Way<'_>) -> Result<(), Failure> {
         if let Some(digest) =
             began.and_then(|it| it.release.as_ref()).filter(|_| log.standing().exists)
         {
-            way.cluster(environment, &way.folder.release(digest)?)?.discard().await?;
+            let copy = way.cluster(environment, &way.folder.release(digest)?)?;
+ copy.admin.discard_copy(&copy.request.document, &copy.progress).await?;
             way.note(environment, digest, Event::Destroyed).await?;
             way.progress.done(format!("{environment} is destroyed"));
         }

@@ -76,8 +76,8 @@ impl Folder {
     /// No release or more than one matches.
     pub fn named(&self, text: &str) -> Result<(Digest, Release), Failure> {
         let digits = text.strip_prefix("sha256:").unwrap_or(text);
-        let digits = digits.rsplit('-').next().unwrap_or_default();
-        let digits = digits.get(..12).unwrap_or(digits);
+        let given = digits.rsplit('-').next().unwrap_or_default();
+        let digits = given.get(..12).unwrap_or(given);
         let names = self.names(RELEASES)?.into_iter();
         let mut meant = names.filter(|name| !digits.is_empty() && name.starts_with(digits));
         let none = || bad_input(PipelineError::NoRelease(text.to_owned()));
@@ -85,7 +85,8 @@ impl Folder {
         if meant.next().is_some() {
             return Err(bad_input(PipelineError::Ambiguous(text.to_owned())));
         }
-        self.release_in(&name)
+        // File names have only the first digits of the digest.
+        Some(self.release_in(&name)?).filter(|(digest, _)| digest.to_string().contains(given)).ok_or_else(none)
     }
 
     fn release_in(&self, file: &str) -> Result<(Digest, Release), Failure> {

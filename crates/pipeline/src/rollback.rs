@@ -3,11 +3,12 @@
 use vaultyard_delivery::canonical::Digest;
 use vaultyard_delivery::course::{Next, Stage};
 use vaultyard_delivery::log::{Event, Log};
-use vaultyard_delivery::release::{Images, Release};
+use vaultyard_delivery::release::Release;
 use vaultyard_model::ClusterName;
 use vaultyard_plan::proposal::Before;
 use vaultyard_plan::way_back::WayBack;
 use vaultyard_runtime::failure::{Failure, bad_input, failed, refused};
+use vaultyard_runtime::rollback::restore::{Decision, Restore};
 
 use crate::by_hand::maintenance_end;
 use crate::cluster::Cluster;
@@ -17,12 +18,11 @@ use crate::way::name;
 use crate::{PipelineError, Way, notify, way_back};
 
 /// How a rollback treats data that the earlier release cannot read.
-#[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Data {
     /// The rollback is refused.
     Keep,
-    /// The snapshot from before the upgrade is restored.
-    Restore,
+    /// The snapshot from before the upgrade is restored, if [`plan_restore`] found that necessary.
+    Restore(Option<Restore>),
 }
 
 /// Returns the release that a rollback goes to: `named`, else the last one verified in the environment.
@@ -31,12 +31,12 @@ fn rollback_target(
     environment: &ClusterName,
     log: &Log,
     named: Option<Digest>,
-    data: Data,
+    may_restore: bool,
 ) -> Result<Digest, Failure> {
     let standing = log.standing();
     // An interrupted rollback is repeated and goes no further back. So is one that failed for lack of a restore.
     let repeats =
-        way_back::is_under_way(log) && (standing.interrupted.is_some() || data == Data::Restore);
+        way_back::is_under_way(log) && (standing.interrupted.is_some() || may_restore);
     let begun = log.entries().iter().rev().find_map(|entry| match &entry.event {
         Event::RolledBack { to, .. } if repeats => Some(to.clone()),
         _ => None,
@@ -51,7 +51,7 @@ fn rollback_target(
     Ok(to)
 }
 
-/// Returns what a rollback with [`Data::Restore`] would lose; `None` if it needs no restore.
+/// Returns the restore that a rollback needs, and a description of what it loses; `None` if it needs no restore.
 ///
 /// # Errors
 /// There is no such release, or its snapshot cannot be restored.
@@ -59,16 +59,19 @@ pub async fn plan_restore(
     way: &Way<'_>,
     environment: &ClusterName,
     to: Option<Digest>,
-) -> Result<Option<String>, Failure> {
+) -> Result<Option<(Restore, String)>, Failure> {
     let log = way.folder.history(environment)?;
-    let to = rollback_target(way, environment, &log, to, Data::Restore)?;
+    let to = rollback_target(way, environment, &log, to, true)?;
     let old = way.folder.release(&to)?;
     let version = |release: &Release| declared(release, environment).map(|it| it.servers.version);
     if version(&left(way, &log, &to)?)? == version(&old)? {
         return Ok(None);
     }
-    let plan = restore(way, environment, &log, (&to, &old), "--dry-run").await?;
-    Ok(Some(plan.trim_end().to_owned()).filter(|plan| !plan.is_empty()))
+    let Cluster { admin, request, progress, .. } = old_cluster(way, environment, &log, &to)?;
+    let Decision::Restore(restore) = admin.declared().await?.decide_restore()? else { return Ok(None) };
+    admin.check_rollback(&restore, &request, &progress).await?;
+    let text = restore.plan(&request.document.cluster);
+    Ok(Some((restore, text)))
 }
 
 /// Returns the release that a rollback to `to` leaves: the last other one whose rollout began.
@@ -78,18 +81,12 @@ fn left(way: &Way<'_>, log: &Log, to: &Digest) -> Result<Release, Failure> {
     way.folder.release(other.unwrap_or(to))
 }
 
-/// Runs `rollback --restore` on the environment's cluster, with `--dry-run` or `--yes`.
-async fn restore(
-    way: &Way<'_>,
-    environment: &ClusterName,
-    log: &Log,
-    (to, old): (&Digest, &Release),
-    mode: &str,
-) -> Result<String, Failure> {
+/// Returns the cluster with the document and the server image of the release `to`.
+fn old_cluster<'a>(way: &'a Way<'a>, environment: &'a ClusterName, log: &Log, to: &Digest) -> Result<Cluster<'a>, Failure> {
+    let mut cluster = way.cluster(environment, &way.folder.release(to)?)?;
     // The Vaultyard image of the old release may not support a restore, so it is applied afterwards.
-    let both = old.images.clone().zip(left(way, log, to)?.images);
-    let images = both.map(|(old, running)| Images { server: old.server, ..running });
-    Cluster { images: images.as_ref(), ..way.cluster(environment, old)? }.restore(mode).await
+    cluster.request.images.image = left(way, log, to)?.images.map(|running| running.vaultyard);
+    Ok(cluster)
 }
 
 /// Rolls an environment back from `way`'s release, and returns the name of the earlier release.
@@ -106,9 +103,13 @@ pub async fn roll_back(
     let _lock = way.folder.lock()?;
     let (log, from) = (way.folder.history(environment)?, &way.release.0);
     let standing = log.standing();
-    let to = rollback_target(way, environment, &log, to, data)?;
+    let (may_restore, restore) = match data {
+        Data::Keep => (false, None),
+        Data::Restore(restore) => (true, restore),
+    };
+    let to = rollback_target(way, environment, &log, to, may_restore)?;
     match way_back::barred(way, environment, &log, &to)? {
-        Some(WayBack::Restore { .. }) if data == Data::Restore => {}
+        Some(WayBack::Restore { .. }) if may_restore => {}
         Some(class) => {
             let restores = matches!(class, WayBack::Restore { kept: Before::Snapshot, .. });
             let (environment, why) = (environment.clone(), class.to_string());
@@ -116,9 +117,7 @@ pub async fn roll_back(
         }
         None => {}
     }
-    let restores =
-        data == Data::Restore && plan_restore(way, environment, Some(to.clone())).await?.is_some();
-    let is_protected = restores && way.folder.policy(environment, &log, None)?.is_some();
+    let is_protected = restore.is_some() && way.folder.policy(environment, &log, None)?.is_some();
     if is_protected && maintenance_end(&log).is_none_or(|until| until <= way.clock.now()) {
         return Err(refused(PipelineError::NeedsMaintenance(environment.clone())));
     }
@@ -127,8 +126,14 @@ pub async fn roll_back(
     if standing.frozen.is_some() {
         way.note(environment, from, Event::Resumed { reason: reason.to_owned() }).await?;
     }
-    if restores {
-        restore(way, environment, &log, (&to, &way.folder.release(&to)?), "--yes").await?;
+    if may_restore {
+        let Cluster { admin, request, progress, .. } = old_cluster(way, environment, &log, &to)?;
+        // The cluster may have changed since the plan, and a snapshot must never be restored twice.
+        match (admin.declared().await?.decide_restore(), restore) {
+            (Ok(Decision::Restore(now)), Some(planned)) if now == planned => admin.roll_back(&now, &request, &progress).await?,
+            (Ok(Decision::Done), _) => admin.finish_rollback(request.timeout, &progress).await?,
+            _ => {}
+        }
     }
     for next in [Next::Apply, Next::Verify] {
         let stage =

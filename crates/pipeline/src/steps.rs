@@ -3,14 +3,11 @@
 use vaultyard_delivery::canonical::Digest;
 use vaultyard_delivery::course::{Next, Stage};
 use vaultyard_delivery::log::{Approved, Event};
-use vaultyard_delivery::release::Release;
 use vaultyard_model::ClusterName;
 use vaultyard_runtime::failure::{Failure, Kind, refused};
 use vaultyard_runtime::faults;
 
 use crate::by_hand::protect;
-use crate::cluster::Cluster;
-use crate::documents::document;
 use crate::rehearsal::rehearse;
 use crate::verify::Client;
 use crate::way::{Way, name};
@@ -50,14 +47,14 @@ impl Way<'_> {
         faults::around(&*faults::hook(), "delivery", &point, noted).await
     }
 
-    /// Returns an environment's cluster, as this release declares it.
-    pub(crate) fn cluster<'a>(
-        &'a self,
-        environment: &'a ClusterName,
-        release: &'a Release,
-    ) -> Result<Cluster<'a>, Failure> {
-        let document = document(self.pipeline, release, environment)?;
-        Ok(Cluster { way: self, environment, document, images: release.images.as_ref() })
+    /// Shows the details and the hint of a failure, and returns one line for the log.
+    pub(crate) fn report(&self, environment: &ClusterName, failure: &Failure) -> String {
+        let (summary, table) = failure.message().split_once("\n\n").unwrap_or((failure.message(), ""));
+        let hint = failure.what_to_do().map(|hint| format!("Hint: {hint}")).unwrap_or_default();
+        for line in table.lines().chain(hint.lines()) {
+            self.progress.say(format!("  {environment}: {line}"));
+        }
+        summary.lines().map(str::trim_start).collect::<Vec<_>>().join("; ")
     }
 }
 
@@ -88,7 +85,7 @@ async fn apply(
     let cluster = way.cluster(environment, &release)?;
     way.note(environment, digest, Event::Began).await?;
     protect(way, environment, digest).await?;
-    match cluster.bring().await {
+    match cluster.apply().await {
         Ok(()) => {
             // The cluster may not have existed before.
             protect(way, environment, digest).await?;
@@ -99,7 +96,7 @@ async fn apply(
         // The next call resumes.
         Err(failure) if failure.kind() == Kind::Interrupted => Err(failure),
         Err(failure) => {
-            let reason = failure.message().to_owned();
+            let reason = way.report(environment, &failure);
             way.note(environment, digest, Event::VerificationFailed { reason: reason.clone() })
                 .await?;
             Ok(Err(reason))

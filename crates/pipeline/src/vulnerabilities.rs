@@ -14,7 +14,7 @@ use vaultyard_registry::ImageName;
 use vaultyard_registry::store::Image;
 use vaultyard_runtime::failure::{Failure, Kind, bad_input, failed};
 use vaultyard_runtime::images::gate::{Gate, Inventories};
-use vaultyard_runtime::images::{advisories, registries};
+use vaultyard_runtime::images::advisories;
 use vaultyard_runtime::keepers::image_policy::judge_program;
 
 use crate::Way;
@@ -103,7 +103,7 @@ pub(crate) async fn between(
     // Do not refuse what is already running.
     before.images.policy = None;
     let both = async {
-        let folder = advisories(way.place.advisories.as_deref())?;
+        let folder = advisories(way.images.advisories.as_deref())?;
         if Database::at(&folder).sources().map_err(failed)?.is_empty() {
             return Err(Failure::text(
                 Kind::Failed,
@@ -145,8 +145,8 @@ async fn judge(
     cluster: &Cluster,
     inventories: &mut Inventories,
 ) -> Result<Vec<Judged>, Failure> {
-    let (Way { place, progress, .. }, now) = (way, way.clock.now());
-    let folder = advisories(place.advisories.as_deref())?;
+    let (Way { images: options, progress, .. }, now) = (way, way.clock.now());
+    let folder = advisories(options.advisories.as_deref())?;
     let policy = cluster.images.policy.clone().unwrap_or_default();
     let refusal =
         |verdict: &Verdict, name: &str| cluster.images.policy.as_ref().and(verdict.sentence(name));
@@ -163,7 +163,7 @@ async fn judge(
         return Ok(vec![Judged { refused: refusal(&verdict, &name), name, verdict }]);
     };
     let gate = Gate::open(&policy, &folder, now, progress)?;
-    let registries = registries(&place.plain_http, place.registry_ca.as_deref())?;
+    let registries = options.registries()?;
     let mut all = Vec::new();
     for name in [&images.server, &images.vaultyard] {
         progress.waiting(format!("checking the image {name}"));

@@ -110,7 +110,7 @@ impl From<&Failure> for Refusal {
 
 impl From<Refusal> for Failure {
     fn from(refusal: Refusal) -> Self {
-        let kinds = [Kind::BadInput, Kind::NotInTime, Kind::Refused];
+        let kinds = [Kind::BadInput, Kind::NotInTime, Kind::Refused, Kind::Interrupted];
         let kind = kinds.into_iter().find(|kind| *kind as u8 == refusal.code);
         Self { hint: refusal.hint, ..Self::text(kind.unwrap_or(Kind::Failed), refusal.message) }
     }

@@ -1,7 +1,6 @@
 //! Derives startup milestones from successive statuses. Pure.
 
 use vaultyard_api::Status;
-use vaultyard_model::status::{Phase, Role};
 
 /// A startup step. Each is reported once, in this order.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -48,8 +47,8 @@ pub fn passed(status: &Status) -> Vec<Milestone> {
     if let Some(first) = servers.iter().find(|server| server.sealed == Some(false)) {
         all.push(Milestone::Initialised(first.name.clone()));
     }
-    if let Some(leader) = servers.iter().find(|server| server.role == Role::Leader.as_str()) {
-        all.push(Milestone::Leads(leader.name.clone()));
+    if let Some(leader) = status.leader() {
+        all.push(Milestone::Leads(leader.to_owned()));
     }
     let access = status.conditions.iter().find(|it| it.kind == "RootTokenRevoked");
     if access.is_some_and(|condition| condition.status == "True") {
@@ -58,7 +57,7 @@ pub fn passed(status: &Status) -> Vec<Milestone> {
     if servers.iter().all(|server| server.sealed == Some(false)) {
         all.push(Milestone::Unsealed(servers.len()));
     }
-    if status.phase == Phase::Ready.as_str() {
+    if status.is_ready() {
         all.push(Milestone::Ready(status.reason.clone()));
     }
     all

@@ -1,6 +1,7 @@
 //! Progress reporting, independent of how it is displayed.
 
 use std::fmt::Display;
+use std::sync::Arc;
 
 /// A progress display.
 pub trait Show: Send + Sync {
@@ -12,6 +13,10 @@ pub trait Show: Send + Sync {
 
     /// Prints a message that is not a step.
     fn say(&self, what: &str);
+    /// Prints a message that the user must see.
+    fn warn(&self, what: &str) {
+        self.say(what);
+    }
 
     /// Pauses terminal animation until [`resume`](Self::resume).
     fn end(&self);
@@ -21,15 +26,16 @@ pub trait Show: Send + Sync {
 }
 
 /// A handle for reporting progress.
-pub struct Progress(Option<Box<dyn Show>>);
+#[derive(Clone)]
+pub struct Progress(Option<Arc<dyn Show>>);
 
 impl Progress {
     /// Reports to this display.
     pub fn to(show: impl Show + 'static) -> Self {
-        Self(Some(Box::new(show)))
+        Self(Some(Arc::new(show)))
     }
 
-    /// Discards all reports.
+    /// Discards all reports except warnings.
     pub fn quiet() -> Self {
         Self(None)
     }
@@ -47,6 +53,14 @@ impl Progress {
     /// Prints a message that is not a step.
     pub fn say(&self, what: impl Display) {
         self.with(|show| show.say(&what.to_string()));
+    }
+
+    /// Prints a message that the user must see, also with `--quiet`.
+    pub fn warn(&self, what: impl Display) {
+        match &self.0 {
+            Some(show) => show.warn(&what.to_string()),
+            None => eprintln!("{what}"),
+        }
     }
 
     /// Pauses terminal animation until [`resume`](Self::resume).

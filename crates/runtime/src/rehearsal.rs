@@ -15,7 +15,7 @@ use vaultyard_model::mount::{Purpose, keeps_to_itself};
 use vaultyard_snapshots::archive::isolate;
 use vaultyard_vault::Authorised;
 use vaultyard_vault::audit_log::{Read, last_reads};
-use vaultyard_vault::verification::replay::with_tokens;
+use vaultyard_vault::verification::replay::{Replayed, with_tokens};
 
 use crate::document::{self, Document};
 use crate::error::RuntimeError;
@@ -125,13 +125,12 @@ pub fn reads(audit: &Path) -> Result<Vec<Read>, Failure> {
     growing::recent(audit).map(BufReader::new).and_then(last_reads).map_err(cannot("read", audit))
 }
 
-/// Returns these reads with tokens for the copy, as JSON for the pipeline to replay. Revokes the administrator's token.
+/// Returns these reads with tokens for the copy. Revokes the administrator's token.
 ///
 /// # Errors
 /// Fails if the copy does not respond.
-pub async fn load(copy: Authorised<'_>, reads: Vec<Read>) -> Result<String, Failure> {
-    serde_json::to_string(&copy.revoke_after(with_tokens(copy, reads)).await.map_err(failed)?)
-        .map_err(failed)
+pub async fn load(copy: Authorised<'_>, reads: Vec<Read>) -> Result<Vec<Replayed>, Failure> {
+    copy.revoke_after(with_tokens(copy, reads)).await.map_err(failed)
 }
 
 #[cfg(test)]

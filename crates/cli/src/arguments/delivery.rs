@@ -107,38 +107,6 @@ pub(crate) struct Maintenance {
     pub(crate) pipeline: PipelineFile,
 }
 
-/// Internal steps that `deliver` runs on an environment's cluster.
-#[derive(Args)]
-pub(crate) struct Environment {
-    /// The cluster's document
-    #[arg(long, global = true, value_name = "FILE")]
-    pub(crate) file: Option<PathBuf>,
-    #[command(subcommand)]
-    pub(crate) command: EnvironmentCommand,
-}
-
-/// Subcommands of [`Environment`].
-#[derive(Subcommand)]
-pub(crate) enum EnvironmentCommand {
-    /// Pass a release and its approvals to the controllers
-    Permit {
-        /// The file with the release and its approvals
-        permit: PathBuf,
-    },
-    /// Create the cluster as a copy of another one; prints nothing if the original does not exist
-    Copy {
-        /// The state directory or namespace of the original
-        original: PathBuf,
-    },
-    /// Print the most recent client reads from the original, with tokens for the copy
-    Load {
-        /// The state directory or namespace of the original
-        original: PathBuf,
-    },
-    /// Destroy a copy
-    Discard,
-}
-
 /// Arguments of `rollback`.
 #[derive(Args)]
 #[command(after_help = "\

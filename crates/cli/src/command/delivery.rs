@@ -1,7 +1,6 @@
 //! Continuous delivery: `vaultyard deliver`, `approve`, `promote`, `rollback ENVIRONMENT`, `maintenance` and `history`.
 
 pub(super) mod approve;
-pub(super) mod guard;
 pub(super) mod history;
 mod report;
 
@@ -9,15 +8,16 @@ use std::path::Path;
 use std::process::{Command, ExitCode};
 use std::time::Duration;
 
+use vaultyard_admin::images::ImageOptions;
 use vaultyard_delivery::canonical::Digest;
 use vaultyard_delivery::release::Release;
 use vaultyard_model::pipeline::Pipeline;
-use vaultyard_pipeline::{Data, Folder, Place, Way, Written, environment_of, pipeline_of};
-use vaultyard_runtime::failure::{Failure, bad_input, cannot};
+use vaultyard_pipeline::{Data, Folder, RealClusters, Way, Written, environment_of, pipeline_of};
+use vaultyard_runtime::failure::{Failure, Kind, bad_input, cannot};
 use vaultyard_runtime::stops::Stops;
 use vaultyard_runtime::system::{SystemClock, read_text};
 
-use crate::arguments::images::{AdvisoryFolder, Registries};
+use super::{interruptible, with_progress};
 use crate::arguments::{
     Common, Deliver, Format, Images, Maintenance, PipelineFile, Promote, Rollback, Target,
 };
@@ -36,8 +36,10 @@ pub(super) async fn deliver(common: &Common, arguments: &Deliver) -> Result<Exit
     let (mut told, mut report) = (None, None);
     loop {
         // An error may be transient, so keep polling and print it only once.
-        let wrong =
-            once(common, arguments, &mut report).await.err().map(|failure| failure.in_full());
+        let wrong = match once(common, arguments, &mut report).await {
+            Err(failure) if failure.kind() == Kind::Interrupted => return Ok(ExitCode::SUCCESS),
+            result => result.err().map(|failure| failure.in_full()),
+        };
         if let Some(wrong) = wrong.as_ref().filter(|_| wrong != told) {
             eprintln!("{wrong}");
         }
@@ -63,7 +65,7 @@ async fn once(
             Some(read_text(&file.with_file_name("").join(named))?.trim().to_owned())
         }
     };
-    let Images { image, server_image, registries, advisories } = &arguments.images;
+    let Images { image, server_image, .. } = &arguments.images;
     let images =
         (common.target == Target::Kubernetes).then(|| [image.clone(), server_image.clone()]);
     let Written { pipeline, release } =
@@ -71,7 +73,7 @@ async fn once(
     let folder = Folder::open(common.state.as_deref(), &pipeline, &file).await?;
     let of = (&pipeline, &folder, (release.digest().map_err(bad_input)?, release));
     let ending =
-        on_its_way(common, Some((registries, advisories)), of, vaultyard_pipeline::deliver_written)
+        on_its_way(common, arguments.images.options(), of, vaultyard_pipeline::deliver_written)
             .await?;
     report::end(ending, arguments.output.output, told)
 }
@@ -82,7 +84,7 @@ pub(super) async fn promote(common: &Common, arguments: &Promote) -> Result<Exit
     let release = folder.named(&arguments.release)?;
     let pipeline = pipeline_of(&release.1, pipeline)?;
     let environment = environment_of(&pipeline, &arguments.environment)?;
-    let images = Some((&arguments.registries, &arguments.advisories));
+    let images = arguments.registries.options(&arguments.advisories);
     let ending = on_its_way(common, images, (&pipeline, &folder, release), async |way| {
         vaultyard_pipeline::promote(way, environment, &arguments.reason).await?;
         vaultyard_pipeline::deliver(way).await
@@ -104,27 +106,21 @@ pub(super) async fn roll_back(
         .map(|it| folder.named(it))
         .transpose()?
         .map(|(digest, _)| digest);
-    let Images { registries, advisories, .. } = &arguments.change.images;
-    let of = (&pipeline, &folder, folder.running(environment)?);
-    let back = on_its_way(common, Some((registries, advisories)), of, async |way| {
-        let data = if arguments.restore { Data::Restore } else { Data::Keep };
-        if arguments.restore {
-            let plan = vaultyard_pipeline::plan_restore(way, environment, to.clone()).await?;
-            way.progress.end();
-            output::data(plan.as_deref().unwrap_or("No snapshot needs to be restored."))?;
-            if arguments.dry_run {
-                return Ok(None);
-            }
-            if plan.is_some() && !arguments.change.yes {
-                output::ask::approve("Roll back and lose this data?")?;
-            }
-            way.progress.resume();
+    let release = folder.running(environment)?;
+    let (images, of) = (|| arguments.change.images.options(), || (&pipeline, &folder, release.clone()));
+    let mut data = Data::Keep;
+    if arguments.restore {
+        let plan = async |way: &Way<'_>| vaultyard_pipeline::plan_restore(way, environment, to.clone()).await;
+        let plan = on_its_way(common, images(), of(), plan).await?;
+        let text = plan.as_ref().map_or("No snapshot needs to be restored.", |(_, text)| text);
+        if !output::ask::approve_restore(text, arguments.dry_run, arguments.change.yes || plan.is_none())? {
+            return Ok(ExitCode::SUCCESS);
         }
-        vaultyard_pipeline::roll_back(way, environment, to, data, &arguments.reason).await.map(Some)
-    });
-    if let Some(release) = back.await? {
-        output::data(format!("{environment} is rolled back to {release}"))?;
+        data = Data::Restore(plan.map(|(restore, _)| restore));
     }
+    let back = async |way: &Way<'_>| vaultyard_pipeline::roll_back(way, environment, to, data, &arguments.reason).await;
+    let release = on_its_way(common, images(), of(), back).await?;
+    output::data(format!("{environment} is rolled back to {release}"))?;
     Ok(ExitCode::SUCCESS)
 }
 
@@ -136,7 +132,7 @@ pub(super) async fn maintenance(
     let (pipeline, folder) = known(common, &arguments.pipeline).await?;
     let environment = environment_of(&pipeline, &arguments.environment)?;
     let of = (&pipeline, &folder, folder.running(environment)?);
-    let until = on_its_way(common, None, of, async |way| {
+    let until = on_its_way(common, ImageOptions::default(), of, async |way| {
         vaultyard_pipeline::begin_maintenance(way, environment).await
     });
     output::data(format!("{environment} may be changed manually until {:.0}", until.await?))?;
@@ -182,21 +178,14 @@ fn author(pipeline: &Path) -> Option<String> {
 /// Runs `work` on a release, on the target that the release was created for.
 async fn on_its_way<T>(
     common: &Common,
-    images: Option<(&Registries, &AdvisoryFolder)>,
+    images: ImageOptions,
     (pipeline, folder, release): (&Pipeline, &Folder, (Digest, Release)),
     work: impl AsyncFnOnce(&Way<'_>) -> Result<T, Failure>,
 ) -> Result<T, Failure> {
-    let (registries, advisories) = images.unzip();
-    let place = &Place {
-        is_kubernetes: release.1.images.is_some(),
-        kubeconfig: common.kubernetes.kubeconfig.clone(),
-        context: common.kubernetes.context.clone(),
-        plain_http: registries.map(|it| it.plain_http.clone()).unwrap_or_default(),
-        registry_ca: registries.and_then(|it| it.registry_ca.clone()),
-        advisories: advisories.and_then(|it| it.folder.clone()),
+    let (kubernetes, images) = (&(&common.kubernetes).into(), &images);
+    let run = async |progress: &_| {
+        let (clusters, clock) = (&RealClusters, &SystemClock);
+        interruptible(work(&Way { folder, pipeline, clusters, kubernetes, images, release, progress, clock })).await
     };
-    let progress = &output::progress(common.quiet);
-    let done = work(&Way { folder, pipeline, place, release, progress, clock: &SystemClock }).await;
-    progress.end();
-    done
+    with_progress(common, run).await
 }

@@ -12,7 +12,6 @@ use vaultyard_runtime::failure::{Failure, Kind, failed};
 use vaultyard_target_kubernetes::cluster::ClusterObject;
 
 use crate::arguments::{Common, Output};
-use crate::kubernetes::find_cluster;
 use crate::output;
 
 /// The length of the hash that identifies a set of deletions.
@@ -29,7 +28,7 @@ pub(super) async fn on_kubernetes(
     common: &Common,
     arguments: &Output,
 ) -> Result<ExitCode, Failure> {
-    let found = find_cluster::cluster(common).await?;
+    let found = common.cluster().await?;
     if found.document().await?.cluster.dns.provider == DnsProvider::Embedded {
         eprintln!("no DNS records are published: spec.dns.provider specifies no DNS server");
         return show(&[], arguments);
@@ -45,7 +44,7 @@ pub(super) async fn approve(common: &Common, hash: &str) -> Result<ExitCode, Fai
         return Err(Failure::text(Kind::BadInput, what)
             .hint("run `vaultyard dns` to see the pending deletions and their hash"));
     }
-    let found = find_cluster::cluster(common).await?;
+    let found = common.cluster().await?;
     let object = ClusterObject::new(found.api.clone(), &found.names);
     let hash = hash.to_ascii_lowercase();
     object.annotate(MANAGER, DNS_APPROVED, Some(&hash)).await.map_err(failed)?;

@@ -3,6 +3,7 @@
 mod advisories;
 mod findings;
 mod mirror;
+mod running;
 mod sign;
 
 use std::process::ExitCode;
@@ -20,7 +21,6 @@ use vaultyard_runtime::system::SystemClock;
 
 use crate::arguments::images::{ImageCommand, OneImage, Registries};
 use crate::arguments::{Common, Output, Target};
-use crate::kubernetes::images::running;
 use crate::output;
 
 pub(super) async fn run(

@@ -3,15 +3,13 @@
 use std::process::ExitCode;
 
 use vaultyard_api::ListedPlugin;
-use vaultyard_controllers::declared;
+use vaultyard_admin::kubernetes::login::as_administrator;
 use vaultyard_daemon as local;
 use vaultyard_plan::plugins::Seen;
 use vaultyard_runtime::failure::{Failure, failed};
 use vaultyard_runtime::keepers::plugins::observe;
 use vaultyard_vault::{Client, Login};
 
-use super::apply::kubernetes::declared_there;
-use super::login::kubernetes::as_administrator;
 use crate::arguments::{Common, Output, Target};
 use crate::output;
 
@@ -27,10 +25,10 @@ pub(super) async fn run(common: &Common, arguments: &Output) -> Result<ExitCode,
             (known.document, servers, ask(&leader.client, leader.login).await?)
         }
         Target::Kubernetes => {
-            let (found, object) = declared_there(common).await?;
+            let found = common.cluster().await?;
             let servers =
-                vaultyard_installer::plugins::of_servers(&found.api, &found.names).await?;
-            (declared::read(&object, &found.names)?, servers, as_administrator(&found, ask).await??)
+                vaultyard_admin::kubernetes::plugins::of_servers(&found.api, &found.names).await?;
+            (found.document().await?, servers, as_administrator(&found, ask).await??)
         }
     };
     let rows = ListedPlugin::all(&document.cluster.servers.plugins, &seen, &servers);

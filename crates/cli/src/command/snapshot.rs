@@ -1,12 +1,13 @@
-//! `vaultyard snapshot` on this machine. On Kubernetes, the unsealers perform these operations.
+//! `vaultyard snapshot`
 
-pub(crate) mod import;
-pub(crate) mod restore;
+mod import;
+mod kubernetes;
 mod take;
-pub(crate) mod verify;
+pub(super) mod verify;
 
 use std::process::ExitCode;
 
+use vaultyard_admin::kubernetes::operations::unknown_snapshot;
 use vaultyard_daemon as local;
 use vaultyard_daemon::snapshots::repository;
 use vaultyard_keys::record::Generation;
@@ -15,22 +16,34 @@ use vaultyard_runtime::snapshots::{listed, named};
 use vaultyard_snapshots::folder::Kept;
 use vaultyard_snapshots::repository::SnapshotRepository;
 
-use super::wait;
+use super::with_progress;
+use crate::arguments::Target::{Kubernetes, Local};
 use crate::arguments::{Common, Output, Snapshot};
 use crate::output;
-use crate::output::snapshots::{removes, show_all, unknown};
+use crate::output::snapshots::{removes, show_all};
 
-pub(super) fn run(common: &Common, snapshot: &Snapshot) -> Result<ExitCode, Failure> {
-    match snapshot {
-        Snapshot::Import(arguments) => import::run(common, arguments),
-        Snapshot::Take => wait(take::run(common)),
-        Snapshot::List(output) => wait(list(common, output)),
-        Snapshot::Delete { name, yes } => wait(delete(common, name, yes.as_deref())),
-        Snapshot::Restore { name, yes } => wait(restore::run(common, name, yes.as_deref())),
-        Snapshot::Verify { name, restore, output } => {
-            wait(verify::run(common, name.as_deref(), *restore, output))
-        }
+pub(super) async fn run(common: &Common, snapshot: &Snapshot) -> Result<ExitCode, Failure> {
+    match (snapshot, common.target) {
+        (Snapshot::Restore { name, yes }, _) => restore(common, name, yes.as_deref()).await,
+        (Snapshot::Import(arguments), Local) => import::local(common, arguments).await,
+        (Snapshot::Import(arguments), Kubernetes) => import::kubernetes(common, arguments).await,
+        (Snapshot::Take, Local) => take::run(common).await,
+        (Snapshot::Take, Kubernetes) => kubernetes::take(common).await,
+        (Snapshot::List(output), Local) => list(common, output).await,
+        (Snapshot::List(output), Kubernetes) => show_all(&common.cluster().await?.snapshots().await?, output),
+        (Snapshot::Delete { name, yes }, Local) => delete(common, name, yes.as_deref()).await,
+        (Snapshot::Delete { name, yes }, Kubernetes) => kubernetes::delete(common, name, yes.as_deref()).await,
+        (Snapshot::Verify { name, restore, output }, Local) => verify::run(common, name.as_deref(), *restore, output).await,
+        (Snapshot::Verify { name, restore, output }, Kubernetes) => kubernetes::verify(common, name.as_deref(), *restore, output).await,
     }
+}
+
+async fn restore(common: &Common, name: &str, yes: Option<&str>) -> Result<ExitCode, Failure> {
+    let admin = common.admin();
+    let plan = with_progress(common, async |progress| admin.plan_restore(name, progress).await).await?;
+    output::ask::confirm(&plan.warning(), &plan.cluster, yes, 2)?;
+    with_progress(common, async |progress| admin.restore(&plan, progress).await).await?;
+    Ok(ExitCode::SUCCESS)
 }
 
 /// Returns the newest snapshot that belongs to these keys or has an unreadable header.
@@ -48,14 +61,15 @@ pub(crate) async fn newest(
 }
 
 async fn delete(common: &Common, name: &str, yes: Option<&str>) -> Result<ExitCode, Failure> {
+    common.local().guard()?;
     let name = named(name)?;
     let known = local::state::known(common.state.as_deref())?;
     let repository = repository(&known)?;
     if !repository.list().await.map_err(failed)?.iter().any(|kept| kept.name == name) {
-        return Err(unknown(&name));
+        return Err(unknown_snapshot(&name));
     }
     output::ask::confirm(&removes(&name), known.document.cluster.name.as_str(), yes, 1)?;
-    repository.remove(&name).await.map_err(failed)?;
+    common.local().delete_snapshot(&name).await?;
     Ok(ExitCode::SUCCESS)
 }
 

@@ -1,6 +1,5 @@
 //! `vaultyard up`
 
-pub(crate) mod detach;
-pub(crate) mod kubernetes;
+pub(super) mod kubernetes;
 pub(super) mod local;
-pub(crate) mod summary;
+pub(super) mod summary;

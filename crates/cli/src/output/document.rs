@@ -18,18 +18,3 @@ pub(crate) fn known_of(cluster: &Cluster) -> Result<(), Failure> {
     }
     Ok(())
 }
-
-/// Describes the data and snapshots that remain in buckets after `destroy`.
-pub(crate) fn stays_elsewhere(cluster: &Cluster) -> String {
-    let store = &cluster.snapshots.store;
-    let snapshots = store
-        .is_a_bucket()
-        .then(|| format!(" Snapshots stay in {store}; they cannot be decrypted without the keys."));
-    let data = cluster.servers.bucket.as_ref().map(|bucket| {
-        format!(
-            " The servers' data stays in the bucket {bucket}; a new cluster needs an empty \
-             bucket."
-        )
-    });
-    [snapshots, data].into_iter().flatten().collect()
-}

@@ -7,13 +7,6 @@ use vaultyard_runtime::failure::{Failure, Kind};
 pub(crate) const NEW_SHARES: &str = "\
 This creates and stores new key shares. Previously exported shares no longer work.";
 
-/// Returns the error for changing the shares of a cluster that is not ready. An absent server could miss the change.
-pub(crate) fn not_ready(status: &Status) -> Failure {
-    let what = format!("the cluster is {}: {}", status.phase, status.reason);
-    Failure::text(Kind::Refused, what)
-        .hint("the stored shares can change only when every server is healthy; nothing was changed")
-}
-
 /// Formats the result of a rekey.
 pub(crate) fn new_shares(shares: u64, threshold: u64, recovery: bool) -> String {
     format!("{shares} new shares are stored, of which {threshold} {}.", good_for(recovery))

@@ -20,8 +20,7 @@ pub(crate) fn ask(cluster: &Cluster, yes: Option<&str>) -> Result<(), Failure> {
 
 /// Returns the name of the leader.
 pub(crate) fn leader(status: &Status) -> Result<&str, Failure> {
-    let leader = status.servers.iter().find(|server| server.role == "leader");
-    leader.map(|leader| leader.name.as_str()).ok_or_else(leaderless)
+    status.leader().ok_or_else(leaderless)
 }
 
 pub(crate) fn leaderless() -> Failure {

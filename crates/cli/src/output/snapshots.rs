@@ -15,20 +15,6 @@ pub(crate) fn removes(name: &Name) -> String {
     format!("This removes the snapshot {name}. Data that only this snapshot has is lost.")
 }
 
-/// Returns the confirmation text for restoring a snapshot.
-pub(crate) fn restores(name: &Name, cluster: &str, taken: &str) -> String {
-    format!(
-        "This replaces all data of the cluster \"{cluster}\" with the snapshot {name}. Everything that \
-         was written after {taken} is lost, including leases and tokens."
-    )
-}
-
-/// Returns the error for a snapshot that does not exist.
-pub(crate) fn unknown(name: &Name) -> Failure {
-    Failure::text(Kind::BadInput, format!("there is no snapshot {name}"))
-        .hint("run `vaultyard snapshot list` to see the available snapshots")
-}
-
 /// Prints a list of snapshots.
 pub(crate) fn show_all(all: &Vec<Listed>, arguments: &Output) -> Result<ExitCode, Failure> {
     print(arguments.output, all, |all| {

@@ -6,8 +6,9 @@ mod tests;
 use std::io::{ErrorKind, IsTerminal, Write};
 use std::process::ExitCode;
 
+use vaultyard_admin::ClusterAdmin;
 use vaultyard_api::Status;
-use vaultyard_console::PAUSE;
+use vaultyard_terminal::PAUSE;
 use vaultyard_runtime::failure::{Failure, cannot, failed};
 use vaultyard_runtime::system::SystemClock;
 
@@ -16,14 +17,13 @@ use vaultyard_model::port::clock::Clock;
 
 use crate::arguments::Format;
 use crate::output;
-use crate::source::Source;
 
 /// Watches the status: on a terminal until the user quits, otherwise until a request fails or the pipe is closed.
-pub(crate) async fn run(source: &Source, format: Format) -> Result<ExitCode, Failure> {
+pub(crate) async fn run(admin: &dyn ClusterAdmin, format: Format) -> Result<ExitCode, Failure> {
     if format == Format::Table && can_draw() {
-        vaultyard_console::show(|| source.status()).await
+        vaultyard_terminal::show(|| admin.status()).await
     } else {
-        documents(source, format).await
+        documents(admin, format).await
     }
 }
 
@@ -33,10 +33,10 @@ fn can_draw() -> bool {
     std::io::stdout().is_terminal() && !dumb
 }
 
-async fn documents(source: &Source, format: Format) -> Result<ExitCode, Failure> {
+async fn documents(admin: &dyn ClusterAdmin, format: Format) -> Result<ExitCode, Failure> {
     let mut last = None;
     loop {
-        let status = source.status().await?;
+        let status = admin.status().await?;
         let substance = substance(&status);
         if last.as_ref() != Some(&substance) {
             let text = document(format, &status, SystemClock.now())?;

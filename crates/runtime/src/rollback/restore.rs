@@ -56,7 +56,7 @@ pub fn decide(change: Option<&VersionChange>, declared: &Cluster) -> Result<Deci
         Some(Restore { from: towards, to: change.from.last()?.clone(), snapshot: snapshot?, taken })
     };
     match (way_back(declared), restore()) {
-        (Ok(_), _) => Ok(Decision::KeepData { snapshot: change.snapshot.clone() }),
+        (Ok(_), _) => Ok(Decision::KeepData { snapshot: change.snapshot.as_deref().map(|it| listed_name(it).to_owned()) }),
         (Err(NoWayBack::Forward { .. }), _) => Ok(Decision::Done),
         (Err(NoWayBack::Passed { .. }), Some(restore)) => Ok(Decision::Restore(restore)),
         (Err(why @ NoWayBack::Passed { .. }), None) => Err(refused(RuntimeError::NoWayBack(why))),
@@ -66,11 +66,15 @@ pub fn decide(change: Option<&VersionChange>, declared: &Cluster) -> Result<Deci
     }
 }
 
+/// On Kubernetes, the record of a snapshot also names the server that took it.
+fn listed_name(recorded: &str) -> &str {
+    recorded.rsplit('/').next().unwrap_or(recorded)
+}
+
 impl Restore {
-    /// Returns the name under which `snapshot list` shows the snapshot. On Kubernetes the record
-    /// also names the server that took it.
+    /// Returns the name under which `snapshot list` shows the snapshot.
     pub fn snapshot_name(&self) -> &str {
-        self.snapshot.rsplit('/').next().unwrap_or(&self.snapshot)
+        listed_name(&self.snapshot)
     }
 
     /// Describes the rollback and what it loses.
@@ -156,7 +160,7 @@ mod tests {
 
     #[test]
     fn data_is_replaced_only_when_the_old_version_cannot_read_it() {
-        let keep = Ok(Decision::KeepData { snapshot: Some("vault-1/before".to_owned()) });
+        let keep = Ok(Decision::KeepData { snapshot: Some("before".to_owned()) });
         assert_eq!(decided(&change("2.7.1", "2.7.2", true), "2.7.2"), keep);
         assert_eq!(decided(&change("2.6.2", "2.7.2", false), "2.7.2"), keep);
 

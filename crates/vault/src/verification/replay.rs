@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use http::Method;
 use jiff::Timestamp;
-use serde::{Deserialize, Serialize, Serializer};
 use vaultyard_model::port::server::CallError;
 
 use super::limit::Limit;
@@ -13,18 +12,12 @@ use super::reason::Reason;
 use super::requests::{Ask, Requests, encoded};
 use super::target::Target;
 use crate::audit_log::Read;
-use crate::{Authorised, Exposed, Hidden};
+use crate::{Authorised, Hidden};
 
-/// A read and the token for it. Its JSON form contains the token, so treat it as a secret.
-#[derive(Serialize, Deserialize)]
+/// A read and the token for it.
 pub struct Replayed {
     read: Read,
-    #[serde(serialize_with = "exposed")]
     token: Option<Hidden>,
-}
-
-fn exposed<S: Serializer>(token: &Option<Hidden>, serializer: S) -> Result<S::Ok, S::Error> {
-    token.as_ref().map(|it| Exposed(&it.0)).serialize(serializer)
 }
 
 /// Creates one token per set of policies. Omits reads for which the server refuses a token, such as root token reads.

@@ -11,7 +11,7 @@ use vaultyard_target_kubernetes::kind::SECRET;
 
 use super::{PUBLIC, listed, read, show};
 use crate::arguments::{Common, Output};
-use crate::kubernetes::find_cluster::{self, Found};
+use vaultyard_admin::kubernetes::connect::ClusterHandle;
 use crate::output;
 
 /// The result for a server whose last handshake returned a different certificate.
@@ -22,14 +22,14 @@ pub(in crate::command) async fn run(
     common: &Common,
     arguments: &Output,
 ) -> Result<ExitCode, Failure> {
-    let found = find_cluster::cluster(common).await?;
+    let found = common.cluster().await?;
     let rows = rows(&found).await?;
     output::print(arguments.output, &rows, |rows| show(rows))?;
     Ok(ExitCode::SUCCESS)
 }
 
 /// Lists all certificates of a cluster.
-pub(super) async fn rows(found: &Found) -> Result<Vec<ListedCertificate>, Failure> {
+pub(super) async fn rows(found: &ClusterHandle) -> Result<Vec<ListedCertificate>, Failure> {
     let (names, status) = (&found.names, found.written_status().await?);
     let now = SystemClock.now();
     let mut rows: Vec<ListedCertificate> = Vec::new();

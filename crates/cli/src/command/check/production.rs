@@ -5,28 +5,25 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use vaultyard_api::Status;
-use vaultyard_daemon as local;
+use vaultyard_daemon::document::named_or_default;
 use vaultyard_plan::production::{Known, gaps};
-use vaultyard_runtime::document::Document;
 use vaultyard_runtime::failure::{Failure, Kind};
 
 use crate::arguments::{Common, Target};
-use crate::command::status;
 use crate::output;
-use crate::source::Source;
 
 pub(crate) async fn run(
     common: &Common,
-    target: Target,
     file: Option<&Path>,
 ) -> Result<ExitCode, Failure> {
-    let running = Source::of(common, target).await.ok();
-    let document = document((common, target), file, running.as_ref()).await?;
-    let cluster = &document.cluster;
-    let status = match &running {
-        Some(source) => status::whole(common, source).await.ok(),
-        None => None,
+    let (admin, target) = (common.admin(), common.target);
+    // Without a file, the document of the running cluster is checked.
+    let declared = match named_or_default(file) {
+        None if target == Target::Kubernetes && admin.locate().await.is_ok() => Some(admin.declared().await?.document),
+        _ => None,
     };
+    let cluster = &declared.map_or_else(|| common.location().document(file), Ok)?.cluster;
+    let status = admin.status_with_snapshots().await.ok();
     let status = status.filter(|status| status.name == cluster.name.as_str());
     let zones = status.as_ref().map_or(cluster.servers.zones.len(), zones);
     let snapshots = status.and_then(|status| status.snapshots);
@@ -50,25 +47,6 @@ pub(crate) async fn run(
     let what = format!("{count} {things} {} from production", cluster.name);
     Err(Failure::text(Kind::Failed, what)
         .hint("run `vaultyard explain FIELD` for the documentation of a field"))
-}
-
-/// Loads the given or default file, else the document of the running cluster.
-async fn document(
-    (common, target): (&Common, Target),
-    file: Option<&Path>,
-    running: Option<&Source>,
-) -> Result<Document, Failure> {
-    match (target, running) {
-        (Target::Local, _) => {
-            local::document::find(file, &local::state::folder(common.state.as_deref())?)
-        }
-        (Target::Kubernetes, Some(Source::Kubernetes(found)))
-            if local::document::named_or_default(file).is_none() =>
-        {
-            found.document().await
-        }
-        (Target::Kubernetes, _) => super::kubernetes::document(&common.kubernetes, file),
-    }
 }
 
 fn zones(status: &Status) -> usize {

@@ -9,38 +9,36 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, Stdio};
 use std::time::Duration;
 
-use futures_util::StreamExt;
 use serde::{Deserialize, Serialize};
 use vaultyard_controllers::{declared, trust};
 use vaultyard_durable::{PRIVATE, PUBLIC, make_private_folder, read, remove, replace};
-use vaultyard_model::cluster::FrontTls;
+use vaultyard_admin::kubernetes::login::external_address;
 use vaultyard_model::{Cluster, chain};
 use vaultyard_runtime::background::{fall_silent, leave_the_terminal};
 use vaultyard_runtime::failure::{Failure, Kind, cannot, failed};
 use vaultyard_runtime::stops::Stops;
 use vaultyard_runtime::system;
-use vaultyard_target_kubernetes::cluster::ClusterObject;
 use vaultyard_target_local::process::identity::Identity;
 
 use crate::arguments::Common;
 use crate::environment::{both, export, export_own_path, on_this_machine};
-use crate::kubernetes::find_cluster::{self, Found};
+use vaultyard_admin::kubernetes::connect::ClusterHandle;
 use crate::output;
-use vaultyard_installer::forward::Forward;
+use vaultyard_admin::kubernetes::port_forward::Forward;
 
 /// The interval between checks that the session is alive.
 const LOOK: Duration = Duration::from_secs(1);
 
 /// Prints the environment variables for a shell.
 pub(crate) async fn run(common: &Common) -> Result<ExitCode, Failure> {
-    let found = find_cluster::cluster(common).await?;
+    let found = common.cluster().await?;
     let folder = Folder::of(&found).await?;
     let root = trust::read(&found.api, &found.names).await?;
     let authority = folder.path.join("ca.crt");
     replace(&authority, root.as_bytes(), PUBLIC).map_err(cannot("write", &authority))?;
     let authority = authority.display().to_string();
     let mut more = Vec::new();
-    let (address, authority) = match in_front(&folder.cluster) {
+    let (address, authority) = match external_address(&folder.cluster) {
         Some((address, true)) => (address, authority),
         Some((address, false)) => (address, String::new()),
         None => {
@@ -57,13 +55,6 @@ pub(crate) async fn run(common: &Common) -> Result<ExitCode, Failure> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Returns the Ingress or Gateway address, and whether it serves a certificate from the cluster's own CA.
-fn in_front(cluster: &Cluster) -> Option<(String, bool)> {
-    let front = cluster.ingress.front.as_ref()?;
-    let own = matches!(front.tls, FrontTls::OwnCertificate | FrontTls::Passthrough);
-    Some((format!("https://{}", cluster.dns.host), own))
-}
-
 /// The local directory for one cluster. It is keyed by UID, so a recreated cluster, or one with the same name on
 /// another API server, gets its own.
 struct Folder {
@@ -72,11 +63,8 @@ struct Folder {
 }
 
 impl Folder {
-    async fn of(found: &Found) -> Result<Self, Failure> {
-        let Found { api, names } = found;
-        let object = ClusterObject::new(api.clone(), names).read().await.map_err(failed)?;
-        let gone = || Failure::text(Kind::Failed, "the VaultCluster has been deleted");
-        let object = object.ok_or_else(gone)?;
+    async fn of(found: &ClusterHandle) -> Result<Self, Failure> {
+        let (object, names) = (found.read().await?, &found.names);
         let cluster = declared::read(&object, names)?.cluster;
         let uid = object["metadata"]["uid"].as_str().unwrap_or_default();
         let homeless = || {
@@ -151,13 +139,9 @@ pub(crate) async fn forward(common: &Common, session: u32) -> Result<ExitCode, F
     leave_the_terminal()?;
     let owner = Identity::of(session).map_err(cannot("find", "the session's process"))?;
     let mut stops = Stops::listen()?;
-    let found = find_cluster::cluster(common).await?;
+    let found = common.cluster().await?;
     let folder = Folder::of(&found).await?;
     let record = folder.record(session);
-    // The session of `deliver --watch` outlives many rehearsals.
-    let changes = ClusterObject::new(found.api.clone(), &found.names).watch();
-    let is_copy = folder.cluster.is_rehearsal();
-    let destroyed = changes.any(|now| std::future::ready(matches!(now, Ok(None))));
     let forward = Forward::open((found.api, found.names)).await?;
     let process = Identity::of(std::process::id()).map_err(cannot("find", "this process"))?;
     let own = Forwarding { process, port: forward.address().port() };
@@ -172,7 +156,6 @@ pub(crate) async fn forward(common: &Common, session: u32) -> Result<ExitCode, F
     };
     let outcome = tokio::select! {
         failure = forward.run() => Err(failure),
-        true = destroyed, if is_copy => Ok(ExitCode::SUCCESS),
         () = ended => Ok(ExitCode::SUCCESS),
         _ = stops.next() => Ok(ExitCode::SUCCESS),
     };

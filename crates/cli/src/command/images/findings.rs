@@ -19,7 +19,7 @@ use super::{read, unread};
 use crate::arguments::images::{Findings, FindingsFormat, OneImage};
 use crate::arguments::{Format, Target};
 use crate::output;
-use crate::output::verdict::{UPDATE, allowed};
+use vaultyard_admin::images::verdict::{UPDATE, allowed};
 
 /// Prints the known vulnerabilities without enforcing a policy.
 pub(super) async fn scan(asked: &OneImage<Findings>) -> Result<ExitCode, Failure> {

@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::process::ExitCode;
 
+use vaultyard_admin::kubernetes::exec;
 use vaultyard_daemon as local;
 use vaultyard_model::ClusterName;
 use vaultyard_runtime::failure::{Failure, bad_input, failed};
@@ -10,7 +11,6 @@ use vaultyard_target_local::StateDirectory;
 use vaultyard_target_local::state::StateError;
 
 use crate::arguments::Common;
-use crate::kubernetes::{find_cluster, in_unsealer};
 use crate::output;
 
 /// Works without a cluster too, because `up` does not create one while a store has another owner.
@@ -36,12 +36,12 @@ pub(super) async fn on_this_machine(
 
 /// Runs in a server's pod, which has the credentials for the stores.
 pub(super) async fn on_kubernetes(common: &Common, yes: Option<&str>) -> Result<ExitCode, Failure> {
-    let found = find_cluster::cluster(common).await?;
+    let found = common.cluster().await?;
     let name = found.document().await?.cluster.name;
     confirm(&name, yes)?;
     let first = name.server(0);
     let said =
-        in_unsealer::said(&found.api, (&found.names, first.as_str()), &["adopt"], None).await?;
+        exec::run(&found.api, (&found.names, first.as_str()), &["adopt"], None).await?;
     output::data(said.expose_text().unwrap_or_default().trim_end()).map(|()| ExitCode::SUCCESS)
 }
 

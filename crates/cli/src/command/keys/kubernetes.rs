@@ -5,9 +5,10 @@ use std::path::Path;
 use std::process::ExitCode;
 use std::sync::Arc;
 
+use vaultyard_admin::kubernetes::exec;
+use vaultyard_api::operation::Work;
 use vaultyard_api::keys::MadeRootToken;
 use vaultyard_controllers::{declared, key_store};
-use vaultyard_keys::rekey::Wanted;
 use vaultyard_keys::stored;
 use vaultyard_manifest::Target;
 use vaultyard_model::port::custody::KeyStore;
@@ -18,9 +19,10 @@ use vaultyard_runtime::key_store::Opened;
 
 use super::{adopt, copy, export, take_over, verify};
 use crate::arguments::{self, Common, Keys};
-use crate::kubernetes::find_cluster::{self, Found};
-use crate::kubernetes::{in_unsealer, operations};
-use crate::output::root_token;
+use vaultyard_admin::kubernetes::connect::ClusterHandle;
+use crate::command::with_progress;
+use crate::output::keys::{NEW_SHARES, new_shares, rewrapped};
+use crate::output::{self, root_token};
 
 pub(crate) async fn run(common: &Common, keys: &Keys) -> Result<ExitCode, Failure> {
     match keys {
@@ -40,10 +42,19 @@ pub(crate) async fn run(common: &Common, keys: &Keys) -> Result<ExitCode, Failur
             export::run(&keys, *shares, recipients, *allow_threshold)
         }
         Keys::Rekey { shares, threshold, yes } => {
-            let wanted = Wanted { shares: *shares, threshold: *threshold };
-            operations::rekey(common, wanted, yes.as_deref()).await
+            let cluster = common.cluster().await?;
+            output::ask::confirm(NEW_SHARES, cluster.names.cluster(), yes.as_deref(), 1)?;
+            let work = Work::Rekey { shares: *shares, threshold: *threshold };
+            let made = change_shares(common, &cluster, work, "is generating new shares").await?;
+            let number = |field: &str| made[field].as_u64().unwrap_or_default();
+            output::data(new_shares(number("shares"), number("threshold"), made["recovery"] == true))?;
+            Ok(ExitCode::SUCCESS)
         }
-        Keys::Rewrap => operations::rewrap(common).await,
+        Keys::Rewrap => {
+            let stored = change_shares(common, &common.cluster().await?, Work::Rewrap, "is re-encrypting the shares").await?;
+            output::data(rewrapped(stored["by"].as_str().unwrap_or_default()))?;
+            Ok(ExitCode::SUCCESS)
+        }
         Keys::Copy { file } => {
             let [from, to] = stores(common, file).await?;
             copy::run(from, to, "Run `vaultyard apply -f FILE` to use the new store.").await
@@ -51,14 +62,20 @@ pub(crate) async fn run(common: &Common, keys: &Keys) -> Result<ExitCode, Failur
         Keys::TakeOver(left) => take_over::run(arguments::Target::Kubernetes, left).await,
         Keys::Adopt { yes, .. } => adopt::on_kubernetes(common, yes.as_deref()).await,
         Keys::RepairLogin => {
-            let found = find_cluster::cluster(common).await?;
+            let found = common.cluster().await?;
             let status = found.status().await?;
             let at = (&found.names, root_token::leader(&status)?);
-            in_unsealer::said(&found.api, at, &["repair-login"], None).await?;
+            exec::run(&found.api, at, &["repair-login"], None).await?;
             root_token::repaired(common)
         }
         Keys::GenerateRoot { yes } => generate_root(common, yes.as_deref()).await,
     }
+}
+
+/// A server that does not have the current settings yet would stay sealed, so the rollout must be complete.
+async fn change_shares(common: &Common, cluster: &ClusterHandle, work: Work, doing: &str) -> Result<serde_json::Value, Failure> {
+    cluster.refuse_unless_rolled_out().await?;
+    with_progress(common, async |progress| cluster.request(work, doing, progress).await).await
 }
 
 /// Generates a root token in the leader's pod, to recover access when no auth method works.
@@ -67,7 +84,7 @@ async fn generate_root(common: &Common, yes: Option<&str>) -> Result<ExitCode, F
     let status = found.status().await?;
     root_token::ask(&cluster, yes)?;
     let at = (&found.names, root_token::leader(&status)?);
-    let said = in_unsealer::said(&found.api, at, &["generate-root"], None).await?;
+    let said = exec::run(&found.api, at, &["generate-root"], None).await?;
     let MadeRootToken { token, accessor } =
         serde_json::from_slice(said.expose()).map_err(failed)?;
     root_token::show(common, &accessor, &token)
@@ -98,8 +115,8 @@ async fn stores(common: &Common, file: &Path) -> Result<[Arc<dyn KeyStore>; 2], 
 }
 
 /// Returns the selected cluster and the document that is in effect.
-async fn followed(common: &Common) -> Result<(Found, Cluster), Failure> {
-    let found = find_cluster::cluster(common).await?;
+async fn followed(common: &Common) -> Result<(ClusterHandle, Cluster), Failure> {
+    let found = common.cluster().await?;
     // The declared document may have been refused, in which case the keys have not moved.
     let followed = declared::followed(&found.api, &found.names).await.map_err(failed)?;
     let cluster = match followed {

@@ -24,8 +24,7 @@ pub(crate) async fn run(common: &Common, keys: &Keys) -> Result<ExitCode, Failur
         }
         Keys::Rekey { shares, threshold, yes } => {
             let wanted = Wanted { shares: *shares, threshold: *threshold };
-            let (known, custody) = state().await?;
-            rekey::run(common, &known, &custody, wanted, yes.as_deref()).await
+            rekey::run(common, wanted, yes.as_deref()).await
         }
         Keys::Rewrap => {
             let (known, custody) = state().await?;

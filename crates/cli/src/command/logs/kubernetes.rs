@@ -10,7 +10,7 @@ use vaultyard_target_kubernetes::Reference;
 use vaultyard_target_kubernetes::kind::POD;
 
 use crate::arguments::Common;
-use crate::kubernetes::find_cluster::{self, Found};
+use vaultyard_admin::kubernetes::connect::ClusterHandle;
 use crate::output::{self, servers};
 
 type Lines = Pin<Box<dyn Stream<Item = Result<String, Failure>> + Send>>;
@@ -22,11 +22,11 @@ pub(crate) async fn run(
     follow: bool,
     tail: usize,
 ) -> Result<ExitCode, Failure> {
-    let found = find_cluster::cluster(common).await?;
+    let found = common.cluster().await?;
     let status = found.written_status().await?;
-    let Found { api, names } = found;
+    let ClusterHandle { api, names } = found;
     let known: Vec<&str> = status.servers.iter().map(|server| server.name.as_str()).collect();
-    servers::refuse_unknown(&known, server)?;
+    vaultyard_admin::refuse_unknown_server(&known, server)?;
     let chosen: Vec<&str> =
         known.into_iter().filter(|name| server.is_none_or(|server| server == *name)).collect();
     let prefixed = chosen.len() > 1;

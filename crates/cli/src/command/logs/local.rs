@@ -24,7 +24,7 @@ pub(crate) async fn run(
 ) -> Result<ExitCode, Failure> {
     let known = local::state::known(common.state.as_deref())?;
     let names: Vec<&str> = known.layout.servers.iter().map(|place| place.name.as_str()).collect();
-    output::servers::refuse_unknown(&names, server)?;
+    vaultyard_admin::refuse_unknown_server(&names, server)?;
     let chosen = known
         .layout
         .servers

@@ -4,14 +4,12 @@ use std::path::Path;
 
 use serde_json::Value;
 use vaultyard_controllers::declared;
-use vaultyard_installer::install;
+use vaultyard_admin::kubernetes::install;
 use vaultyard_render::kubernetes::{shared, workload, yaml};
 use vaultyard_render::prerequisites::{gcloud, terraform};
 use vaultyard_runtime::failure::{Failure, failed};
 
 use crate::arguments::{Common, Images, Tool};
-use crate::command::check;
-use crate::kubernetes::images;
 
 /// Renders all objects in the order for `kubectl apply`. They are exactly what `up` installs and the cluster controller
 /// reconciles, so applying them again changes nothing. The CRD is excluded because all clusters share it.
@@ -20,8 +18,8 @@ pub(crate) fn objects(
     file: Option<&Path>,
     images: &Images,
 ) -> Result<String, Failure> {
-    let document = check::kubernetes::document(&common.kubernetes, file)?;
-    let release = images::release(images)?;
+    let document = common.kubernetes_location().document(file)?;
+    let release = vaultyard_admin::images::release(&images.options())?;
     let mut all = install::objects(&document, &release)?;
     all.retain(|object| !object.is_shared());
     let text = declared::text_of(&all);
@@ -42,12 +40,12 @@ pub(crate) fn prerequisites(
     images: &Images,
     tool: Tool,
 ) -> Result<String, Failure> {
-    let document = check::kubernetes::document(&common.kubernetes, file)?;
+    let document = common.kubernetes_location().document(file)?;
     Ok(match tool {
         Tool::Gcloud => gcloud(&document.cluster),
         Tool::Terraform => terraform(&document.cluster),
         Tool::Kubernetes => {
-            let mut all = install::objects(&document, &images::release(images)?)?;
+            let mut all = install::objects(&document, &vaultyard_admin::images::release(&images.options())?)?;
             all.retain(|object| object.namespace.is_none() && !object.is_shared());
             yaml(&all)
         }

@@ -5,6 +5,7 @@ use std::process::ExitCode;
 use std::time::Instant;
 
 use tokio::sync::watch;
+use vaultyard_admin::changes::between;
 use vaultyard_api as api;
 use vaultyard_daemon as local;
 use vaultyard_daemon::assemble::channels::End;
@@ -23,20 +24,27 @@ use vaultyard_runtime::stops::Stops;
 use vaultyard_runtime::system::{self, SystemClock};
 use vaultyard_target_local::Spawner;
 
-use super::{detach, summary};
+use super::summary;
 use crate::arguments::{Common, Up};
-use crate::command::wait;
+use crate::command::{wait, with_progress};
 use crate::output;
-use crate::output::changes::between;
 
 pub(crate) fn run(common: &Common, arguments: &Up) -> Result<ExitCode, Failure> {
     if arguments.detach {
-        return detach::run(common, detach::same());
+        return wait(detach(common));
     }
     let folder = local::state::folder(common.state.as_deref())?;
     let inheritance = Inheritance::claim(&folder)?;
     let up = |spawner| wait(in_foreground(common, arguments, &folder, inheritance, spawner));
     system::spawning(up).map_err(cannot("start", "a thread"))?
+}
+
+/// Runs the same command in the background.
+async fn detach(common: &Common) -> Result<ExitCode, Failure> {
+    let replace = |word| if word == "--detach" { "--in-background".into() } else { word };
+    let arguments: Vec<_> = std::env::args_os().skip(1).map(replace).collect();
+    with_progress(common, async |progress| common.local().start_with(&arguments, "", progress).await).await?;
+    Ok(ExitCode::SUCCESS)
 }
 
 async fn in_foreground(
@@ -56,6 +64,7 @@ async fn in_foreground(
         true => local::document::last_or_built_in(folder)?,
         false => local::document::find(named, folder)?,
     };
+    common.local().guard_start(&document)?;
     let progress = output::progress(common.quiet);
     progress.say(format!("{} in {}", document.headline(), folder.display()));
     let mut stops = Stops::listen()?;

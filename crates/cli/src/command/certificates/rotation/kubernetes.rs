@@ -21,18 +21,18 @@ use zeroize::Zeroizing;
 use super::{Goal, Replacing, not_shown};
 use crate::arguments::Common;
 use crate::command::certificates::kubernetes::rows;
-use crate::kubernetes::find_cluster::{self, Found};
+use vaultyard_admin::kubernetes::connect::ClusterHandle;
 use crate::output;
-use vaultyard_installer::forward;
-use vaultyard_installer::waits::ask_pod;
+use vaultyard_admin::kubernetes::port_forward;
+use vaultyard_admin::kubernetes::waits::ask_pod;
 
 pub(in crate::command) async fn run(common: &Common, goal: Goal) -> Result<ExitCode, Failure> {
-    let found = find_cluster::cluster(common).await?;
+    let found = common.cluster().await?;
     let progress = output::progress(common.quiet);
     super::run(&found, goal, &progress).await
 }
 
-impl Replacing for Found {
+impl Replacing for ClusterHandle {
     async fn state(&self) -> Result<(Rotation, String), Failure> {
         let all = self.authorities().await?;
         let data = all.into_iter().map(|(name, pem)| (name, Zeroizing::new(pem.into_bytes())));
@@ -92,7 +92,7 @@ impl Replacing for Found {
     }
 }
 
-impl Found {
+impl ClusterHandle {
     /// Returns the certificates of the current CA, and of the next or previous one.
     async fn authorities(&self) -> Result<BTreeMap<String, String>, Failure> {
         let secret = Reference::within(SECRET, self.names.operations(), &self.names.authority());

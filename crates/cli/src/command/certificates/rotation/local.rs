@@ -15,7 +15,6 @@ use vaultyard_target_local::lock::Lock;
 use super::{Goal, Replacing, not_shown};
 use crate::arguments::Common;
 use crate::command::certificates::rows;
-use crate::command::restart;
 use crate::output;
 
 /// The cluster of a state directory.
@@ -63,7 +62,7 @@ impl Replacing for Here<'_> {
         }
         let before = self.control.program().await.map_err(failed)?;
         self.control.replace_authority(step).await?;
-        restart::until_ready(&self.control, &before, self.progress).await.map(drop)
+        vaultyard_admin::local::until_restarted(&self.control, &before, self.progress).await.map(drop)
     }
 
     async fn lacks(&self, _: Rotation) -> Result<Option<String>, Failure> {

@@ -1,0 +1,178 @@
+//! The operations on a cluster on Kubernetes, through the API server and with the caller's permissions.
+//!
+//! `apply` runs preflight checks and installs RBAC rules, controllers and the `VaultCluster`. The controllers do the rest.
+
+mod apply;
+pub mod check;
+pub mod connect;
+mod copy;
+mod declare_again;
+mod destroy;
+mod exact_spec;
+pub mod exec;
+mod held_requests;
+mod import;
+pub mod install;
+pub mod login;
+pub mod operations;
+mod plan;
+pub mod plugins;
+pub mod port_forward;
+mod ports;
+mod prerequisites;
+pub mod protection;
+mod rehearsal;
+pub mod removed_plugins;
+pub mod replace;
+mod retire;
+mod rollback;
+mod waiting;
+
+use std::time::Duration;
+
+use async_trait::async_trait;
+use tokio::sync::OnceCell;
+use vaultyard_api::Status;
+use vaultyard_controllers::{declared, version_change};
+use vaultyard_manifest::Target;
+use vaultyard_model::Cluster;
+use vaultyard_render::kubernetes::Names;
+use vaultyard_runtime::document::Document;
+use vaultyard_runtime::failure::failed;
+use vaultyard_runtime::progress::Progress;
+use vaultyard_runtime::rollback::restore::Restore;
+use vaultyard_target_kubernetes::Api;
+use vaultyard_vault::verification::replay::Replayed;
+
+use self::connect::ClusterHandle;
+use crate::{
+    AdminSession, Applied, ApplyRequest, ClusterAdmin, Declared, DestroyOptions, DestroyPlan, Endpoint,
+    KubernetesLocation, Location, Plan, Protection, RestorePlan, Result,
+};
+
+/// A cluster on Kubernetes.
+pub struct Kubernetes {
+    location: KubernetesLocation,
+    api: OnceCell<Api>,
+    cluster: OnceCell<ClusterHandle>,
+}
+
+impl Kubernetes {
+    /// Returns the cluster at this location. The kubeconfig is read on first use.
+    pub fn new(location: KubernetesLocation) -> Self {
+        Self { location, api: OnceCell::new(), cluster: OnceCell::new() }
+    }
+
+    /// Returns the API client.
+    pub async fn api(&self) -> Result<&Api> {
+        self.api.get_or_try_init(|| connect::api(&self.location)).await
+    }
+
+    /// Finds the only cluster in the location's namespace, or in all namespaces.
+    pub async fn cluster(&self) -> Result<&ClusterHandle> {
+        let find = async || connect::find(self.api().await?, self.location.namespace.as_deref()).await;
+        self.cluster.get_or_try_init(find).await
+    }
+}
+
+#[async_trait(?Send)]
+impl ClusterAdmin for Kubernetes {
+    async fn locate(&self) -> Result<()> {
+        self.cluster().await.map(drop)
+    }
+
+    async fn status(&self) -> Result<Status> {
+        self.cluster().await?.status().await
+    }
+
+    async fn declared(&self) -> Result<Declared> {
+        let cluster = self.cluster().await?;
+        let object = cluster.read().await?;
+        Ok(Declared {
+            target: Target::Kubernetes,
+            document: declared::read(&object, &cluster.names)?,
+            former: declared::former(&object),
+            version_change: version_change::read(&object),
+        })
+    }
+
+    async fn endpoint(&self) -> Result<Endpoint> {
+        login::endpoint(self.cluster().await?).await
+    }
+
+    async fn log_in(&self) -> Result<AdminSession> {
+        login::log_in(self.cluster().await?).await
+    }
+
+    async fn authorize(&self, request: &ApplyRequest, progress: &Progress) -> Result<()> {
+        let release = request.release(progress).await?;
+        protection::change(self.api().await?, &request.document.cluster, release).await
+    }
+
+    async fn plan(&self, request: &ApplyRequest, progress: &Progress) -> Result<Plan> {
+        let release = crate::images::planned(&request.images, &request.document.cluster).await?;
+        plan::plan(self.api().await?, request, &release, progress).await
+    }
+
+    async fn apply(&self, request: &ApplyRequest, progress: &Progress) -> Result<Applied> {
+        request.release(progress).await?;
+        let api = self.api().await?;
+        let version = connect::version(api).await?;
+        progress.done(format!("connected to Kubernetes {version} at {}", api.address()));
+        self.authorize(request, progress).await?;
+        request.edit_file()?;
+        apply::apply(api, request, progress).await
+    }
+
+    async fn down(&self, progress: &Progress) -> Result<()> {
+        destroy::down(self.cluster().await?, progress).await
+    }
+
+    async fn check_rollback(&self, restore: &Restore, request: &ApplyRequest, progress: &Progress) -> Result<()> {
+        rollback::Steps::new(self, restore, request, progress).await?.check().await
+    }
+
+    async fn roll_back(&self, restore: &Restore, request: &ApplyRequest, progress: &Progress) -> Result<()> {
+        rollback::Steps::new(self, restore, request, progress).await?.run().await
+    }
+
+    async fn finish_rollback(&self, _: Duration, _: &Progress) -> Result<()> {
+        self.cluster().await?.annotate(vaultyard_controllers::rollback::ROLLBACK, None).await
+    }
+
+    async fn plan_restore(&self, snapshot: &str, _: &Progress) -> Result<RestorePlan> {
+        self.cluster().await?.plan_restore(snapshot).await
+    }
+
+    async fn restore(&self, plan: &RestorePlan, progress: &Progress) -> Result<()> {
+        self.cluster().await?.restore(plan, progress).await
+    }
+
+    async fn plan_destroy(&self, options: DestroyOptions) -> Result<Option<DestroyPlan>> {
+        Ok(destroy::find(self, options).await?.map(|(names, document)| destroy::plan(&names, &document.cluster, options)))
+    }
+
+    async fn destroy(&self, options: DestroyOptions, progress: &Progress) -> Result<()> {
+        let Some((names, document)) = destroy::find(self, options).await? else { return Ok(()) };
+        destroy::remove(self.api().await?, &names, &document, options, progress).await
+    }
+
+    async fn protect(&self, cluster: &Cluster, protection: &Protection) -> Result<()> {
+        let permit = serde_json::to_string_pretty(&protection.permit).map_err(failed)?;
+        protection::show(self.api().await?, &Names::of(cluster), &permit).await
+    }
+
+    async fn copy_from(&self, original: &Location, copy: &Document, progress: &Progress) -> Result<bool> {
+        let original = copy::original(self.api().await?, original, copy.cluster.name.as_str())?;
+        copy::copy(&original, copy, progress).await
+    }
+
+    async fn recorded_reads(&self, original: &Location, progress: &Progress) -> Result<Vec<Replayed>> {
+        let copy = self.cluster().await?;
+        copy::recorded_reads(copy, &copy::original(&copy.api, original, copy.names.cluster())?, progress).await
+    }
+
+    async fn discard_copy(&self, copy: &Document, progress: &Progress) -> Result<()> {
+        copy::discard(self.api().await?, copy, progress).await
+    }
+}

@@ -1,0 +1,212 @@
+//! Reads the existing objects, our permissions, the nodes and the StorageClasses. Writes nothing.
+
+use futures_util::stream::{self, StreamExt, TryStreamExt};
+use serde_json::Value;
+use vaultyard_controllers::declared;
+use vaultyard_model::Cluster;
+use vaultyard_plan::change::{self, Fault};
+use vaultyard_render::kubernetes::names::DEFINITION;
+use vaultyard_render::kubernetes::{Names, Object, optional, server_pod};
+use vaultyard_runtime::document::Document;
+use vaultyard_runtime::failure::{Failure, failed};
+use vaultyard_target_kubernetes::access_review::Act;
+use vaultyard_target_kubernetes::apply::ApplyError;
+use vaultyard_target_kubernetes::cluster::ClusterObject;
+use vaultyard_target_kubernetes::kind::{Kind, NODE, SECRET, STORAGE_CLASS};
+use vaultyard_target_kubernetes::{Api, ApiError, Reason, Reference};
+
+use super::Wanted;
+use super::facts::{self, Class, ExistingObject, Facts, KeyFilesSeen, Node, Standing};
+use super::rights::{self, HandingOn};
+use crate::kubernetes::install;
+
+/// The maximum number of concurrent requests.
+pub const AT_ONCE: usize = 16;
+
+/// Collects the inputs of the preflight checks.
+pub async fn facts(api: &Api, plan: &Wanted<'_>) -> Result<Facts, Failure> {
+    let Wanted { cluster, installation, workload, adopt } = *plan;
+    let mut standing = self::standing(api, cluster, installation, adopt).await?;
+    let missing = missing(api, &standing, plan).await?;
+    let held = held(api, &standing, plan).await;
+    standing.extend(self::standing(api, cluster, workload, adopt).await?);
+    let definition =
+        Reference::find("apiextensions.k8s.io/v1", "CustomResourceDefinition", None, DEFINITION);
+    let definition = look(api, &definition.map_err(failed)?).await?;
+    let versions = match definition {
+        Look::At(definition) => Some(facts::versions(&definition.unwrap_or_default())),
+        Look::NoSuchKind | Look::Hidden => None,
+    };
+    let nodes = list(api, NODE).await?;
+    let classes = list(api, STORAGE_CLASS).await?;
+    let key_files = key_files(api, cluster).await?;
+    let servers_stand = standing
+        .iter()
+        .any(|seen| seen.reference.kind().kind == "StatefulSet" && seen.standing == Standing::Ours);
+    let followed = match servers_stand {
+        true => followed(api, cluster).await?.map(|document| document.cluster),
+        false => None,
+    };
+    let servers_take = |node: &Value| Node::read(node, &cluster.kubernetes.servers);
+    Ok(Facts {
+        missing,
+        standing,
+        held,
+        versions,
+        nodes: nodes.map(|nodes| nodes.iter().filter_map(servers_take).collect()),
+        classes: classes.map(|classes| classes.iter().map(Class::read).collect()),
+        key_files,
+        servers_stand,
+        unfollowed: unfollowed(api, cluster, followed.as_ref()).await?,
+        grown: followed.is_some_and(|followed| change::grown(&followed, cluster)),
+    })
+}
+
+/// Returns the changes that cannot be applied to the cluster. If we may not read its current document, the cluster
+/// controller refuses them instead.
+async fn unfollowed(
+    api: &Api,
+    cluster: &Cluster,
+    followed: Option<&Cluster>,
+) -> Result<Vec<Fault>, Failure> {
+    let Some(followed) = followed else { return Ok(Vec::new()) };
+    let object = ClusterObject::new(api.clone(), &Names::of(cluster)).read().await;
+    let object = seen(object)?.flatten();
+    Ok(declared::unfollowed(followed, cluster, object.as_ref()))
+}
+
+/// Returns the document that is in effect, if we may read it.
+pub async fn followed(api: &Api, cluster: &Cluster) -> Result<Option<Document>, Failure> {
+    Ok(seen(declared::followed(api, &Names::of(cluster)).await)?.flatten())
+}
+
+/// Maps a forbidden request, or one for a deleted kind, to `None`.
+pub(crate) fn seen<T>(answer: Result<T, ApiError>) -> Result<Option<T>, Failure> {
+    match answer {
+        Ok(answer) => Ok(Some(answer)),
+        Err(ApiError { reason: Reason::Forbidden { .. } | Reason::UnknownKind { .. }, .. }) => {
+            Ok(None)
+        }
+        Err(error) => Err(failed(error)),
+    }
+}
+
+/// Inspects the user-provided Secret with the key files.
+async fn key_files(api: &Api, cluster: &Cluster) -> Result<KeyFilesSeen, Failure> {
+    let Some(wanted) = server_pod::entries(cluster, server_pod::files(cluster)) else {
+        return Ok(KeyFilesSeen::NotNeeded);
+    };
+    let names = Names::of(cluster);
+    let secret = Reference::within(SECRET, names.namespace(), &wanted.secret);
+    match api.secret_entries(&secret).await {
+        Ok(entries) => Ok(entries.map_or(KeyFilesSeen::Absent, KeyFilesSeen::Entries)),
+        Err(ApiError { reason: Reason::NoNamespace { .. }, .. }) => Ok(KeyFilesSeen::Absent),
+        Err(ApiError { reason: Reason::Forbidden { .. }, .. }) => Ok(KeyFilesSeen::Hidden),
+        Err(error) => Err(failed(error)),
+    }
+}
+
+/// Returns the state of each of these objects, in the same order.
+pub async fn standing(
+    api: &Api,
+    cluster: &Cluster,
+    objects: &[Object],
+    adopt: bool,
+) -> Result<Vec<ExistingObject>, Failure> {
+    let each = objects.iter().map(|object| async move {
+        let reference = Reference::try_from(object).map_err(failed)?;
+        let standing = match look(api, &reference).await? {
+            Look::At(found) => Standing::of(found.as_ref(), install::owner(object, cluster, adopt)),
+            Look::NoSuchKind => Standing::NoSuchKind,
+            Look::Hidden => Standing::Hidden,
+        };
+        Ok(ExistingObject { reference, standing })
+    });
+    stream::iter(each).buffered(AT_ONCE).try_collect().await
+}
+
+/// Finds field manager conflicts with a dry run. Other errors are reported when the object is applied, because they may
+/// be due to an earlier object that does not exist yet.
+async fn held(api: &Api, installed: &[ExistingObject], plan: &Wanted<'_>) -> Vec<ApplyError> {
+    let stand = installed.iter().zip(plan.installation);
+    let stand = stand.filter(|(seen, _)| seen.standing == Standing::Ours);
+    let each = stand.map(|(seen, object)| async move {
+        let options = install::dry_run(object, plan.cluster, plan.adopt);
+        match api.apply(&seen.reference, &object.body, options).await {
+            Err(held @ ApplyError::Conflict { .. }) => Some(held),
+            _ => None,
+        }
+    });
+    let all: Vec<_> = stream::iter(each).buffered(AT_ONCE).collect().await;
+    all.into_iter().flatten().collect()
+}
+
+/// The result of reading an object.
+enum Look {
+    At(Option<Value>),
+    NoSuchKind,
+    Hidden,
+}
+
+async fn look(api: &Api, object: &Reference) -> Result<Look, Failure> {
+    match api.get(object).await {
+        Ok(found) => Ok(Look::At(found)),
+        Err(ApiError { reason: Reason::NoNamespace { .. }, .. }) => Ok(Look::At(None)),
+        Err(ApiError { reason: Reason::UnknownKind { .. }, .. }) => Ok(Look::NoSuchKind),
+        Err(ApiError { reason: Reason::Forbidden { .. }, .. }) => Ok(Look::Hidden),
+        Err(error) => Err(failed(error)),
+    }
+}
+
+/// Lists all objects of a kind. Returns `None` without permission.
+async fn list(api: &Api, kind: Kind) -> Result<Option<Vec<Value>>, Failure> {
+    match api.list(kind, None, &[]).await {
+        Ok(all) => Ok(Some(all)),
+        Err(ApiError { reason: Reason::Forbidden { .. }, .. }) => Ok(None),
+        Err(error) => Err(failed(error)),
+    }
+}
+
+/// Returns the permissions that `up` needs and lacks. Skips the individual checks for a user who may do everything.
+async fn missing(
+    api: &Api,
+    installed: &[ExistingObject],
+    plan: &Wanted<'_>,
+) -> Result<Vec<Act>, Failure> {
+    if api.may(&Act::everything()).await.map_err(failed)? {
+        return Ok(Vec::new());
+    }
+    let mut acts = rights::of_up(installed.iter(), &Names::of(plan.cluster));
+    let unwanted = optional::unwanted(plan.cluster);
+    let unwanted = standing(api, plan.cluster, &unwanted, false).await?;
+    acts.extend(rights::to_retire(unwanted.iter()));
+    let mut missing = denied(api, acts).await?;
+    for HandingOn { licence, rights } in plan.installation.iter().filter_map(rights::to_hand_on) {
+        let licence = denied(api, licence).await?;
+        if !licence.is_empty() && !denied(api, rights).await?.is_empty() {
+            missing.extend(licence);
+        }
+    }
+    Ok(missing)
+}
+
+/// Returns the actions that are denied.
+async fn denied(api: &Api, acts: Vec<Act>) -> Result<Vec<Act>, Failure> {
+    let each = acts.into_iter().map(|act| async move {
+        let may = api.may(&act).await.map_err(failed)?;
+        Ok::<_, Failure>((!may).then_some(act))
+    });
+    let all: Vec<_> = stream::iter(each).buffered(AT_ONCE).try_collect().await?;
+    Ok(all.into_iter().flatten().collect())
+}
+
+/// Returns the objects that exist and belong to this cluster.
+pub async fn ours(
+    api: &Api,
+    cluster: &Cluster,
+    objects: &[Object],
+) -> Result<Vec<Reference>, Failure> {
+    let seen = standing(api, cluster, objects, false).await?;
+    let ours = seen.into_iter().filter(|seen| seen.standing == Standing::Ours);
+    Ok(ours.map(|seen| seen.reference).collect())
+}

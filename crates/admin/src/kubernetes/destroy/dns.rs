@@ -1,0 +1,45 @@
+//! Removes a cluster's DNS records before it is destroyed, so that they do not point to a dead address.
+
+use std::time::Duration;
+
+use tokio::time::{Instant, sleep};
+use vaultyard_controllers::declared::{LEAVES, MANAGER, status};
+use vaultyard_model::Cluster;
+use vaultyard_model::cluster::DnsPolicy;
+use vaultyard_render::kubernetes::Names;
+use vaultyard_runtime::progress::Progress;
+use vaultyard_target_kubernetes::Api;
+use vaultyard_target_kubernetes::cluster::ClusterObject;
+
+use super::PAUSE;
+
+/// Enough time for one DNS reconciliation and a change at the provider.
+const PATIENCE: Duration = Duration::from_secs(30);
+
+/// Asks the certificates controller to remove the records. A failure does not stop `destroy`.
+pub(super) async fn withdraw(api: &Api, names: &Names, cluster: &Cluster, progress: &Progress) {
+    let (object, host) = (ClusterObject::new(api.clone(), names), &cluster.dns.host);
+    let what = match cluster.dns.policy {
+        DnsPolicy::Sync => format!("{host} is removed from its zone"),
+        _ => format!("{host} is released for another cluster"),
+    };
+    progress.waiting(&what);
+    let until = Instant::now() + PATIENCE;
+    let mut left = object.annotate(MANAGER, LEAVES, Some("true")).await.map(Some);
+    while let Ok(Some(now)) = &left {
+        // The status lists no records until the zone has been read once.
+        let is_known = now["status"]["names"].is_array();
+        let published = status(now).map(|status| status.names).unwrap_or_default();
+        if is_known && published.iter().all(|record| record.name != host.as_str()) {
+            progress.done(what);
+            return;
+        }
+        if Instant::now() > until {
+            break;
+        }
+        sleep(PAUSE).await;
+        left = object.read().await;
+    }
+    let why = left.err().map(|error| format!(": {error}")).unwrap_or_default();
+    progress.warn(format!("{host} may still be in its zone{why}; check where its records point"));
+}

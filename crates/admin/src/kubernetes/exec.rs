@@ -1,0 +1,46 @@
+//! Runs `vaultyard` in a server's unsealer container, with the caller's permissions. A user who may exec into that
+//! container can already read its keys.
+
+use tokio::fs::File;
+use vaultyard_model::Secret;
+use vaultyard_render::kubernetes::Names;
+use vaultyard_render::kubernetes::server_pod::UNSEALER;
+use vaultyard_runtime::failure::{Failure, Kind, failed};
+use vaultyard_target_kubernetes::kind::POD;
+use vaultyard_target_kubernetes::{Api, Reason, Reference};
+
+/// Returns whether the container can run commands yet.
+pub(crate) async fn is_there(api: &Api, names: &Names, server: &str) -> Result<bool, Failure> {
+    let pod = Reference::within(POD, names.namespace(), server);
+    match api.run_in(&pod, UNSEALER, &["vaultyard", "--version"], None).await {
+        Ok(ran) => Ok(ran.done),
+        Err(error) if matches!(error.reason, Reason::Forbidden { .. }) => {
+            Err(failed(error).hint(RIGHT))
+        }
+        Err(_) => Ok(false),
+    }
+}
+
+/// Runs `vaultyard controller` with these arguments in the container, and returns its output on success.
+pub async fn run(
+    api: &Api,
+    (names, server): (&Names, &str),
+    words: &[&str],
+    given: Option<File>,
+) -> Result<Secret, Failure> {
+    let pod = Reference::within(POD, names.namespace(), server);
+    let command = [&["vaultyard", "controller"], words].concat();
+    let ran = api.run_in(&pod, UNSEALER, &command, given).await.map_err(|error| {
+        let may_not = matches!(error.reason, Reason::Forbidden { .. });
+        let failure = failed(error);
+        if may_not { failure.hint(RIGHT) } else { failure }
+    })?;
+    if ran.done {
+        return Ok(ran.said);
+    }
+    let why = ran.complaint.trim();
+    let why = why.strip_prefix("Error: ").unwrap_or(why);
+    Err(Failure::text(Kind::Failed, format!("{server}: {why}")))
+}
+
+const RIGHT: &str = "this requires the permissions get and create on pods/exec in that namespace, which also allow reading the keys";

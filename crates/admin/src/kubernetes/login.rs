@@ -1,0 +1,133 @@
+//! Reaches the proxies of a cluster from outside, as a client or as the administrator.
+
+use std::time::Duration;
+
+use vaultyard_certificates::tls::client_config;
+use vaultyard_controllers::trust;
+use vaultyard_model::access::{SERVICE_ACCOUNT_MOUNT, ServiceIdentity};
+use vaultyard_model::address::Host;
+use vaultyard_model::port::server::CallError;
+use tokio::task::JoinSet;
+use vaultyard_model::cluster::FrontTls;
+use vaultyard_model::{Address, Cluster, DnsName};
+use vaultyard_render::kubernetes::Names;
+use vaultyard_runtime::failure::{Failure, Kind, bad_input, failed};
+use vaultyard_runtime::identities;
+use vaultyard_target_kubernetes::error::Refused;
+use vaultyard_target_kubernetes::{ApiError, Reason, token_request};
+use vaultyard_vault::{Client, Login};
+
+use super::connect::ClusterHandle;
+use super::port_forward::Forward;
+use crate::endpoint::refuse_login_to_copy;
+use crate::{AdminSession, Endpoint};
+
+
+/// The timeout for the login request. A proxy may hold it until there is a leader.
+const DEADLINE: Duration = Duration::from_secs(30);
+
+/// Returns the Ingress or Gateway address, and whether it serves a certificate from the cluster's own CA.
+pub fn external_address(cluster: &Cluster) -> Option<(String, bool)> {
+    let front = cluster.ingress.front.as_ref()?;
+    let own = matches!(front.tls, FrontTls::OwnCertificate | FrontTls::Passthrough);
+    Some((format!("https://{}", cluster.dns.host), own))
+}
+
+/// Returns the external address, or else forwards a local port.
+pub(super) async fn endpoint(cluster: &ClusterHandle) -> Result<Endpoint, Failure> {
+    let root = trust::read(&cluster.api, &cluster.names).await?;
+    if let Some((url, own_ca)) = external_address(&cluster.document().await?.cluster) {
+        return Ok(Endpoint { url, roots: own_ca.then_some(root), ..Endpoint::default() });
+    }
+    let forward = Forward::open((cluster.api.clone(), cluster.names.clone())).await?;
+    let (url, mut task) = (format!("https://{}", forward.address()), JoinSet::new());
+    task.spawn(async move { forward.run().await });
+    Ok(Endpoint { url, roots: Some(root), _forward: task })
+}
+
+pub(super) async fn log_in(cluster: &ClusterHandle) -> Result<AdminSession, Failure> {
+    // An unreadable document must not prevent a login.
+    if let Ok(document) = cluster.document().await {
+        refuse_login_to_copy(&document.cluster)?;
+    }
+    let login = as_administrator(cluster, async |_, login| login).await?;
+    Ok(AdminSession { login, host: cluster.names.service_host() })
+}
+
+/// Runs `work` as the administrator through a proxy. The ServiceAccount token is requested with the user's permissions.
+pub async fn as_administrator<T>(
+    found: &ClusterHandle,
+    work: impl AsyncFnOnce(&Client, Login) -> T,
+) -> Result<T, Failure> {
+    let ClusterHandle { api, names } = found;
+    let (account, audience) = (names.administrator(), names.audience());
+    let lifetime = token_request::SHORTEST;
+    let token = api.request_token(names.operations(), &account, Some(&audience), lifetime).await;
+    let token = token.map_err(|error| may_not(error, names))?.token;
+    let root = trust::read(api, names).await?;
+    let tls = client_config(root.as_bytes(), None, &["http/1.1"]).map_err(failed)?;
+    let name = Host::Name(DnsName::new(&names.service_host()).map_err(bad_input)?);
+    let forward = Forward::open((found.api.clone(), found.names.clone())).await?;
+    let address = Address::from(forward.address());
+    let client = identities::client(address, identities::tls_name(&name)?, &tls);
+    let role = ServiceIdentity::Administrator.as_str();
+    let done = async {
+        let login = client.log_in_as_service_account(SERVICE_ACCOUNT_MOUNT, role, &token, DEADLINE);
+        Ok(work(&client, login.await.map_err(refused)?).await)
+    };
+    tokio::select! {
+        done = done => done,
+        failure = forward.run() => Err(failure),
+    }
+}
+
+fn may_not(error: ApiError, names: &Names) -> Failure {
+    let (account, namespace) = (names.administrator(), names.operations());
+    match &error.reason {
+        Reason::Forbidden { refused: Refused::Rights, .. } => {
+            let what = format!(
+                "cannot log in as the administrator: you need permission to create a token for \
+                 the ServiceAccount {account} in the namespace {namespace}"
+            );
+            Failure::text(Kind::Refused, what).hint(format!(
+                "ask an administrator for a Role in that namespace with the rule {{apiGroups: [\"\"], \
+                 resources: [serviceaccounts/token], resourceNames: [{account}], verbs: [create]}}"
+            ))
+        }
+        Reason::NotFound => {
+            failed(error).hint("run `vaultyard up --target kubernetes` to create it")
+        }
+        _ => failed(error),
+    }
+}
+
+fn refused(error: CallError) -> Failure {
+    let is_refusal = matches!(error, CallError::Refused { status: 400 | 403 | 404, .. });
+    let failure = Failure::text(Kind::Failed, format!("cannot log in: the server {error}"));
+    if is_refusal {
+        failure.hint(
+            "run `vaultyard status --target kubernetes` to check whether ServiceAccount logins work",
+        )
+    } else {
+        failure.hint("run `vaultyard status --target kubernetes` to check the cluster")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use vaultyard_model::{ClusterName, Namespace};
+
+    use super::*;
+
+    #[test]
+    fn who_may_not_ask_for_the_token_is_told_which_right_it_takes() {
+        let name = ClusterName::new("login").unwrap();
+        let names = Names::new(&name, &Namespace::new("here").unwrap());
+        let reason =
+            Reason::Forbidden { message: "forbidden".to_owned(), refused: Refused::Rights };
+        let failure = may_not(ApiError { act: "ask".to_owned(), reason }, &names);
+        let said = failure.message();
+        assert!(said.contains("login-administrator in the namespace here-operations"), "{said}");
+        assert_eq!(failure.kind(), Kind::Refused);
+    }
+}

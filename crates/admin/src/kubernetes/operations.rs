@@ -1,0 +1,162 @@
+//! Operations that an unsealer performs, such as snapshots and rekeys. The request is an annotation of the
+//! `VaultCluster`, and the result appears in its status.
+
+use std::pin::pin;
+
+use futures_util::StreamExt;
+use jiff::SignedDuration;
+use serde_json::Value;
+use tokio::time::timeout;
+use std::time::Duration;
+use vaultyard_api::{Listed, Status};
+use vaultyard_api::operation::{self, ASKED, Operation, Phase, SNAPSHOTS, WAITED_FOR, Work};
+use vaultyard_controllers::declared::{self, is_stopped};
+use vaultyard_keys::rekey::Wanted;
+use vaultyard_model::port::clock::Clock;
+use vaultyard_runtime::failure::{Failure, Kind, failed};
+use vaultyard_runtime::progress::Progress;
+use vaultyard_runtime::snapshots::named;
+use vaultyard_snapshots::folder::Name;
+use vaultyard_runtime::system::SystemClock;
+use vaultyard_target_kubernetes::cluster::ClusterObject;
+
+use super::connect::{self, ClusterHandle};
+use super::protection;
+use crate::RestorePlan;
+use crate::wait::{refuse_rekey_unless, until_ready};
+
+
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+const WHY: &str = "run `vaultyard why` to see what each server is waiting for";
+/// The minimum difference between the timestamps of two requests.
+const MOMENT: SignedDuration = SignedDuration::from_millis(1);
+
+/// Returns the error for a snapshot that does not exist.
+pub fn unknown_snapshot(name: &Name) -> Failure {
+    Failure::text(Kind::BadInput, format!("there is no snapshot {name}"))
+        .hint("run `vaultyard snapshot list` to see the available snapshots")
+}
+
+impl ClusterHandle {
+    /// Requires a complete rollout, because an older unsealer may not support every operation.
+    pub async fn refuse_unless_rolled_out(&self) -> Result<(), Failure> {
+        let status = self.status().await?;
+        let rolled_out =
+            status.conditions.iter().any(|it| it.kind == "RolledOut" && it.status == "True");
+        refuse_rekey_unless(status.is_ready() && rolled_out, &status)
+    }
+
+    /// Refuses during a rollout, which could replace the pod that runs the operation.
+    pub async fn refuse_during_rollout(&self) -> Result<(), Failure> {
+        match self.status().await?.under_way() {
+            None => Ok(()),
+            Some(under_way) => {
+                let what = format!("servers are being replaced: {}", under_way.message);
+                Err(Failure::text(Kind::Failed, what)
+                    .hint("try again when the rollout is complete"))
+            }
+        }
+    }
+
+    /// Returns the snapshots that the unsealers report.
+    pub async fn snapshots(&self) -> Result<Vec<Listed>, Failure> {
+        Ok(declared::status(&self.read().await?).and_then(|status| status.snapshots).unwrap_or_default())
+    }
+
+    /// Returns the snapshot with this name, or the newest.
+    pub async fn snapshot(&self, name: Option<&str>) -> Result<Listed, Failure> {
+        let mut all = self.snapshots().await?;
+        let Some(name) = name else {
+            return all.pop().ok_or_else(|| {
+                Failure::text(Kind::BadInput, "there is no snapshot")
+                    .hint("take one with `vaultyard snapshot take`")
+            });
+        };
+        let name = named(name)?;
+        let found = all.into_iter().find(|found| found.name == name.to_string());
+        found.ok_or_else(|| unknown_snapshot(&name))
+    }
+
+    /// Requests an operation and waits for it. Returns its result.
+    pub async fn request(&self, work: Work, doing: &str, progress: &Progress) -> Result<Value, Failure> {
+        if work.needs_approval() {
+            protection::by_hand(&self.api, &self.names).await?;
+        }
+        let object = self.read().await?;
+        if is_stopped(&object) {
+            return Err(Failure::text(Kind::Failed, "the servers are stopped")
+                .hint("run `vaultyard up --target kubernetes` to start them"));
+        }
+        let (now, last) = (SystemClock.now(), operation::written(&object));
+        if last.as_ref().is_some_and(|last| last.is_under_way(now)) {
+            return Err(Failure::text(Kind::Refused, "another operation is in progress")
+                .hint("`kubectl get vaultcluster -o yaml` shows it in status.operation"));
+        }
+        // The previous requester's clock may have been ahead.
+        let after = last.map(|last| last.asked + MOMENT);
+        let asked = after.map_or(now, |after| after.max(now));
+        let question = serde_json::to_string(&Operation { asked, work }).map_err(failed)?;
+        self.annotate(ASKED, Some(&question)).await?;
+        if let Some(why) = connect::silence(&self.api, &self.names).await {
+            progress.say(why);
+        }
+        progress.waiting("waiting for an unsealer to start the operation");
+        let mut begun = false;
+        let over = self.until(|object| {
+            let last = operation::written(object).filter(|last| last.asked == asked)?;
+            if last.phase == Phase::Running && !begun {
+                begun = true;
+                progress.waiting(format!("{} {doing}", last.server));
+            }
+            (last.phase != Phase::Running).then_some(last)
+        });
+        let Some(last) = over.await? else {
+            self.annotate(ASKED, None).await?;
+            return Err(Failure::text(Kind::NotInTime, format!("not finished within {WAITED_FOR:#}")).hint(WHY));
+        };
+        match last.phase {
+            Phase::Succeeded => Ok(last.result.unwrap_or_default()),
+            _ => Err(Failure::text(Kind::Failed, last.message.unwrap_or_default())
+                .hint("it is safe to run the command again")),
+        }
+    }
+
+    pub(super) async fn plan_restore(&self, name: &str) -> Result<RestorePlan, Failure> {
+        let Listed { name, taken, .. } = self.snapshot(Some(name)).await?;
+        let (cluster, taken) = (self.names.cluster().to_owned(), taken.unwrap_or_else(|| "-".to_owned()));
+        Ok(RestorePlan { cluster, snapshot: named(&name)?, taken, offline: false })
+    }
+
+    pub(super) async fn restore(&self, plan: &RestorePlan, progress: &Progress) -> Result<(), Failure> {
+        let work = Work::RestoreSnapshot { name: plan.snapshot.to_string() };
+        self.request(work, "is restoring the snapshot", progress).await?;
+        let next = async || self.poll().await;
+        until_ready((WAITED_FOR.unsigned_abs(), WHY), progress, next, async |_: &Status| Ok(true)).await?;
+        progress.say(format!("{} has the data of {}", plan.cluster, plan.taken));
+        Ok(())
+    }
+
+    /// Returns the status after a short pause.
+    pub(super) async fn poll(&self) -> Result<Option<Status>, Failure> {
+        tokio::time::sleep(POLL_INTERVAL).await;
+        self.status().await.map(Some)
+    }
+
+    /// Watches the `VaultCluster` until `find` returns a value. Returns `None` on timeout.
+    async fn until<T>(
+        &self,
+        mut find: impl FnMut(&Value) -> Option<T>,
+    ) -> Result<Option<T>, Failure> {
+        let object = self.object();
+        let found = async {
+            let mut changes = pin!(object.watch());
+            while let Some(change) = changes.next().await {
+                if let Some(found) = find(&change.map_err(failed)?.unwrap_or_default()) {
+                    return Ok(found);
+                }
+            }
+            Err(Failure::text(Kind::Failed, "the watch on the VaultCluster was closed"))
+        };
+        timeout(WAITED_FOR.unsigned_abs(), found).await.ok().transpose()
+    }
+}

@@ -1,0 +1,130 @@
+//! The operations of an administrator on a cluster: plan, apply, roll back, restore, copy, destroy and log in.
+//!
+//! [`open`] returns a [`ClusterAdmin`] for either target: [`local`] or [`kubernetes`]. Nothing here reads arguments or
+//! prompts. An operation that needs confirmation has one method that describes it and one that performs it.
+
+pub mod changes;
+mod endpoint;
+pub mod images;
+pub mod kubernetes;
+pub mod local;
+mod location;
+mod plan;
+mod request;
+mod rollback;
+mod rollout_progress;
+mod saved_plan;
+mod servers;
+mod table;
+mod timeline;
+mod wait;
+
+use std::time::Duration;
+
+use async_trait::async_trait;
+use vaultyard_api::Status;
+use vaultyard_model::Cluster;
+use vaultyard_runtime::document::Document;
+use vaultyard_runtime::failure::Failure;
+use vaultyard_runtime::progress::Progress;
+use vaultyard_runtime::rollback::restore::Restore;
+use vaultyard_vault::verification::replay::Replayed;
+
+pub use endpoint::{AdminSession, Endpoint};
+pub use location::{Caller, DELIVERY_VARIABLE, KubernetesLocation, Location};
+pub use plan::{DestroyPlan, Plan, RestorePlan};
+pub use request::{Applied, ApplyRequest, DestroyOptions, Protection, ServerChange};
+pub use rollback::Declared;
+pub use saved_plan::SavedPlan;
+pub use servers::refuse_unknown_server;
+pub use table::table;
+
+/// The result of an operation.
+pub type Result<T, E = Failure> = std::result::Result<T, E>;
+
+/// Returns the administration of the cluster at `location`, which need not exist yet. Sends no request.
+pub fn open(location: &Location, caller: Caller) -> Box<dyn ClusterAdmin> {
+    match location {
+        Location::Local(state) => Box::new(local::Local::new(state.clone(), caller)),
+        Location::Kubernetes(at) => Box::new(kubernetes::Kubernetes::new(at.clone())),
+    }
+}
+
+/// The operations on one cluster. Those that change it enforce the protection of a pipeline's environment.
+#[async_trait(?Send)]
+pub trait ClusterAdmin {
+    /// Fails unless there is exactly one cluster at the location.
+    async fn locate(&self) -> Result<()>;
+
+    /// Returns the status.
+    async fn status(&self) -> Result<Status>;
+
+    /// Returns the status, including the snapshots if they can be listed.
+    async fn status_with_snapshots(&self) -> Result<Status> {
+        self.status().await
+    }
+
+    /// Returns the current document, and what is needed to undo the last change.
+    async fn declared(&self) -> Result<Declared>;
+
+    /// Returns where clients connect.
+    async fn endpoint(&self) -> Result<Endpoint>;
+
+    /// Logs in as the administrator.
+    async fn log_in(&self) -> Result<AdminSession>;
+
+    /// Fails if protection or the image policy forbids the request. Lets a caller fail before it prompts.
+    async fn authorize(&self, request: &ApplyRequest, progress: &Progress) -> Result<()>;
+
+    /// Returns what [`apply`](Self::apply) would change.
+    async fn plan(&self, request: &ApplyRequest, progress: &Progress) -> Result<Plan>;
+
+    /// Applies a document to a running cluster, and waits until it is rolled out.
+    async fn apply(&self, request: &ApplyRequest, progress: &Progress) -> Result<Applied>;
+
+    /// Returns whether the cluster must stop to follow this document, which [`apply`](Self::apply) refuses.
+    fn needs_restart(&self, _: &Document) -> bool {
+        false
+    }
+
+    /// Creates, starts, restarts or changes the cluster until it matches the document.
+    async fn up(&self, request: &ApplyRequest, progress: &Progress) -> Result<()> {
+        self.apply(request, progress).await.map(drop)
+    }
+
+    /// Stops the servers, and keeps their data.
+    async fn down(&self, progress: &Progress) -> Result<()>;
+
+    /// Verifies that a rollback with a restore can succeed. `request` has the document of the old version.
+    async fn check_rollback(&self, restore: &Restore, request: &ApplyRequest, progress: &Progress) -> Result<()>;
+
+    /// Returns to the old version and the snapshot from before the upgrade. Everything written since is lost.
+    async fn roll_back(&self, restore: &Restore, request: &ApplyRequest, progress: &Progress) -> Result<()>;
+
+    /// Completes a rollback that was interrupted after it restored the data.
+    async fn finish_rollback(&self, timeout: Duration, progress: &Progress) -> Result<()>;
+
+    /// Describes the restore of a snapshot.
+    async fn plan_restore(&self, snapshot: &str, progress: &Progress) -> Result<RestorePlan>;
+
+    /// Replaces all data with a snapshot.
+    async fn restore(&self, plan: &RestorePlan, progress: &Progress) -> Result<()>;
+
+    /// Describes what [`destroy`](Self::destroy) would delete; `None` if there is nothing and that is allowed.
+    async fn plan_destroy(&self, options: DestroyOptions) -> Result<Option<DestroyPlan>>;
+
+    /// Deletes the cluster.
+    async fn destroy(&self, options: DestroyOptions, progress: &Progress) -> Result<()>;
+
+    /// Records on the cluster, if it exists, which changes are allowed.
+    async fn protect(&self, cluster: &Cluster, protection: &Protection) -> Result<()>;
+
+    /// Creates the cluster as a rehearsal copy of `original`. Returns false if that does not exist.
+    async fn copy_from(&self, original: &Location, copy: &Document, progress: &Progress) -> Result<bool>;
+
+    /// Returns the most recent client reads of `original`, with tokens for this copy.
+    async fn recorded_reads(&self, original: &Location, progress: &Progress) -> Result<Vec<Replayed>>;
+
+    /// Deletes a rehearsal copy with its data and keys, if it exists. Refuses any other cluster.
+    async fn discard_copy(&self, copy: &Document, progress: &Progress) -> Result<()>;
+}

@@ -1,0 +1,186 @@
+//! The operations on a cluster on this machine, through its state directory and the control socket of its `up`.
+
+mod apply;
+mod copy;
+mod destroy;
+mod guard;
+mod import;
+mod plan;
+mod rekey;
+mod restore;
+mod rollback;
+mod start;
+mod stop;
+
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use async_trait::async_trait;
+use vaultyard_api::Status;
+use vaultyard_daemon::control::client::Control;
+use vaultyard_daemon::login::{self, LoggedIn};
+use vaultyard_daemon::state::{self, Known};
+use vaultyard_daemon::{change, document, snapshots};
+use vaultyard_manifest::Target;
+use vaultyard_model::Cluster;
+use vaultyard_runtime::document::Document;
+use vaultyard_runtime::failure::failed;
+use vaultyard_runtime::progress::Progress;
+use vaultyard_runtime::rollback::restore::Restore;
+use vaultyard_runtime::snapshots::listed;
+use vaultyard_runtime::system::read_text;
+use vaultyard_vault::verification::replay::Replayed;
+
+pub use self::start::until_restarted;
+use crate::endpoint::refuse_login_to_copy;
+use crate::{
+    AdminSession, Applied, ApplyRequest, Caller, ClusterAdmin, Declared, DestroyOptions, DestroyPlan, Endpoint,
+    Location, Plan, Protection, RestorePlan, Result,
+};
+
+/// The timeout for listing the snapshots in a bucket.
+const LIST_TIMEOUT: Duration = Duration::from_secs(3);
+/// The interval for polling the control socket.
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+
+/// A cluster on this machine.
+pub struct Local {
+    state: Option<PathBuf>,
+    caller: Caller,
+}
+
+impl Local {
+    /// Returns the cluster in the given or the default state directory.
+    pub fn new(state: Option<PathBuf>, caller: Caller) -> Self {
+        Self { state, caller }
+    }
+
+    fn directory(&self) -> Result<PathBuf> {
+        state::folder(self.state.as_deref())
+    }
+
+    fn known(&self) -> Result<Known> {
+        state::known(self.state.as_deref())
+    }
+
+    fn control(&self) -> Result<Control> {
+        state::control(self.state.as_deref())
+    }
+}
+
+fn has_cluster(directory: &Path) -> bool {
+    directory.join("state.json").exists()
+}
+
+/// Returns the status after a short pause.
+async fn poll(control: &Control) -> Result<Option<Status>> {
+    tokio::time::sleep(POLL_INTERVAL).await;
+    control.status().await.map(Some).map_err(failed)
+}
+
+#[async_trait(?Send)]
+impl ClusterAdmin for Local {
+    async fn locate(&self) -> Result<()> {
+        self.control().map(drop)
+    }
+
+    async fn status(&self) -> Result<Status> {
+        self.control()?.status().await.map_err(failed)
+    }
+
+    async fn status_with_snapshots(&self) -> Result<Status> {
+        let status = self.status().await?;
+        // `snapshot list` reports listing errors. They must not hide the status of the servers.
+        let Ok(repository) = snapshots::repository(&self.known()?) else { return Ok(status) };
+        let stored = tokio::time::timeout(LIST_TIMEOUT, repository.list()).await;
+        let snapshots = stored.ok().and_then(Result::ok).map(|all| all.into_iter().map(listed).collect());
+        Ok(Status { snapshots, ..status })
+    }
+
+    async fn declared(&self) -> Result<Declared> {
+        let Known { state, document, .. } = self.known()?;
+        let version_change = state.version_change().map_err(failed)?;
+        Ok(Declared { target: Target::Local, document, former: document::before(&state)?, version_change })
+    }
+
+    async fn endpoint(&self) -> Result<Endpoint> {
+        let Known { state, layout, .. } = self.known()?;
+        let roots = read_text(&state.paths().pki().join("ca/root.crt"))?;
+        Ok(Endpoint { url: layout.url(), roots: Some(roots), ..Endpoint::default() })
+    }
+
+    async fn log_in(&self) -> Result<AdminSession> {
+        let known = self.known()?;
+        refuse_login_to_copy(&known.document.cluster)?;
+        let LoggedIn { login, server, .. } = login::log_in(&known).await?;
+        Ok(AdminSession { login, host: server.to_string() })
+    }
+
+    async fn authorize(&self, _: &ApplyRequest, _: &Progress) -> Result<()> {
+        self.guard()
+    }
+
+    async fn plan(&self, request: &ApplyRequest, _: &Progress) -> Result<Plan> {
+        plan::plan(self, request).await
+    }
+
+    async fn apply(&self, request: &ApplyRequest, progress: &Progress) -> Result<Applied> {
+        apply::apply(self, request, progress).await
+    }
+
+    fn needs_restart(&self, document: &Document) -> bool {
+        self.known().is_ok_and(|known| change::takes_a_restart(&known, &document.cluster))
+    }
+
+    async fn up(&self, request: &ApplyRequest, progress: &Progress) -> Result<()> {
+        start::up(self, request, progress).await
+    }
+
+    async fn down(&self, progress: &Progress) -> Result<()> {
+        stop::down(self, progress).await
+    }
+
+    async fn check_rollback(&self, restore: &Restore, request: &ApplyRequest, progress: &Progress) -> Result<()> {
+        rollback::check(self, restore, request, progress).await
+    }
+
+    async fn roll_back(&self, restore: &Restore, request: &ApplyRequest, progress: &Progress) -> Result<()> {
+        rollback::roll_back(self, restore, request, progress).await
+    }
+
+    async fn finish_rollback(&self, timeout: Duration, progress: &Progress) -> Result<()> {
+        rollback::finish(self, timeout, progress).await
+    }
+
+    async fn plan_restore(&self, snapshot: &str, progress: &Progress) -> Result<RestorePlan> {
+        restore::plan(self, snapshot, progress).await
+    }
+
+    async fn restore(&self, plan: &RestorePlan, progress: &Progress) -> Result<()> {
+        restore::restore(self, plan, progress).await
+    }
+
+    async fn plan_destroy(&self, _: DestroyOptions) -> Result<Option<DestroyPlan>> {
+        destroy::plan(self).await.map(Some)
+    }
+
+    async fn destroy(&self, _: DestroyOptions, progress: &Progress) -> Result<()> {
+        destroy::destroy(self, progress).await
+    }
+
+    async fn protect(&self, _: &Cluster, protection: &Protection) -> Result<()> {
+        guard::protect(self, protection)
+    }
+
+    async fn copy_from(&self, original: &Location, copy: &Document, progress: &Progress) -> Result<bool> {
+        copy::copy(self, original, copy, progress).await
+    }
+
+    async fn recorded_reads(&self, original: &Location, _: &Progress) -> Result<Vec<Replayed>> {
+        copy::recorded_reads(self, original).await
+    }
+
+    async fn discard_copy(&self, _: &Document, progress: &Progress) -> Result<()> {
+        copy::discard(self, progress).await
+    }
+}

@@ -1,0 +1,90 @@
+//! Restricts changes to a protected environment to its pipeline. On one machine this is advisory: any user with write
+//! access to the state directory can bypass it.
+
+use jiff::Timestamp;
+use vaultyard_durable as durable;
+use vaultyard_model::port::clock::Clock;
+use vaultyard_runtime::document::Document;
+use vaultyard_runtime::failure::{Failure, Kind, cannot};
+use vaultyard_runtime::system::SystemClock;
+use vaultyard_target_local::state::paths::PROTECTED;
+
+use super::{Local, has_cluster};
+use crate::{Caller, DELIVERY_VARIABLE, Protection, Result};
+
+impl Local {
+    /// Refuses a manual change to a protected environment. Every operation that changes the cluster calls this; a
+    /// caller may also do so before it prompts.
+    pub fn guard(&self) -> Result<()> {
+        let directory = self.directory()?;
+        // The file contains the end of the last maintenance, if there was one.
+        let Ok(until) = std::fs::read_to_string(directory.join(PROTECTED)) else { return Ok(()) };
+        let in_maintenance = until.parse::<Timestamp>().is_ok_and(|until| until > SystemClock.now());
+        if in_maintenance || self.caller == Caller::Delivery {
+            return Ok(());
+        }
+        let what = format!("{} is a protected environment of a pipeline", directory.display());
+        Err(Failure::text(Kind::Refused, what).hint(format!(
+            "use `deliver` to deploy a release, or `maintenance` to allow manual changes. On one machine this is \
+             advisory: {DELIVERY_VARIABLE}=1 overrides it"
+        )))
+    }
+
+    /// Refuses to start a protected environment with another document than its last one.
+    pub fn guard_start(&self, document: &Document) -> Result<()> {
+        match self.guard() {
+            Err(refusal) if self.known()?.document.cluster != document.cluster => Err(refusal),
+            _ => Ok(()),
+        }
+    }
+}
+
+pub(super) fn protect(local: &Local, protection: &Protection) -> Result<()> {
+    local.guard()?;
+    let directory = local.directory()?;
+    if !has_cluster(&directory) {
+        return Ok(());
+    }
+    let file = directory.join(PROTECTED);
+    let until = protection.maintenance_until.map(|until| until.to_string()).unwrap_or_default();
+    let recorded = match protection.needs_approval {
+        true => durable::replace(&file, until.as_bytes(), durable::PRIVATE),
+        false => durable::remove(&file),
+    };
+    recorded.map_err(cannot("change", &file))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use vaultyard_runtime::progress::Progress;
+
+    use super::*;
+    use crate::{ApplyRequest, ClusterAdmin, DestroyOptions};
+
+    #[tokio::test]
+    async fn a_user_changes_a_protected_environment_only_during_a_maintenance() {
+        let directory = tempfile::tempdir().unwrap();
+        let [user, delivery] =
+            [Caller::User, Caller::Delivery].map(|it| Local::new(Some(directory.path().into()), it));
+        let protect = |until| std::fs::write(directory.path().join(PROTECTED), until).unwrap();
+        let document = vaultyard_daemon::document::built_in().unwrap();
+        let request = ApplyRequest::new(document, Default::default(), Duration::ZERO);
+        let progress = &Progress::quiet();
+        for until in ["", "2020-01-01T00:00:00Z"] {
+            protect(until);
+            for result in [
+                user.apply(&request, progress).await.map(drop),
+                user.destroy(DestroyOptions::default(), progress).await,
+                user.finish_rollback(Duration::ZERO, progress).await,
+                user.plan_restore("20200101T000000Z", progress).await.map(drop),
+            ] {
+                assert_eq!(result.unwrap_err().kind(), Kind::Refused);
+            }
+            delivery.guard().unwrap();
+        }
+        protect("2120-01-01T00:00:00Z");
+        user.guard().unwrap();
+    }
+}

@@ -1,0 +1,132 @@
+//! Restores or deletes a snapshot of a local cluster.
+
+use std::fs::File;
+use std::io::BufReader;
+use std::time::{Duration, Instant};
+
+use vaultyard_api::Status;
+use vaultyard_daemon::{keys, state};
+use vaultyard_daemon::control::client::{AskError, Control};
+use vaultyard_daemon::keys::Custody;
+use vaultyard_daemon::login::{self, LoggedIn};
+use vaultyard_daemon::recovery;
+use vaultyard_daemon::snapshots::repository;
+use vaultyard_daemon::state::Known;
+use vaultyard_keys::rekey::reinstate;
+use vaultyard_keys::stored::KeyRing;
+use vaultyard_model::port::clock::Clock;
+use vaultyard_runtime::error::RuntimeError;
+use vaultyard_runtime::failure::{Failure, Kind, failed};
+use vaultyard_runtime::progress::Progress;
+use vaultyard_runtime::restore_test::candidates;
+use vaultyard_runtime::snapshots::{IN_PLACE, Leader, named, not_sound, put_in_place, sound};
+use vaultyard_runtime::stops::Stops;
+use vaultyard_runtime::system::SystemClock;
+use vaultyard_snapshots::file::Unlocked;
+use vaultyard_snapshots::folder::Name;
+use vaultyard_snapshots::verify::unlock;
+
+use super::{Local, poll, stop};
+use crate::RestorePlan;
+use crate::wait::until_ready;
+
+
+/// How long sealed servers may take to accept or reject the keys.
+const UNSEALED: Duration = Duration::from_secs(60);
+
+pub(super) async fn plan(local: &Local, name: &str, progress: &Progress) -> Result<RestorePlan, Failure> {
+    local.guard()?;
+    let snapshot = named(name)?;
+    let ((known, custody), control) = (keys::of_state(local.state.as_deref()).await?, local.control()?);
+    let offline = match control.status().await {
+        Ok(_) => is_lost(&known, &control).await?,
+        Err(AskError::NotRunning(_)) if recovery::loss_is_noted(&known) => true,
+        Err(error) => return Err(failed(error)),
+    };
+    let (repository, cluster) = (repository(&known)?, &known.document.cluster.name);
+    let ring = custody.load_all(cluster).await?;
+    progress.waiting(format!("verifying the snapshot {snapshot}"));
+    let taken = sound(&snapshot, &repository, cluster, &ring, &*custody.encryption).await?.header.taken;
+    Ok(RestorePlan { cluster: cluster.to_string(), snapshot, taken: taken.to_string(), offline })
+}
+
+pub(super) async fn restore(local: &Local, plan: &RestorePlan, progress: &Progress) -> Result<(), Failure> {
+    local.guard()?;
+    let ((known, custody), control) = (keys::of_state(local.state.as_deref()).await?, local.control()?);
+    let (repository, cluster) = (repository(&known)?, &known.document.cluster.name);
+    let ring = custody.load_all(cluster).await?;
+    let keys = &ring.current().header.generation;
+    let opened = unlock(&repository, &plan.snapshot, cluster, keys, &*custody.encryption).await;
+    let (header, unlocked) = opened.map_err(not_sound)?;
+    let restored = format!("{cluster} has the data of {}", header.taken);
+    if !plan.offline {
+        in_place((&known, &custody), &ring, header.rekey, unlocked, &control, progress).await?;
+        progress.done(restored);
+        return Ok(());
+    }
+    if control.status().await.is_ok() {
+        stop::stop(&control, progress).await?;
+    }
+    // No `up` may start meanwhile.
+    let _lock = state::take(&local.directory()?, cluster).await.map_err(failed)?;
+    recovery::run((&known, &custody), &ring, (header, unlocked), &mut Stops::listen()?, progress).await?;
+    progress.done(format!("{restored}; run `vaultyard up` to start it"));
+    Ok(())
+}
+
+impl Local {
+    /// Deletes a snapshot.
+    pub async fn delete_snapshot(&self, name: &Name) -> Result<(), Failure> {
+        self.guard()?;
+        repository(&self.known()?)?.remove(name).await.map(drop).map_err(failed)
+    }
+}
+
+/// Returns whether no server has the cluster's data. This is known once unsealing has been tried on each.
+async fn is_lost(known: &Known, control: &Control) -> Result<bool, Failure> {
+    let began = Instant::now();
+    loop {
+        let status = control.status().await.map_err(failed)?;
+        if recovery::note_loss(known, &status).await? {
+            return Ok(true);
+        }
+        if status.leader().is_some() || began.elapsed() > UNSEALED {
+            return Ok(false);
+        }
+        tokio::time::sleep(super::POLL_INTERVAL).await;
+    }
+}
+
+/// Restores the snapshot into the running cluster, replacing all data.
+async fn in_place(
+    (known, custody): (&Known, &Custody),
+    ring: &KeyRing,
+    rekey: Option<u32>,
+    unlocked: Unlocked<BufReader<File>>,
+    control: &Control,
+    progress: &Progress,
+) -> Result<(), Failure> {
+    let cluster = &known.document.cluster;
+    let LoggedIn { login, server, client } = login::log_in(known).await?;
+    progress.waiting(format!("restoring the snapshot on {server}"));
+    let leader =
+        Leader { cluster: &cluster.name, server: &server, client: &client, token: &login.token };
+    put_in_place(leader, ring, unlocked).await?;
+    // The snapshot may predate a CA rotation.
+    let paths = known.state.paths();
+    let way_in = login::way_in(known, paths.server(&server).admin_socket(), paths.root_tokens())?;
+    let token = way_in.log_in_soon(&client, &candidates(ring, rekey)).await?;
+    client.with_token(&token).revoke_self().await.ok();
+    let hint = "run `vaultyard why` to see what each server is waiting for; it is safe to run the command again";
+    until_ready((IN_PLACE, hint), progress, async || poll(control).await, async |_: &Status| Ok(true)).await?;
+    if rekey != ring.current().header.rekey {
+        progress.waiting("storing the snapshot's key shares as the newest");
+        let LoggedIn { login, client, .. } = login::log_in(known).await?;
+        let ports = custody.ports(cluster, client.with_token(&login.token));
+        let kept =
+            ports.leader.revoke_after(reinstate(&ports, ring, rekey, SystemClock.now())).await;
+        kept.map_err(|error| failed(RuntimeError::SharesNotKept(error)))?;
+    }
+    Ok(())
+}
+

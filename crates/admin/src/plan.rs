@@ -1,0 +1,80 @@
+//! The descriptions of operations, for a user to confirm.
+
+use serde_json::Value;
+use vaultyard_model::Cluster;
+use vaultyard_runtime::failure::Failure;
+use vaultyard_snapshots::folder::Name;
+
+/// What applying a document would change.
+pub struct Plan {
+    /// The changes, as `plan --output json` prints them.
+    pub changes: vaultyard_api::plan::Plan,
+    /// The same for people.
+    pub text: String,
+    /// Whether the cluster would change.
+    pub has_changes: bool,
+    /// Whether only comments or layout differ from the stored document.
+    pub text_differs: bool,
+    /// Whether an earlier rollout is not complete.
+    pub rollout_pending: bool,
+    /// Whether the server version changes.
+    pub changes_version: bool,
+    /// The state that a [`SavedPlan`](crate::SavedPlan) is compared with.
+    pub fingerprint: Value,
+    /// Why the plan cannot be applied now, although it is valid.
+    pub obstacle: Option<Failure>,
+}
+
+/// The restore of a snapshot.
+pub struct RestorePlan {
+    /// The cluster's name.
+    pub cluster: String,
+    /// The snapshot.
+    pub snapshot: Name,
+    /// When it was taken.
+    pub taken: String,
+    /// Whether no server has the cluster's data, so that the first one is restored while all are stopped.
+    pub offline: bool,
+}
+
+impl RestorePlan {
+    /// Describes what is lost.
+    pub fn warning(&self) -> String {
+        let Self { cluster, snapshot, taken, offline } = self;
+        if *offline {
+            format!(
+                "No server has data of the cluster \"{cluster}\". This stops the servers and restores the snapshot \
+                 {snapshot} on the first one. Everything written after {taken} is lost, and any data of another \
+                 cluster on these servers is deleted."
+            )
+        } else {
+            format!(
+                "This replaces all data of the cluster \"{cluster}\" with the snapshot {snapshot}. Everything that \
+                 was written after {taken} is lost, including leases and tokens."
+            )
+        }
+    }
+}
+
+/// The deletion of a cluster.
+pub struct DestroyPlan {
+    /// The cluster's name.
+    pub cluster: String,
+    /// Describes what is deleted and what is kept.
+    pub warning: String,
+}
+
+/// Describes the data and snapshots that remain in buckets after `destroy`.
+pub(crate) fn stays_elsewhere(cluster: &Cluster) -> String {
+    let store = &cluster.snapshots.store;
+    let snapshots = store
+        .is_a_bucket()
+        .then(|| format!(" Snapshots stay in {store}; they cannot be decrypted without the keys."));
+    let data = cluster.servers.bucket.as_ref().map(|bucket| {
+        format!(
+            " The servers' data stays in the bucket {bucket}; a new cluster needs an empty \
+             bucket."
+        )
+    });
+    [snapshots, data].into_iter().flatten().collect()
+}

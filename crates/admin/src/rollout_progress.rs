@@ -1,0 +1,107 @@
+//! Reports the progress of a rollout from successive statuses.
+
+mod crashes;
+
+use std::time::{Duration, Instant};
+
+use vaultyard_api::Status;
+use vaultyard_runtime::failure::{Failure, Kind};
+use vaultyard_runtime::progress::Progress;
+
+pub(crate) use self::crashes::Crashes;
+use crate::changes::{Change, between};
+use crate::timeline::Timeline;
+
+/// The time within which a requested rollout must start. Until then, a status may predate the request.
+const BEGIN: Duration = Duration::from_secs(10);
+
+/// The observed progress of a rollout.
+pub(crate) struct RolloutProgress<'a> {
+    progress: &'a Progress,
+    asked: Instant,
+    before: Option<Status>,
+    begun: bool,
+    timeline: Timeline,
+    crashes: Crashes,
+}
+
+impl<'a> RolloutProgress<'a> {
+    /// Starts following a rollout that has just been requested. `before` is the previous status.
+    pub(crate) fn new(progress: &'a Progress, before: Option<Status>) -> Self {
+        let (asked, timeline) = (Instant::now(), Timeline::default());
+        Self { progress, asked, before, begun: false, timeline, crashes: Crashes::default() }
+    }
+
+    /// Records the next status and reports changes to the servers. Returns whether the rollout appears to be complete.
+    ///
+    /// # Errors
+    /// A [`Failure`] when the rollout is frozen, or a server fails at every start.
+    pub(crate) fn note(&mut self, now: Status) -> Result<bool, Failure> {
+        self.crashes.check(&now, self.asked.elapsed())?;
+        let late = self.asked.elapsed() > BEGIN;
+        let (under_way, frozen) = (now.under_way(), now.is_frozen());
+        if let Some(condition) = under_way.filter(|_| frozen && (self.begun || late)) {
+            return Err(Failure::text(Kind::Failed, &condition.message)
+                .hint("run `vaultyard why` and `vaultyard logs` for details"));
+        }
+        self.begun |= under_way.is_some() && !frozen;
+        let over = under_way.is_none() && (self.begun || late);
+        if let Some(why) = now.failed_plugin().filter(|_| over) {
+            return Err(Failure::text(Kind::Failed, why).hint(
+                "run `vaultyard plugins` to see what is running; declare a working version, or run `vaultyard rollback`",
+            ));
+        }
+        if self.begun {
+            // The first server may have stopped between the last status before the rollout and this one.
+            let at = self.asked.elapsed();
+            self.before.iter().chain([&now]).for_each(|status| self.timeline.note(status, at));
+            let changes = self.before.as_ref().map(|before| between(before, &now));
+            let of_servers = changes.into_iter().flatten().filter(is_of_a_server);
+            of_servers.for_each(|change| self.progress.done(change));
+        }
+        self.before = Some(now);
+        Ok(over)
+    }
+
+    /// Returns when and for how long each server was down.
+    pub(crate) fn timeline(self) -> Timeline {
+        self.timeline
+    }
+}
+
+/// Returns whether the change concerns a server. Other changes during a rollout are only consequences.
+fn is_of_a_server(change: &Change) -> bool {
+    matches!(
+        change,
+        Change::Added { .. }
+            | Change::Removed { .. }
+            | Change::State { .. }
+            | Change::Version { .. }
+            | Change::Leader { now: Some(_), .. }
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::timeline::tests::status;
+    use vaultyard_api::Condition;
+
+    #[test]
+    fn a_server_that_went_at_once_is_in_the_timeline() {
+        let under_way = Condition {
+            kind: "RolledOut".to_owned(),
+            status: "False".to_owned(),
+            reason: "Progressing".to_owned(),
+            message: String::new(),
+        };
+        let (serves, silent) = (Some(false), None);
+        let progress = Progress::quiet();
+        let mut rollout = RolloutProgress::new(&progress, Some(status([serves, serves])));
+        let gone = Status { conditions: vec![under_way], ..status([serves, silent]) };
+        assert!(matches!(rollout.note(gone), Ok(false)));
+        assert!(matches!(rollout.note(status([serves, serves])), Ok(true)));
+        let timeline = rollout.timeline().to_string();
+        assert!(timeline.contains("vault-1") && !timeline.contains("vault-0"), "{timeline}");
+    }
+}

@@ -1,0 +1,48 @@
+//! Waits until a cluster is ready.
+
+use std::time::Duration;
+
+use vaultyard_api::Status;
+use vaultyard_runtime::failure::{Failure, Kind};
+use vaultyard_runtime::progress::Progress;
+
+use crate::Result;
+
+/// Reports the statuses that `next` returns until one is `Ready` and passes `is_current`, which sees every status.
+///
+/// `next` sets the pace, and returns `None` while there is no status. `hint` is for the timeout.
+pub(crate) async fn until_ready(
+    (timeout, hint): (Duration, &str),
+    progress: &Progress,
+    mut next: impl AsyncFnMut() -> Result<Option<Status>>,
+    mut is_current: impl AsyncFnMut(&Status) -> Result<bool>,
+) -> Result<Status> {
+    let mut reason = "there is no status".to_owned();
+    let ready = async {
+        loop {
+            let Some(status) = next().await? else { continue };
+            progress.waiting(&status.reason);
+            reason.clone_from(&status.reason);
+            if is_current(&status).await? && status.is_ready() {
+                return Ok(status);
+            }
+        }
+    };
+    let ready = tokio::time::timeout(timeout, ready).await;
+    ready.unwrap_or_else(|_| Err(not_ready(timeout, &reason).hint(hint)))
+}
+
+/// Returns the error for a timeout.
+pub(crate) fn not_ready(timeout: Duration, reason: &str) -> Failure {
+    Failure::text(Kind::NotInTime, format!("not ready within {timeout:?}: {reason}"))
+}
+
+/// Refuses to change the shares unless every server is healthy, because an absent server could miss the change.
+pub(crate) fn refuse_rekey_unless(is_healthy: bool, status: &Status) -> Result<()> {
+    if is_healthy {
+        return Ok(());
+    }
+    let what = format!("the cluster is {}: {}", status.phase, status.reason);
+    Err(Failure::text(Kind::Refused, what)
+        .hint("the stored shares can change only when every server is healthy; nothing was changed"))
+}
