@@ -41,7 +41,7 @@ fn a_cluster_that_nothing_is_in_the_way_of() {
     let cluster = Kube::declared("");
     let said = cluster.check(&[]);
     assert_eq!(said.code, Some(0), "{said:#?}");
-    for word in ["all that `up` takes", "local-a, local-b, local-c", "StorageClass local", ":8200"]
+    for word in ["sufficient for `up`", "local-a, local-b, local-c", "StorageClass local", ":8200"]
     {
         assert!(said.stdout.contains(word), "{word:?} is missing: {said:#?}");
     }
@@ -75,7 +75,7 @@ fn a_definition_or_a_machine_that_does_not_fit() {
     let (yes, no) = (format!("{is_default}=true"), format!("{is_default}=false"));
     let undo = Undo::of(&machines, &mark(&yes));
     let _ = cluster.kubectl(&mark(&no).each_ref().map(String::as_str));
-    refuses(&cluster, &["no StorageClass is the default one", "annotate storageclass local"]);
+    refuses(&cluster, &["there is no default StorageClass", "annotate storageclass local"]);
     drop(undo);
 
     let name = "vaultclusters.vaultyard.dev";
@@ -117,14 +117,15 @@ fn objects_of_somebody_else_are_taken_over_only_when_that_is_asked_for() {
     refuses(
         &cluster,
         &[
-            &format!("the Service {name} in the namespace {name} is there already"),
+            &format!("the Service {name} in the namespace {name} already exists"),
             "belongs to Helm",
             "--adopt",
         ],
     );
     let said = cluster.up(&["--adopt"]);
     assert_eq!(said.code, Some(0), "{said:#?}\n{}", cluster.all_there_is());
-    assert!(said.stderr.contains("is taken over from Helm"), "{said:#?}");
+    let adopted = format!("adopted the Service {name} in the namespace {name} from Helm");
+    assert!(said.stderr.contains(&adopted), "{said:#?}");
     let service = cluster.object(&["service", name]).unwrap();
     assert_eq!(service["metadata"]["labels"]["app.kubernetes.io/managed-by"], "vaultyard");
 
@@ -170,7 +171,7 @@ fn an_image_that_cannot_be_pulled() {
     let ours = own_image();
     let repository = ours.split_once('@').unwrap().0;
     let image = format!("{repository}@sha256:{}", "0".repeat(64));
-    let words = [&image, "cannot be pulled", "see that its registry has it"];
+    let words = [&image, "cannot pull the image", "check that the registry has it"];
     is_late(&cluster, "15s", &["--image", &image], &words);
 }
 
@@ -235,7 +236,7 @@ fn pods_that_pod_security_refuses() {
     }
     assert_eq!(said.code, LATE, "{said:#?}");
     let controller = format!("a pod of {}-cluster-controller cannot be created", cluster.name());
-    for word in [&controller, "violates PodSecurity \"restricted", "find out what changes them"] {
+    for word in [&controller, "violates PodSecurity \"restricted", "find out what mutates them"] {
         assert!(said.stderr.contains(word), "{word:?} is missing: {said:#?}");
     }
 }

@@ -138,7 +138,7 @@ fn a_change_of_version_is_rehearsed_and_approved_and_production_follows_nothing_
     let patch = json!({"spec": {"snapshots": {"retain": 3}}}).to_string();
     let _ = production.kubectl(&["patch", "vaultcluster", name, "--type=merge", "-p", &patch]);
     let _ =
-        production.wait_for("it is refused", |it| it.reason.contains("not that of its release"));
+        production.wait_for("it is refused", |it| it.reason.contains("does not match its release"));
 
     written.approve("maintenance");
     let _ = written.vaultyard("maintenance production").done();

@@ -71,7 +71,7 @@ fn a_lost_authority(cluster: &Kube, name: &str) {
     let meant = format!("{MAY_BE_DELETED}=true");
     let _ = cluster.kubectl_in(&operations, &["annotate", "secret", &secret, &meant]);
     let _ = cluster.kubectl_in(&operations, &["delete", "secret", &secret]);
-    let status = cluster.wait_for("told", |status| status.reason.contains("is gone or empty"));
+    let status = cluster.wait_for("told", |status| status.reason.contains("is missing or empty"));
     assert_eq!(status.phase, "Degraded", "{status:#?}");
     let backup = json!({
         "apiVersion": "v1", "kind": "Secret", "type": kept["type"], "data": kept["data"],
@@ -91,7 +91,7 @@ fn a_wrong_document(cluster: &Kube, name: &str) {
     let patch = r#"{"spec":{"keys":{"shares":3,"threshold":5}}}"#;
     let said = cluster.try_kubectl(&["patch", "vaultcluster", name, "--type=merge", "-p", patch]);
     if said.code == Some(0) {
-        let why = "5 shares cannot be required of 3";
+        let why = "threshold (5) must not exceed shares (3)";
         let status = cluster.wait_for("refused", |status| status.reason.contains(why));
         assert_eq!(status.phase, "Degraded");
         assert_eq!(status.named("leader").count(), 1, "what stands is still looked at");

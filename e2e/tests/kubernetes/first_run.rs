@@ -29,7 +29,7 @@ pub(crate) fn a_cluster_comes_up_takes_a_secret_and_answers(cluster: &Kube) {
 
     let again = cluster.up(&[]);
     assert_eq!(again.code, Some(0), "{again:#?}");
-    assert!(again.stderr.contains("objects are as they should be"), "{}", again.stderr);
+    assert!(again.stderr.contains("objects are up to date"), "{}", again.stderr);
     assert_eq!(cluster.faults_of(&journal), []);
     questions::are_answered_for_each_server(cluster);
     questions::keys_are_verified_and_handed_to_people(cluster);
@@ -65,7 +65,7 @@ pub(crate) fn it_goes_without_a_trace(cluster: &Kube) {
     let words = ["destroy", "--yes", &name, "--volumes", "--keys"];
     let destroyed = cluster.vaultyard(&words);
     assert_eq!(destroyed.code, Some(0), "{destroyed:#?}");
-    for said in [&claim, "which no server of this cluster has had", "in which there is more"] {
+    for said in [&claim, "not used by a server of this cluster", "it contains other objects"] {
         assert!(destroyed.stderr.contains(said), "{said:?} is missing: {destroyed:#?}");
     }
     assert_eq!(cluster.object(&["namespace", &cluster.operations()]), None);
@@ -93,7 +93,7 @@ pub(crate) fn what_was_stopped_or_destroyed_comes_back_with_its_data(cluster: &K
     let down = cluster.vaultyard(&["down"]);
     assert_eq!(down.code, Some(0), "{down:#?}");
     assert_eq!(cluster.pods(), Some(Vec::new()));
-    let status = cluster.wait_for("stopped", |status| status.reason.contains("was stopped"));
+    let status = cluster.wait_for("stopped", |status| status.reason.contains("the cluster is stopped"));
     assert_eq!(status.phase, "Pending");
 
     let said = cluster.up(&[]);

@@ -122,7 +122,7 @@ fn a_new_advisory_for_what_runs_is_told_with_the_image_that_fixes_it() {
     cluster.declare(&format!("{servers}  images: {{watch: {{{watch}}}}}\n"));
     let _ = cluster.up(&["--server-image", &old]).done();
 
-    told("NotKnown", "the server says 404");
+    told("NotKnown", "the server returned 404");
     publish("2.7.0");
     told("Allowed", "the policy allows");
     publish("2.7.2");

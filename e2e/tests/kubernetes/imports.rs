@@ -27,7 +27,7 @@ fn a_snapshot_of_another_cluster_becomes_one_of_ours_and_a_forced_one_is_undone(
     let verified = cluster.vaultyard(&["keys", "verify"]);
     assert_eq!(verified.code, Some(0), "{verified:#?}");
     let again = import(&ours.keys.display().to_string());
-    assert!(again.code == Some(2) && again.stderr.contains("has data already"), "{again:#?}");
+    assert!(again.code == Some(2) && again.stderr.contains("already has data"), "{again:#?}");
 
     let _ = bao("bao kv put old/later it=is");
     let name = cluster.vaultyard(&["snapshot", "take"]).done().trim().to_owned();

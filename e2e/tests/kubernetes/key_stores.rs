@@ -40,7 +40,7 @@ fn keeps_snapshots_elsewhere(cluster: &Kube, bucket: &str) {
     let found = Said::of(Command::new("find").arg(folder).args(["-name", "*.snapshot"])).done();
     assert_eq!(found, "", "it lies on the volume too");
     let proven = run(&["verify", "--restore", &name]);
-    assert!(proven.contains("the keys of the cluster open it"), "{proven}");
+    assert!(proven.contains("unsealed with the cluster's keys"), "{proven}");
     let _ = run(&["restore", &name, "--yes", cluster.name()]);
     let _ = run(&["delete", &name, "--yes", cluster.name()]);
     wait("the snapshot is told of no more", LISTED, || listed().is_empty().then_some(()));
@@ -200,14 +200,14 @@ fn an_identity_of_age_that_comes_later_than_the_cluster() {
         recipient.trim()
     ));
     let secret = format!("{}-key-files", cluster.name());
-    let note = format!("no server starts before the Secret {secret} in the namespace");
+    let note = format!("no server can start until the Secret {secret} in the namespace");
     let checked = cluster.check(&[]);
     assert!(checked.code == Some(0) && checked.stdout.contains(&note), "{checked:#?}");
 
     let waiting = cluster.up_within("25s", &[]);
     assert_eq!(waiting.code, Some(4), "{waiting:#?}");
     assert!(waiting.stderr.contains(&note), "{waiting:#?}");
-    let waits = format!("waits for the Secret {secret}");
+    let waits = format!("is waiting for the Secret {secret}");
     assert!(waiting.stderr.contains(&waits), "{waiting:#?}");
 
     hand_in(&cluster, &secret, &[&identity]);

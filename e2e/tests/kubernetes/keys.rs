@@ -71,7 +71,7 @@ pub(crate) fn objects_that_are_lost_changed_and_rolled_back_are_told_of_and_noth
     cluster: &Kube,
 ) {
     // The volume of the server that was initialised first tells that there were some.
-    let gone = ["the store holds no keys", "were in the store and are not there any more"];
+    let gone = ["the store holds no keys", "have disappeared from the store"];
     stays_sealed(cluster, keys_are_deleted, &gone);
     let all = |cluster: &Kube, objects: &[Value; 3]| {
         objects[..2].iter().for_each(|object| delete(cluster, object));

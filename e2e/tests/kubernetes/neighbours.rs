@@ -143,7 +143,7 @@ fn all_clusters_are_declared_again_by_the_up_of_one_and_none_loses_a_server_to_a
     let _ = one.kubectl(&["delete", "crd", "vaultclusters.vaultyard.dev"]);
     let said = one.up(&[]);
     assert_eq!(said.code, Some(0), "{said:#?}");
-    assert!(said.stderr.contains("is declared again"), "{said:#?}");
+    assert!(said.stderr.contains("from its last document"), "{said:#?}");
     assert!(one.wait_until_ready().is_ready() && other.wait_until_ready().is_ready());
 
     // Its volume lies there alone.

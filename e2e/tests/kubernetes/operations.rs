@@ -48,9 +48,9 @@ fn snapshots_are_taken_and_put_back_and_new_shares_open_every_server() {
     let proven: Value = serde_json::from_str(&while_clients_write(&cluster, &prove)).unwrap();
     assert!(proven["restored"]["mounts"].as_u64().is_some_and(|mounts| mounts > 3), "{proven:#}");
     let status = cluster.vaultyard(&["status"]).done();
-    assert!(status.contains("the newest that is proven"), "{status}");
+    assert!(status.contains("the newest restore-tested one is"), "{status}");
     assert_eq!(throw_away(&cluster), None, "nothing is left of it");
-    a_death_in_a_proof_leaves_nothing(&cluster, Container::Unsealer, "that worked on it has ended");
+    a_death_in_a_proof_leaves_nothing(&cluster, Container::Unsealer, "running the operation exited");
     // With its server, and what was asked of that may be what fails first.
     a_death_in_a_proof_leaves_nothing(&cluster, Container::Prover, "Error: ");
 
@@ -58,7 +58,7 @@ fn snapshots_are_taken_and_put_back_and_new_shares_open_every_server() {
     let _ = cluster.wait_until_ready();
     let refused = cluster.vaultyard(&[&rekey[..], &["4"]].concat());
     assert_eq!(refused.code, Some(1), "{refused:#?}");
-    assert!(refused.stderr.contains("4 of 3 shares"), "{refused:#?}");
+    assert!(refused.stderr.contains("invalid threshold 4 for 3 shares"), "{refused:#?}");
     let said = while_clients_write(&cluster, &[&rekey[..], &["2"]].concat());
     assert!(said.contains("3 new shares") && said.contains("2 unseal a server"), "{said}");
     let all: Vec<_> = (0..3).map(|ordinal| cluster.server(ordinal)).collect();

@@ -41,7 +41,7 @@ fn a_seal_and_a_login_come_to_2_7_as_plugins_and_need_their_registry_once() {
     cluster.kubectl(&["create", "secret", "generic", "files", "--from-literal=pin=1234"]);
     let up = cluster.up(&["--server-image", &image("openbao-2.6.2")]);
     assert_eq!(up.code, Some(0), "{up:#?}\n{}", cluster.all_there_is());
-    assert!(up.stderr.contains("the pods try it with their own login"), "{up:#?}");
+    assert!(up.stderr.contains("the pods will try with their own registry credentials"), "{up:#?}");
     let access = cluster.access();
     radius.mount(&access);
 

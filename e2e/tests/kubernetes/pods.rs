@@ -56,7 +56,7 @@ pub(crate) fn a_node_that_cannot_hold_its_pod(machines: &Machines<'static>, clus
         let undo = Undo::of(machines, &["uncordon", &node]);
         machines.cordon(&node);
         let _ = cluster.kubectl(&["delete", "pod", &standby]);
-        let why = format!("{standby}: its pod waits: no node takes it");
+        let why = format!("{standby}: its pod cannot be scheduled");
         let status = cluster.wait_for("waiting", |status| status.reason.contains(&why));
         assert_eq!(status.phase, "Degraded", "{status:#?}");
         assert!(status.reason.contains("cordoned"), "{}", status.reason);

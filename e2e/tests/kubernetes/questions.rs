@@ -32,7 +32,7 @@ pub(crate) fn are_answered_for_each_server(cluster: &Kube) {
     let servers = [0, 1, 2].map(|ordinal| cluster.server(ordinal));
     let why = cluster.vaultyard(&["why"]).done();
     for server in &servers {
-        assert!(why.contains(&format!("{server}: as it should be")), "{why}");
+        assert!(why.contains(&format!("{server}: healthy")), "{why}");
     }
 
     let all = cluster.vaultyard(&["logs", "--tail", "3"]).done();

@@ -30,7 +30,7 @@ fn an_account_without_rights() {
     let person = cluster.account(&namespace, "person");
     let roles = format!("roles.rbac.authorization.k8s.io {}", cluster.name());
     let words =
-        ["lacks rights", "VERBS", "customresourcedefinitions.apiextensions.k8s.io", "escalate"];
+        ["lacks permissions", "VERBS", "customresourcedefinitions.apiextensions.k8s.io", "escalate"];
     says(&cluster, person.kubeconfig(), BAD_INPUT, &words);
     let said = cluster.check(&["--kubeconfig", person.kubeconfig()]);
     let squeezed = said.stderr.split_whitespace().collect::<Vec<_>>().join(" ");
@@ -86,7 +86,7 @@ fn an_account_that_lacks_one_right() {
 fn credentials_that_are_not_accepted() {
     let _machines = Machines::shared();
     let cluster = Kube::declared("");
-    let words = ["does not accept the credentials", "may have expired", "log in anew"];
+    let words = ["rejected the credentials", "may have expired", "log in again"];
     let token = cluster.kubeconfig(&json!({"token": "of-somebody-who-was-never-here"}));
     says(&cluster, &cluster.write("bad-token", &token), BAD_INPUT, &words);
     let (certificate, key) = cluster.expired_certificate();
@@ -110,7 +110,7 @@ fn an_api_server_that_is_not_there() {
         "users": [{"name": "me", "user": {"token": "mine"}}],
     });
     let kubeconfig = cluster.write("nowhere", &kubeconfig.to_string());
-    let words = [&address, "cannot be reached", "check the network and the address"];
+    let words = [&address, "is unreachable", "check the network and the address"];
     says(&cluster, &kubeconfig, Some(1), &words);
 }
 

@@ -76,14 +76,14 @@ fn what_it_cannot_become(cluster: &Kube) {
     for said in [cluster.plan(&[]), cluster.apply(&["--yes"]), cluster.up(&[]), cluster.check(&[])]
     {
         assert_eq!(said.code, BAD_INPUT, "{said:#?}");
-        for word in ["shares was 5 and is 7 now", "size was 10Gi and is 5Gi now"] {
+        for word in ["shares from 5 to 7", "size from 10Gi to 5Gi"] {
             assert!(said.stderr.contains(word), "{word:?} is missing: {said:#?}");
         }
     }
     // Who goes past the program meets the controller.
     let patch = r#"{"spec":{"keys":{"shares":7}}}"#;
     let _ = cluster.kubectl(&["patch", "vaultcluster", &name, "--type=merge", "-p", patch]);
-    let why = "spec.keys.shares was 5 and is 7 now";
+    let why = "cannot change spec.keys.shares from 5 to 7";
     let status = cluster.wait_for("refused", |status| status.reason.contains(why));
     assert_eq!(status.phase, "Degraded");
     let followed = cluster.object(&["configmap", &format!("{name}-document")]).unwrap();

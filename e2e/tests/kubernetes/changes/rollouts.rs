@@ -34,7 +34,7 @@ pub(crate) fn a_configuration_comes_and_one_that_does_not_run_goes_again() {
     assert_eq!(pods(&cluster), first);
     cluster.declare(&declared("configuration: {max_lease_ttl: 1000h}, "));
     let plan = cluster.plan(&[]);
-    assert!(plan.stdout.contains("replaced one after another, the leader last"), "{plan:#?}");
+    assert!(plan.stdout.contains("replaced one at a time, the leader last"), "{plan:#?}");
     let leader = cluster.leader();
     let applied = cluster.apply(&["--yes"]);
     assert_eq!(applied.code, Some(0), "{applied:#?}\n{}", cluster.all_there_is());
@@ -54,7 +54,7 @@ pub(crate) fn a_configuration_comes_and_one_that_does_not_run_goes_again() {
     let controller = cluster.leading("cluster-controller").unwrap();
     let _ = cluster.kubectl_in(&cluster.operations(), &["delete", "pod", &controller]);
     let status = cluster.wait_for("stopped at the first", |status| {
-        let told = status.reason.contains("its process ended");
+        let told = status.reason.contains("its process exited");
         status.phase == "Upgrading" && told && status.leader().is_some()
     });
     assert!(status.reason.starts_with("2 servers are still to be replaced"), "{}", status.reason);
@@ -125,7 +125,7 @@ fn another_version_comes_without_a_failed_request_and_is_bound_to_a_snapshot() {
         (upgrading.join().unwrap(), lost)
     });
     assert_eq!(upgraded.code, Some(0), "{upgraded:#?}\n{}", cluster.all_there_is());
-    for said in ["snapshot    is taken first", "way back    none but that snapshot"] {
+    for said in ["snapshot    is taken first", "way back    only from that snapshot"] {
         assert!(upgraded.stdout.contains(said), "{upgraded:#?}");
     }
     assert_eq!(versions(&cluster.wait_until_ready()), ["2.7.2"; 3].map(str::to_owned));

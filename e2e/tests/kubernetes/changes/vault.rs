@@ -25,7 +25,7 @@ pub(crate) fn it_is_kept_given_new_shares_and_changed_there_and_back_without_a_f
     // What was taken before the rekey is of other shares.
     let _ = cluster.vaultyard(&["snapshot", "take"]).done();
     let proven = cluster.vaultyard(&["snapshot", "verify", "--restore"]).done();
-    assert!(proven.contains("the keys of the cluster open it"), "{proven}");
+    assert!(proven.contains("unsealed with the cluster's keys"), "{proven}");
 
     let upgraded = cluster.upgrade(&["--to", "1.21.1", "--yes", "--server-image", &to]);
     assert_eq!(upgraded.code, Some(0), "{upgraded:#?}\n{}", cluster.all_there_is());

@@ -19,14 +19,14 @@ pub(crate) fn one_grows_under_its_server(cluster: &Kube) {
     declare(cluster, "11Gi");
     let plan = cluster.plan(&[]);
     for said in
-        ["recreated without restarting its pods", "volumes     grow while their servers run"]
+        ["recreated without restarting its pods", "volumes     are expanded while their servers run"]
     {
         assert!(plan.stdout.contains(said), "{plan:#?}");
     }
     let late = cluster.apply_within("15s", &["--yes"]);
     assert_eq!(late.code, Some(4), "{late:#?}");
     let why =
-        format!("{claim} in the namespace {} has still to grow from 10Gi to 11Gi", cluster.name());
+        format!("{claim} in the namespace {} has yet to grow from 10Gi to 11Gi", cluster.name());
     assert!(late.stderr.contains(&why), "{late:#?}");
 
     let grown = json!({"status": {"capacity": {"storage": "11Gi"}}}).to_string();

@@ -27,12 +27,12 @@ pub(crate) fn a_server_in_one_that_is_given_up_joins_anew_in_another() {
     };
     loop {
         let status = cluster.wait_for("without a place, or done", |status| {
-            moved(status) || status.reason.contains("its pod waits")
+            moved(status) || status.reason.contains("its pod cannot be scheduled")
         });
         if moved(&status) {
             break;
         }
-        let waits = status.servers.iter().find(|it| it.why.join(" ").contains("its pod waits"));
+        let waits = status.servers.iter().find(|it| it.why.join(" ").contains("its pod cannot be scheduled"));
         let server = &waits.unwrap().name;
         let said = cluster.vaultyard(&["replace", server, "--yes", cluster.name()]);
         assert_eq!(said.code, Some(0), "{said:#?}\n{}", cluster.all_there_is());

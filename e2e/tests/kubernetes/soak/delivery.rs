@@ -34,7 +34,7 @@ fn a_rehearsal_stops_one_release_and_production_takes_another_one_back() {
     written.declare("2.7.2", expects(404, "production"));
     written.approve(&written.deliver(5).0);
     let (_, said) = written.deliver(1);
-    assert!(said.contains(&format!("production goes back to {good}")), "{said}");
+    assert!(said.contains(&format!("production is rolled back to {good}")), "{said}");
     assert_eq!(version(&written.production), "2.7.1");
 }
 
@@ -176,7 +176,13 @@ fn a_commit_becomes_a_release_in_acceptance() {
     let has_said = |words: &str, times: usize| {
         wait(words, Duration::from_secs(300), || {
             let log = log();
-            assert!(!log.contains(" a person"), "{log}");
+            let blocked = [
+                "waits for an operator",
+                "waits for manual promotion",
+                "until an operator resumes",
+                "your missing permissions",
+            ];
+            assert!(!blocked.iter().any(|text| log.contains(text)), "{log}");
             (log.matches(words).count() >= times).then_some(())
         });
     };
