@@ -1,5 +1,5 @@
-//! What cannot succeed is refused with a sentence that names the object, the reason and what to do,
-//! before anything is written; what is found out only later is told while it is waited for.
+//! Input that cannot succeed is rejected before anything is written, with the object, the reason and a remedy.
+//! Problems that appear only later are reported while `up` waits.
 
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ mod kubeconfigs;
 const BAD_INPUT: Option<i32> = Some(2);
 const LATE: Option<i32> = Some(4);
 
-/// `up` and `check` are refused alike with each of `words`, and nothing was written.
+/// Asserts that `up` and `check` both fail with each of `words` and write nothing.
 #[track_caller]
 fn refuses(cluster: &Kube, words: &[&str]) {
     for said in [cluster.check(&[]), cluster.up_within("20s", &[])] {
@@ -25,7 +25,7 @@ fn refuses(cluster: &Kube, words: &[&str]) {
     assert_ne!(operations.code, Some(0), "something was written: {operations:#?}");
 }
 
-/// `up` gives up waiting with each of `words` in what it says last.
+/// Asserts that `up` times out and prints each of `words`.
 #[track_caller]
 fn is_late(cluster: &Kube, patience: &str, flags: &[&str], words: &[&str]) {
     let said = cluster.up_within(patience, flags);
@@ -56,7 +56,7 @@ fn a_zone_that_no_node_is_in() {
     refuses(&cluster, &["the zone elsewhere", "spec.servers.zones", "local-a, local-b, local-c"]);
 }
 
-/// What belongs to all clusters on these machines: changed for a moment, with nobody else there.
+/// Briefly changes cluster-scoped objects, so it needs exclusive use of the nodes.
 #[test]
 fn a_definition_or_a_machine_that_does_not_fit() {
     let machines = Machines::own();
@@ -80,7 +80,7 @@ fn a_definition_or_a_machine_that_does_not_fit() {
 
     let name = "vaultclusters.vaultyard.dev";
     let file = cluster.write("definition.yaml", &cluster.definition());
-    // It may be there already: every cluster on these machines has the same one.
+    // The CRD may already exist: all test clusters share it.
     let _ = cluster.kubectl(&["apply", "--server-side", "--field-manager=vaultyard", "-f", &file]);
     let definition = cluster.object(&["customresourcedefinition", name]);
     let mut other = definition.expect("it was just applied")["spec"]["versions"][0].clone();
@@ -89,8 +89,7 @@ fn a_definition_or_a_machine_that_does_not_fit() {
     let patch = |operation: &str| {
         let patch = json!([{"op": operation, "path": "/spec/versions/1", "value": other}]);
         let patch = patch.to_string();
-        // Under our own name: else the fields would be somebody else's afterwards, and a later `up`
-        // with another definition would be refused.
+        // Use Vaultyard's field manager, or a later `up` with a different CRD would get a conflict.
         let words = ["patch", "customresourcedefinition", name, "--field-manager=vaultyard"];
         [&words[..], &["--type=json", "-p", &patch]]
             .concat()
@@ -156,7 +155,7 @@ fn a_quota_that_has_no_room() {
         &[],
         &[&controller, "exceeded quota: none", "raise the namespace's quota"],
     );
-    // Room for the controllers alone.
+    // Allow only the controller pods.
     let _ = cluster.kubectl(&["delete", "quota", "none", "-n", &cluster.operations()]);
     let replicasets = ["delete", "replicasets", "--all", "-n", &cluster.operations()];
     let _ = cluster.kubectl(&replicasets);
@@ -183,8 +182,7 @@ fn an_image_that_is_named_by_a_tag() {
     assert!(said.stderr.contains("@sha256:DIGEST"), "{said:#?}");
 }
 
-/// Vaultyard's pods meet the level `restricted`, so that only those are refused that somebody changes
-/// on their way.
+/// Vaultyard's pods meet the `restricted` level, so they are rejected only if admission mutates them.
 #[test]
 fn pods_that_pod_security_refuses() {
     let _machines = Machines::shared();
@@ -222,7 +220,7 @@ fn pods_that_pod_security_refuses() {
         let file = cluster.write(file, &object.to_string());
         let _ = cluster.kubectl(&["create", "-f", &file]);
     }
-    // The API server takes its time before it goes by it.
+    // The API server needs some time to start enforcing the policy.
     let _ = cluster.kubectl(&["create", "namespace", &tries]);
     let tried = ["run", "tried", "--image", "none", "--dry-run=server"];
     let tried = [&tried, &["--namespace", &tries, "--output", "jsonpath={.spec.hostNetwork}"][..]];

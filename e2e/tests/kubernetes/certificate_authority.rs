@@ -1,4 +1,4 @@
-//! Another private certificate authority takes the place of the one that is there.
+//! Rotating the private CA, and using an existing one.
 
 use vaultyard_e2e::kubernetes::{Kube, Machines, SINGLE};
 
@@ -27,7 +27,7 @@ fn it_comes_without_a_restart_or_a_failed_request() {
     assert!(both.stdout.contains("ConfigMap"), "{both:#?}");
     writing.stop().expect_no_failure();
 
-    // Clients that have been given both.
+    // These clients trust both roots.
     let writing = cluster.start_writing();
     writing.wait_for(20);
     let done = cluster.vaultyard(&["certificates", "rotate-ca", "--finish"]);

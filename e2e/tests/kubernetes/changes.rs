@@ -1,7 +1,7 @@
-//! What changes a cluster that stands, by its document or by what becomes of its pods.
+//! Changes to a running cluster, through its document or through pod disruptions.
 //!
-//! Tests begin in the order of their names. These take longest, so they have names that come early: whatever
-//! begins last leaves the processors to rest.
+//! Tests start in name order. These take longest, so their names sort early: a long test that starts last leaves the
+//! CPUs idle.
 
 pub(crate) mod drains;
 mod plans;

@@ -1,13 +1,13 @@
-//! Controllers die; the other pod takes over, and what was begun is brought to its end.
+//! When a controller dies, the other replica takes over and finishes its work.
 
 use std::time::{Duration, Instant};
 
 use vaultyard_e2e::kubernetes::Kube;
 use vaultyard_e2e::wait;
 
-/// The longest that a hand-over may take after a kill: the lease has to run out.
+/// Timeout for a failover after a kill, which waits for the Lease to expire.
 const AFTER_A_KILL: Duration = Duration::from_secs(15);
-/// And when it is given back in order. The goal is two seconds; the rest is for a busy machine.
+/// Timeout for a failover after the Lease is released. The goal is two seconds; the rest allows for a busy machine.
 const IN_ORDER: Duration = Duration::from_secs(10);
 
 pub(crate) fn another_leads_after_a_kill_and_at_once_after_an_orderly_end(cluster: &Kube) {
@@ -26,14 +26,13 @@ fn hand_over_and_come_back(cluster: &Kube) {
     let first = leading(cluster).expect("a controller leads");
     let began = Instant::now();
     cluster.kill_pod(&cluster.operations(), &first, "controller");
-    // The killed one is started again under the same name: only a hand-over to the other counts
-    // here, so it is deleted as well, without any grace.
+    // The killed container restarts under the same pod name. Force-delete the pod, so that the other replica takes over.
     let words = ["delete", "pod", &first, "--force", "--grace-period=0"];
     let _ = cluster.kubectl_in(&cluster.operations(), &words);
     let second = other_than(&first, AFTER_A_KILL);
     assert!(began.elapsed() < AFTER_A_KILL + IN_ORDER, "{:?}", began.elapsed());
 
-    // There is somebody to take over.
+    // Wait for a replica that can take over.
     let deployment = format!("{}-cluster-controller", cluster.name());
     let words = ["rollout", "status", "deployment", &deployment, "--timeout=120s"];
     let _ = cluster.kubectl_in(&cluster.operations(), &words);
@@ -45,7 +44,7 @@ fn hand_over_and_come_back(cluster: &Kube) {
     assert!(began.elapsed() < IN_ORDER, "{:?}", began.elapsed());
     let _ = cluster.wait_until_ready();
 
-    // With none of them left, what was written last is no news.
+    // With no controller left, the last status is reported as stale.
     let scale = |replicas: &str| {
         let words = ["scale", "deployment", &deployment, "--replicas", replicas];
         let _ = cluster.kubectl_in(&cluster.operations(), &words);

@@ -1,5 +1,5 @@
-//! Clusters that go through one thing after another. To bring one up and to take it down again takes the
-//! processors longer than most of what is tried on it.
+//! Sequences of scenarios that share a cluster, because creating and deleting one costs more CPU time than most
+//! scenarios.
 
 use std::any::type_name;
 use std::time::Instant;
@@ -9,7 +9,7 @@ use vaultyard_e2e::kubernetes::{Kube, Machines, SINGLE};
 use crate::changes::volumes;
 use crate::{controllers, drift, first_run, keys, kills, neighbours, permissions, pods, safety};
 
-/// Has a cluster go through one thing; which one, and how long it took, stands in the test's output.
+/// Runs one scenario and prints its name and duration.
 #[track_caller]
 fn goes_through<Part: FnOnce(&Kube)>(cluster: &Kube, part: Part) {
     let (what, began) = (type_name::<Part>(), Instant::now());

@@ -1,10 +1,10 @@
-//! Releases on their way from one cluster to the next.
+//! Delivering releases from one cluster to the next.
 
 use serde_json::{Value, json};
 use vaultyard_e2e::kubernetes::{BRIDGE, Kube, Machines, SINGLE, own_image, server_image};
 use vaultyard_e2e::{Outside, Said, wait, write_approvers};
 
-/// The files of a pipeline, in the folder of its acceptance.
+/// The files of a pipeline, in the directory of its acceptance cluster.
 pub(crate) struct Written {
     pub(crate) acceptance: Kube,
     pub(crate) production: Kube,
@@ -12,7 +12,7 @@ pub(crate) struct Written {
 }
 
 impl Written {
-    /// Bob and Cy must approve.
+    /// Creates a pipeline that requires approvals from Bob and Cy.
     pub(crate) fn new() -> Self {
         let (acceptance, production) = (Kube::declared(SINGLE), Kube::declared(SINGLE));
         let _ = acceptance
@@ -22,7 +22,7 @@ impl Written {
         Self { acceptance, production, folder }
     }
 
-    /// This version of the servers, with one check.
+    /// Declares this server version, with one check.
     pub(crate) fn declare(&self, version: &str, mut check: Value) {
         let write = |file: &str, kind: &str, spec: Value| {
             let whole = json!({"apiVersion": "vaultyard.dev/v1alpha1", "kind": kind, "metadata": {"name": "vault"}, "spec": spec});
@@ -49,13 +49,13 @@ impl Written {
         self.shell(&format!("$vaultyard {words}"))
     }
 
-    /// There `$vaultyard` is the program with the folder of the pipeline.
+    /// Runs a shell line in the pipeline's directory, where `$vaultyard` uses the pipeline's state.
     pub(crate) fn shell(&self, line: &str) -> Said {
         let folder = &self.folder;
         self.acceptance.shell(&format!("cd {folder}; unset VAULTYARD_SERVER_IMAGE; vaultyard='vaultyard --state pipeline'; {line}"))
     }
 
-    /// It must end with this code; the name of the release, and what was said.
+    /// Runs `deliver` and asserts its exit code. Returns the release name and stderr.
     #[track_caller]
     pub(crate) fn deliver(&self, code: i32) -> (String, String) {
         let said = self.vaultyard("deliver --author ann@example.com --output json");
@@ -79,7 +79,7 @@ pub(crate) fn version(cluster: &Kube) -> String {
     status["servers"][0]["version"].as_str().unwrap().to_owned()
 }
 
-/// Production is there before the pipeline, with a login and a secret that its copy must have too.
+/// Production predates the pipeline, and has an auth method and a secret that its copy must have too.
 #[test]
 fn a_change_of_version_is_rehearsed_and_approved_and_production_follows_nothing_else() {
     let _machines = Machines::shared();
@@ -122,7 +122,7 @@ fn a_change_of_version_is_rehearsed_and_approved_and_production_follows_nothing_
         assert!(refused.code == Some(5) && refused.stderr.contains("protected"), "{refused:#?}");
     }
 
-    // Who goes around the commands meets the unsealers and the controller.
+    // The unsealers and the controller reject requests that bypass the CLI.
     let asked = json!({"asked": jiff::Timestamp::now().to_string(), "do": "rekey"});
     let _ = production.kubectl(&[
         "annotate",

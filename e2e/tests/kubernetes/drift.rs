@@ -1,4 +1,4 @@
-//! What somebody changes by hand is put back at once, and told; so is what cannot be put back.
+//! Manual changes are reverted immediately and reported. Changes that cannot be reverted are reported too.
 
 use std::time::{Duration, Instant};
 
@@ -7,7 +7,7 @@ use vaultyard_e2e::kubernetes::Kube;
 use vaultyard_e2e::wait;
 use vaultyard_render::kubernetes::deletion_policy::MAY_BE_DELETED;
 
-/// From the change to the end of it. The goal is a second; the rest is for a busy machine.
+/// Timeout for reverting a change. The goal is one second; the rest allows for a busy machine.
 const SOON: Duration = Duration::from_secs(10);
 
 pub(crate) fn edited_and_deleted_objects_come_back_and_a_wrong_document_changes_none(
@@ -34,7 +34,7 @@ fn edits_and_deletes(cluster: &Kube, name: &str) {
     let event = cluster.event("DriftCorrected");
     assert!(event.contains(what) && event.contains("replicas"), "{event}");
 
-    // Nobody says anything of these fields but who adds them.
+    // Add fields that no other field manager sets.
     let policy = format!("networkpolicy/{name}-deny");
     let opened = r#"{"spec":{"ingress":[{}]}}"#;
     let _ = cluster.kubectl(&["patch", &policy, "--type=merge", "-p", opened]);
@@ -60,8 +60,8 @@ fn edits_and_deletes(cluster: &Kube, name: &str) {
     assert!(began.elapsed() < 3 * SOON);
 }
 
-/// Nothing that runs needs it before a certificate is due: only its controller can tell, and no other is
-/// made in its place.
+/// The CA is not needed until a certificate is due, so only its controller notices the loss. It does not create a new
+/// one.
 #[track_caller]
 fn a_lost_authority(cluster: &Kube, name: &str) {
     let (operations, secret) = (cluster.operations(), format!("{name}-authority"));

@@ -1,4 +1,4 @@
-//! From a document to a secret written through the proxy, and what then stands there.
+//! The first run, from a document to a secret written through the proxy, and the resulting objects.
 
 use std::process::Command;
 
@@ -8,7 +8,7 @@ use vaultyard_e2e::kubernetes::Kube;
 
 use crate::questions;
 
-/// Of the built-in document.
+/// Expects a cluster with the built-in document.
 pub(crate) fn a_cluster_comes_up_takes_a_secret_and_answers(cluster: &Kube) {
     let status = cluster.wait_until_ready();
     assert_eq!(status.target, "kubernetes");
@@ -35,24 +35,24 @@ pub(crate) fn a_cluster_comes_up_takes_a_secret_and_answers(cluster: &Kube) {
     questions::keys_are_verified_and_handed_to_people(cluster);
 }
 
-/// Whoever wants to see it all before, or has it applied by what applies everything else.
+/// Covers users who review the manifests first or apply them with their own tools.
 pub(crate) fn what_is_rendered_is_applied_by_kubectl_and_brought_up_afterwards(cluster: &Kube) {
     let rendered = cluster.render();
     let apply = |what: &str| {
         let file = cluster.write("rendered.yaml", what);
         Said::of(Command::new("kubectl").args(["apply", "--server-side", "-f", &file])).done()
     };
-    // kubectl looks all kinds up before it makes any of them.
+    // kubectl resolves all kinds before it creates any object.
     let _ = apply(&cluster.definition());
     let said = apply(&rendered);
     assert!(said.contains(&format!("statefulset.apps/{} ", cluster.name())), "{said}");
-    // kubectl is somebody else.
+    // kubectl is a different field manager.
     let up = cluster.up(&["--adopt"]);
     assert_eq!(up.code, Some(0), "{up:#?}\n{}", cluster.all_there_is());
     assert!(cluster.wait_until_ready().is_ready());
 }
 
-/// Everything but what somebody else has put there, and that keeps its namespace.
+/// `destroy` deletes everything except objects of other owners and the namespace that contains them.
 pub(crate) fn it_goes_without_a_trace(cluster: &Kube) {
     let name = cluster.name().to_owned();
     let claim = format!("data-{name}-7");
@@ -80,7 +80,7 @@ pub(crate) fn it_goes_without_a_trace(cluster: &Kube) {
     let wide = cluster.object(&[kinds, "-l", &wide]).unwrap();
     assert_eq!(wide["items"].as_array().unwrap().len(), 0, "{wide:#}");
 
-    // Nothing is left to be destroyed, and it says so.
+    // A second `destroy` reports that nothing is left.
     let again = cluster.vaultyard(&words);
     assert_eq!(again.code, Some(2), "{again:#?}");
 }

@@ -1,10 +1,10 @@
-//! Images that come from a mirror and are let in by a policy.
+//! Images that are pulled from a mirror and checked against a policy.
 
 use serde_json::json;
 use vaultyard_e2e::kubernetes::{Files, Kube, Machines, server_image};
 
-/// The advisory of a flaw that OpenBao does not have any more from this version on, in the format of the Go database
-/// (<https://go.dev/doc/security/vuln/database>). It bears no date, so it counts as of now.
+/// Writes an advisory that OpenBao fixes in version `fixed`, in the format of the Go database
+/// (<https://go.dev/doc/security/vuln/database>). It has no modification date, so it counts as current.
 fn write_advisory(cluster: &Kube, fixed: &str) -> String {
     let range = json!({"type": "ECOSYSTEM", "events": [{"introduced": "0"}, {"fixed": fixed}]});
     let advisory = json!({
@@ -23,7 +23,7 @@ fn write_advisory(cluster: &Kube, fixed: &str) -> String {
     cluster.write("GO-2026-90001.json", &advisory.to_string())
 }
 
-/// An advisory of a crate that nobody uses: Vaultyard's own image holds crates, and is judged by what is known of them.
+/// Writes an advisory for an unused crate. Vaultyard's own image contains crates, so it needs advisories for them.
 fn write_advisory_of_crates(cluster: &Kube) -> String {
     let advisory = json!({
         "schema_version": "1.3.1",
@@ -53,7 +53,7 @@ fn servers_run_from_the_mirror_and_an_image_with_a_known_flaw_does_not() {
     let cluster = cluster.with_environment(vec![("VAULTYARD_ADVISORIES".to_owned(), advisories)]);
     let plain = ["--plain-http", host];
 
-    // Without any advisories nothing is known to be right.
+    // Without advisories, no image is allowed.
     cluster.declare(&spec("2.6.2", &mirror));
     let words = |image| [&plain[..], &["--server-image", image]].concat();
     let refused = cluster.up(&words(&old));
@@ -80,7 +80,7 @@ fn servers_run_from_the_mirror_and_an_image_with_a_known_flaw_does_not() {
         assert!(image.contains("@sha256:"), "{image}");
     }
 
-    // What runs is held against the policy again when more is known.
+    // Running images are checked again against new advisories.
     let running = || cluster.vaultyard(&["images", "running", "--plain-http", host]);
     let allowed = running().done();
     assert!(allowed.contains(&format!("allowed: {host}/{mirror}/")), "{allowed}");

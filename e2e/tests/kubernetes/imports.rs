@@ -1,4 +1,4 @@
-//! People come with data of their own: a cluster is made of it, and one that was overwritten with it by force is led back.
+//! Importing another cluster's snapshot, and recovering a cluster that a forced restore has overwritten.
 
 use vaultyard_e2e::Home;
 use vaultyard_e2e::kubernetes::{Kube, Machines};

@@ -1,6 +1,5 @@
-//! Through an Ingress. No ingress controller can be had from the packages that tests use, so an nginx
-//! stands in for one, which is configured from the objects in the cluster alone. What only Google can
-//! prove, its load balancer in front of these proxies, is not proved anywhere here.
+//! Requests through an Ingress. No ingress controller is available in the packages that tests use, so nginx stands in,
+//! configured only from the objects in the cluster. Google's real load balancer is not tested.
 
 use std::time::{Duration, Instant};
 
@@ -9,13 +8,13 @@ use vaultyard_e2e::kubernetes::{Front, Kube, Machines, PATIENCE_OF_NGINX, PATIEN
 use vaultyard_e2e::{Access, wait};
 
 const PACE: Pace = Pace { writers: 4, every: Duration::from_millis(100) };
-/// The longest that servers may take to end.
+/// Timeout for servers to terminate.
 const ENDED: Duration = Duration::from_secs(120);
 
-/// In the `spec` of a cluster that is behind the Ingress of nginx, and waits for a leader as long as nginx can.
+/// The `spec` of a cluster behind an nginx Ingress, which holds requests for as long as nginx allows.
 pub(crate) const OF_NGINX: &str = "  ingress:\n    className: nginx\n    proxy: {hold: 4m}\n";
 
-/// Of a cluster that is declared with [`PATIENT`] and [`OF_NGINX`]; in the end only with the former.
+/// Expects a cluster declared with [`PATIENT`] and [`OF_NGINX`], and leaves it with only the former.
 pub(crate) fn requests_through_an_ingress_outlast_leaders_and_the_patience_of_nginx(
     cluster: &Kube,
 ) {
@@ -37,7 +36,7 @@ pub(crate) fn requests_through_an_ingress_outlast_leaders_and_the_patience_of_ng
     assert!(journal.longest_gap > PATIENCE_OF_NGINX, "{:?}", journal.longest_gap);
     assert_whole(&access, &journal);
 
-    // Whoever asks for no Ingress any more has none; what is of others stays.
+    // Removing the Ingress from the document deletes it. Objects of other owners remain.
     let name = cluster.name();
     let dashboard = format!("{name}-dashboard");
     let _ = cluster.kubectl(&["create", "configmap", &dashboard]);
@@ -49,8 +48,8 @@ pub(crate) fn requests_through_an_ingress_outlast_leaders_and_the_patience_of_ng
     assert!(cluster.object(&["configmap", &dashboard]).is_some());
 }
 
-/// GKE's Ingress, with everything that belongs to it and with Google's monitoring: the controller may
-/// write all of it, and what it says leads to the proxies.
+/// The controller may write GKE's Ingress, its related objects and Google's monitoring objects, and they route to the
+/// proxies.
 #[test]
 fn what_google_is_told_stands_there_and_leads_to_the_proxies() {
     let _machines = Machines::shared();
@@ -88,7 +87,7 @@ fn what_google_is_told_stands_there_and_leads_to_the_proxies() {
     }
 }
 
-/// The way in that `env` prints: the host, and the root that vouches for it.
+/// Returns access through the host and root certificate that `env` prints.
 #[track_caller]
 fn access(cluster: &Kube, front: &Front) -> Access {
     let printed = cluster.vaultyard(&["env"]).done();
@@ -103,14 +102,14 @@ fn access(cluster: &Kube, front: &Front) -> Access {
     front.access(&root, token.trim())
 }
 
-/// Every write was acknowledged and is there.
+/// Asserts that every write was acknowledged and stored.
 #[track_caller]
 fn assert_whole(access: &Access, journal: &Journal) {
     journal.expect_no_failure();
     assert_eq!(journal.verdict(&journal::read_back(access, journal)), []);
 }
 
-/// What is written while no server is there, until they are back.
+/// Returns the journal of writes from when no server runs until they are back.
 #[track_caller]
 fn without_servers_for_longer_than_nginx_waits(cluster: &Kube, access: &Access) -> Journal {
     let (name, operations) = (cluster.name(), cluster.operations());
@@ -121,7 +120,7 @@ fn without_servers_for_longer_than_nginx_waits(cluster: &Kube, access: &Access) 
         let what = format!("no pod is left of {part}");
         wait(&what, ENDED, || cluster.pods_of(namespace, part).is_empty().then_some(()));
     };
-    // Whoever would put the servers back goes first.
+    // Stop the controller first, or it would restore the servers.
     let controller = format!("deployment/{name}-cluster-controller");
     scale(&operations, &controller, "0");
     gone(&operations, "cluster-controller");

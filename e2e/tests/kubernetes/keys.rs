@@ -1,15 +1,15 @@
-//! The objects of the key store are lost, changed and rolled back. A server that cannot be unsealed
-//! says why and keeps its data; it is unsealed as soon as the right object is back.
+//! Key store objects are deleted, changed and rolled back. A server that cannot be unsealed reports why and keeps its
+//! data, and is unsealed once the right object is restored.
 
 use serde_json::{Value, json};
 use vaultyard_e2e::kubernetes::Kube;
 use vaultyard_e2e::{Server, Status};
 use vaultyard_render::kubernetes::deletion_policy::MAY_BE_DELETED;
 
-/// The key within a Secret of the store.
+/// The data key in a key store Secret.
 const OBJECT: &str = "object";
 
-/// The objects of the store as they are now, and what opens them, which lies beside them.
+/// Returns the current key store objects and the encryption key stored with them.
 #[track_caller]
 fn objects(cluster: &Kube) -> [Value; 3] {
     ["intent-0001", "keys-0001", "key-encryption"].map(|ending| {
@@ -23,8 +23,8 @@ fn objects(cluster: &Kube) -> [Value; 3] {
     })
 }
 
-/// Does `harm` to the objects of the store, lets a standby start anew, and sees that it stays sealed
-/// with its data for one of these reasons, until the objects are brought back.
+/// Applies `harm` to the key store and restarts a standby. Asserts that it stays sealed, with its data, for one of
+/// `reasons` until the objects are restored.
 #[track_caller]
 fn stays_sealed(cluster: &Kube, harm: impl FnOnce(&Kube, &[Value; 3]), reasons: &[&str]) {
     let writing = cluster.start_writing();
@@ -50,7 +50,7 @@ fn stays_sealed(cluster: &Kube, harm: impl FnOnce(&Kube, &[Value; 3]), reasons: 
     assert_eq!(cluster.faults_of(&journal), [], "{:#?}", journal.failed().collect::<Vec<_>>());
 }
 
-/// In place of what may be there.
+/// Creates the object, replacing any existing one.
 #[track_caller]
 fn put(cluster: &Kube, object: &Value) {
     delete(cluster, object);
@@ -66,11 +66,11 @@ fn delete(cluster: &Kube, object: &Value) {
     let _ = cluster.kubectl(&["delete", "secret", name, "--ignore-not-found"]);
 }
 
-/// One after the other. In the end another cluster stands in this one's place.
+/// Runs the scenarios in sequence. The last one replaces the cluster.
 pub(crate) fn objects_that_are_lost_changed_and_rolled_back_are_told_of_and_nothing_is_wiped(
     cluster: &Kube,
 ) {
-    // The volume of the server that was initialised first tells that there were some.
+    // The volume of the first initialised server records that keys existed.
     let gone = ["the store holds no keys", "have disappeared from the store"];
     stays_sealed(cluster, keys_are_deleted, &gone);
     let all = |cluster: &Kube, objects: &[Value; 3]| {
@@ -83,7 +83,7 @@ pub(crate) fn objects_that_are_lost_changed_and_rolled_back_are_told_of_and_noth
 
 fn keys_are_deleted(cluster: &Kube, objects: &[Value; 3]) {
     delete(cluster, &objects[1]);
-    // No server needs them yet. An unsealer looks when it begins, and every few minutes.
+    // No server needs the keys yet. An unsealer checks them at startup and every few minutes.
     cluster.kill_pod(cluster.name(), &cluster.leader(), "unsealer");
     let noticed = |status: &Status| status.holds("KeysKept") == Some(false);
     let status = cluster.wait_for("noticed", noticed);
@@ -96,14 +96,14 @@ fn keys_are_deleted(cluster: &Kube, objects: &[Value; 3]) {
 fn keys_are_tampered_with(cluster: &Kube, objects: &[Value; 3]) {
     let mut tampered = objects[1].clone();
     let text = tampered["data"][OBJECT].as_str().unwrap();
-    // Somewhere within the ciphertext.
+    // Change a byte in the ciphertext.
     let (head, tail) = text.split_at(text.len() / 2);
     let other = if tail.starts_with('A') { 'B' } else { 'A' };
     tampered["data"][OBJECT] = format!("{head}{other}{}", &tail[1..]).into();
     put(cluster, &tampered);
 }
 
-/// Everything that the store held when a cluster of the same name stood here before.
+/// Restores the key store of an earlier cluster with the same name.
 #[track_caller]
 fn the_store_is_rolled_back_to_an_older_cluster(cluster: &Kube) {
     let older = objects(cluster);

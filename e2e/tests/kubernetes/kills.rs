@@ -1,5 +1,5 @@
-//! Servers and their unsealers die while clients write. Whatever happens, the cluster comes back by
-//! itself, and no acknowledged write is lost or applied twice.
+//! Servers and unsealers die while clients write. The cluster always recovers automatically, and no acknowledged write
+//! is lost or applied twice.
 
 use std::time::Duration;
 
@@ -9,7 +9,7 @@ use vaultyard_e2e::wait;
 
 use crate::pods;
 
-/// Does `harm` under load, waits until all is ready again, and holds the journal against the store.
+/// Applies `harm` under load, waits for readiness, and checks the journal against the store.
 #[track_caller]
 fn survives(cluster: &Kube, harm: impl FnOnce(&Kube)) {
     let writing = cluster.start_writing();
@@ -21,7 +21,7 @@ fn survives(cluster: &Kube, harm: impl FnOnce(&Kube)) {
     assert_eq!(cluster.faults_of(&journal), [], "{:#?}", journal.failed().collect::<Vec<_>>());
 }
 
-/// One after the other.
+/// Runs the scenarios in sequence.
 pub(crate) fn processes_are_killed_and_stand_still_and_pods_are_deleted(cluster: &Kube) {
     for harm in [servers_one_by_one_and_all_at_once, a_leader_that_stands_still, unsealers_alone] {
         survives(cluster, harm);
@@ -39,7 +39,7 @@ fn servers_one_by_one_and_all_at_once(cluster: &Kube) {
     cluster.recovers_from(&all, |cluster| cluster.kill(&all));
 }
 
-/// Its unsealer ends it.
+/// Freezes the leader, which its unsealer then kills.
 fn a_leader_that_stands_still(cluster: &Kube) {
     let leader = cluster.leader();
     cluster.recovers_from(&[&leader], |cluster| {
@@ -47,7 +47,7 @@ fn a_leader_that_stands_still(cluster: &Kube) {
     });
 }
 
-/// Their servers go on as if nothing were.
+/// Kills only the unsealers. Their servers keep running.
 fn unsealers_alone(cluster: &Kube) {
     let servers = [0, 1, 2].map(|ordinal| cluster.server(ordinal));
     let restarts = |container| servers.each_ref().map(|pod| cluster.restarts(pod, container));

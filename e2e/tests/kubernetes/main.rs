@@ -1,4 +1,4 @@
-//! What is promised on Kubernetes, tried on the test cluster: `cargo xtask test`.
+//! End-to-end tests on the Kubernetes test cluster. Run them with `cargo xtask test`.
 #![allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
 
 mod bad_input;

@@ -1,5 +1,4 @@
-//! Others live in the same Kubernetes, and in the same namespace: nothing changes for them, and what works for everybody works
-//! with our clusters too.
+//! Other workloads in the same Kubernetes cluster or namespace are unaffected, and standard tools work with our clusters.
 
 use std::process::Command;
 use std::time::Duration;
@@ -7,7 +6,7 @@ use std::time::Duration;
 use vaultyard_e2e::kubernetes::{Kube, Machines, SINGLE, image};
 use vaultyard_e2e::{Said, wait};
 
-/// As the upstream guide has it: the address of the API server and a role, for an account of any namespace.
+/// Follows the upstream guide: only the API server address and a role, for a ServiceAccount in any namespace.
 pub(crate) fn an_application_logs_in_with_its_service_account_as_the_guides_say(cluster: &Kube) {
     let (name, shop) = (cluster.name(), format!("{}-shop", cluster.name()));
     let _ = cluster.kubectl(&["create", "namespace", &shop]);
@@ -27,7 +26,7 @@ pub(crate) fn an_application_logs_in_with_its_service_account_as_the_guides_say(
     let _ = cluster.kubectl(&["delete", "namespace", &shop, "--wait=false"]);
 }
 
-/// What Flux and Argo CD do again and again.
+/// Reapplies the manifests, as Flux and Argo CD do.
 pub(crate) fn what_is_rendered_is_applied_again_and_nothing_changes(cluster: &Kube) {
     let file = cluster.write("again.yaml", &cluster.render());
     let kubectl = |words: &[&str]| {
@@ -45,7 +44,7 @@ fn who_lives_in_the_namespace_goes_on_and_is_left_alone_in_the_end() {
     let cluster = Kube::declared(SINGLE);
     let name = cluster.name().to_owned();
     let _ = cluster.kubectl(&["create", "namespace", &name]);
-    // It has no limits of its own, which a stricter namespace would refuse.
+    // The Deployment sets no limits, so a stricter namespace would reject it.
     let image = format!("--image={}", image("pause"));
     let _ = cluster.kubectl(&["create", "deployment", "shop", &image]);
     let labels = || cluster.object(&["namespace", &name]).unwrap()["metadata"]["labels"].clone();
@@ -66,7 +65,7 @@ fn who_lives_in_the_namespace_goes_on_and_is_left_alone_in_the_end() {
         assert_eq!(selects["app.kubernetes.io/instance"], name.as_str(), "{policy:#}");
     }
 
-    // What it keeps is found again, also when nothing declares the cluster any more.
+    // Retained objects are found even when no VaultCluster is left.
     let destroy = |more: &[&str]| cluster.vaultyard(&[&["destroy", "--yes", &name], more].concat());
     let _ = destroy(&[]).done();
     let claim = format!("data-{name}-0");
@@ -97,7 +96,7 @@ fn the_namespace_that_is_asked_for_counts_for_a_document_too() {
     assert!(refused.stderr.contains("\"other\"") && refused.stderr.contains(&team), "{refused:#?}");
 }
 
-/// An administrator of Kubernetes prepares once, and gives a team its two namespaces.
+/// A Kubernetes administrator applies the prerequisites once and grants a team its two namespaces.
 #[test]
 fn the_role_admin_in_two_namespaces_is_enough_for_a_cluster_that_was_prepared() {
     let _machines = Machines::shared();
@@ -129,7 +128,7 @@ fn the_role_admin_in_two_namespaces_is_enough_for_a_cluster_that_was_prepared() 
     assert!(cluster.object(&["statefulset", &name]).is_none());
 }
 
-/// Whoever deletes the definition deletes what is declared of every cluster.
+/// Deleting the CRD deletes every VaultCluster.
 #[test]
 fn all_clusters_are_declared_again_by_the_up_of_one_and_none_loses_a_server_to_a_cordoned_node() {
     let machines = Machines::own();
@@ -146,7 +145,7 @@ fn all_clusters_are_declared_again_by_the_up_of_one_and_none_loses_a_server_to_a
     assert!(said.stderr.contains("from its last document"), "{said:#?}");
     assert!(one.wait_until_ready().is_ready() && other.wait_until_ready().is_ready());
 
-    // Its volume lies there alone.
+    // The server's volume exists only on this node.
     let (server, node) = (one.server(0), one.node_of(&one.server(0)));
     let pod = || one.pod(&server).map(|pod| pod["metadata"]["uid"].clone());
     let before = pod();

@@ -1,4 +1,4 @@
-//! What a person has the unsealers do once: snapshots, and new shares.
+//! One-off operations that the unsealers run on request: snapshots and rekeys.
 
 use std::time::Duration;
 
@@ -8,14 +8,14 @@ use vaultyard_e2e::kubernetes::{Container, Kube, Machines};
 use vaultyard_e2e::{Said, journal, wait};
 
 const BAD_INPUT: Option<i32> = Some(2);
-/// The longest that a temporary server may take to come, and to go.
+/// Timeout for a temporary server to start or to be removed.
 const PROOF: Duration = Duration::from_secs(60);
 
 fn as_json(said: Said) -> Value {
     serde_json::from_str(&said.done()).unwrap()
 }
 
-/// Like a person who asks while clients write: nobody notices.
+/// Runs a command under load and asserts that no write fails. Returns its stdout.
 #[track_caller]
 fn while_clients_write(cluster: &Kube, words: &[&str]) -> String {
     let writing = cluster.start_writing();
@@ -32,7 +32,7 @@ fn while_clients_write(cluster: &Kube, words: &[&str]) -> String {
 #[test]
 fn snapshots_are_taken_and_put_back_and_new_shares_open_every_server() {
     let _machines = Machines::shared();
-    // A rekey is refused while another server is on its way to lead.
+    // A rekey is refused during a leader election.
     let cluster = Kube::patient();
     let none = cluster.vaultyard(&["snapshot", "verify"]);
     assert_eq!(none.code, BAD_INPUT, "{none:#?}");
@@ -51,7 +51,7 @@ fn snapshots_are_taken_and_put_back_and_new_shares_open_every_server() {
     assert!(status.contains("the newest restore-tested one is"), "{status}");
     assert_eq!(throw_away(&cluster), None, "nothing is left of it");
     a_death_in_a_proof_leaves_nothing(&cluster, Container::Unsealer, "running the operation exited");
-    // With its server, and what was asked of that may be what fails first.
+    // The temporary server dies with the prover, and a request to it may fail first.
     a_death_in_a_proof_leaves_nothing(&cluster, Container::Prover, "Error: ");
 
     let rekey = ["keys", "rekey", "--yes", cluster.name(), "--key-shares", "3", "--key-threshold"];
@@ -77,7 +77,7 @@ fn snapshots_are_taken_and_put_back_and_new_shares_open_every_server() {
     put_back(&cluster, &name);
     let lost = later.verdict(&journal::read_back(&cluster.access(), &later));
     assert_eq!(lost.len(), later.acknowledged(), "what came later is gone: {lost:#?}");
-    // The shares of that time open it.
+    // The shares from the time of the snapshot unseal it.
     cluster.survives(|cluster| cluster.delete_pods(&all));
     let _ = while_clients_write(&cluster, &[&rekey[..], &["2"]].concat());
     cluster.survives(|cluster| cluster.delete_pods(&all));
@@ -90,7 +90,7 @@ fn a_snapshot_is_restored_by_schedule_and_the_status_says_which() {
         "  servers: {replicas: 1}\n  snapshots: {interval: 10s, restoreTest: {interval: 10s}}\n",
     );
     cluster.wait_for("restored", |status| status.holds("SnapshotRestored") == Some(true));
-    // The list follows a moment later.
+    // The list is updated slightly later.
     wait("it is listed as proven", PROOF, || {
         let listed = as_json(cluster.vaultyard(&["snapshot", "list", "--output", "json"]));
         let proven = listed.as_array()?.iter().any(|it| it["proven"].is_string());
@@ -108,7 +108,7 @@ fn a_root_token_is_made_and_told_of(cluster: &Kube) {
     cluster.wait_for("told of no more", |status| status.holds("RootTokenRevoked") == Some(true));
 }
 
-/// A server beside which another one stands.
+/// Returns a server whose pod has a temporary server.
 fn throw_away(cluster: &Kube) -> Option<String> {
     let mut all = (0..3).map(|ordinal| cluster.server(ordinal));
     let stands = |server: &String| {

@@ -1,31 +1,29 @@
-//! Parts of Kubernetes and of the network are away for a while. Whoever does that has the machines for
-//! himself.
+//! Temporary outages of Kubernetes components and the network. These tests need exclusive use of the nodes.
 
 use std::time::{Duration, Instant};
 
 use vaultyard_e2e::kubernetes::{Kube, Machines, Part};
 use vaultyard_e2e::{journal, wait};
 
-/// Lets time pass, in which writes must go on.
+/// Waits until the outage has lasted long enough.
 fn wait_out(began: Instant, outage: Duration) {
     wait("the outage is over", outage * 2, || (began.elapsed() >= outage).then_some(()));
 }
 
-/// Servers, unsealers and proxies go on without the API server: no request fails.
+/// Servers, unsealers and proxies keep working without the API server, and no request fails.
 #[track_caller]
 pub(crate) fn without_the_api_server(
     machines: &Machines<'static>,
     cluster: &Kube,
     outage: Duration,
 ) {
-    // Logins with service accounts work again only when the machines have found the API server again,
-    // which takes kube-proxy up to a minute.
+    // Log in first: after the outage, ServiceAccount logins fail for up to a minute until kube-proxy reconnects.
     let access = cluster.access();
     let writing = cluster.start_writing();
     writing.wait_for(30);
     machines.stop(&Part::ApiServer);
     let began = Instant::now();
-    // Clients see nothing of it.
+    // Clients are unaffected.
     writing.wait_for(150);
     wait_out(began, outage);
     machines.start(&Part::ApiServer);
@@ -44,7 +42,7 @@ pub(crate) fn without_the_api_server(
     machines.wait_until_at_work();
 }
 
-/// The leader's node is cut off: another leads, and nothing acknowledged is lost.
+/// Partitions the leader's node. Another server becomes the leader, and no acknowledged write is lost.
 #[track_caller]
 pub(crate) fn with_a_node_cut_off(machines: &Machines, cluster: &Kube, outage: Duration) {
     cluster.survives(|cluster| {

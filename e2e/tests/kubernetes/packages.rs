@@ -1,4 +1,4 @@
-//! What people install without a `vaultyard` of their own: the chart, by Helm, and the manifest, by kubectl.
+//! Installing without the `vaultyard` CLI: the Helm chart, and the manifest for kubectl.
 
 use std::path::PathBuf;
 use std::process::Command;
@@ -14,7 +14,7 @@ fn helm(cluster: &Kube, words: &[&str]) -> Said {
     Said::of(Command::new(PathBuf::from(program)).args(words).args(["--namespace", name]))
 }
 
-/// The repository alone: the chart and the manifest know the digest of their image.
+/// Returns only the repository, because the chart and the manifest contain the image digest.
 fn repository() -> String {
     own_image().split('@').next().unwrap().to_owned()
 }

@@ -1,5 +1,4 @@
-//! Least privilege, proved by calls: what each account may not do is refused, and what it may do it
-//! needs.
+//! Least privilege, tested with real calls: each account needs every permission it has, and is denied the rest.
 
 pub(crate) mod needed;
 mod policy;
@@ -20,7 +19,7 @@ pub(crate) fn what_is_not_needed_is_refused(cluster: &Kube) {
 /// The user of all containers.
 const USER: u32 = 65532;
 
-/// The two are one user in one process namespace, and only one of them mounts what opens the keys.
+/// Both run as one user in one process namespace, but only the unsealer mounts the credentials that decrypt the keys.
 fn a_server_sees_nothing_of_its_unsealer(cluster: &Kube) {
     let server = cluster.server(0);
     let list = |container| {

@@ -1,4 +1,4 @@
-//! Plugins in pods: fetched with a pull secret, and kept on the volume.
+//! Plugins in pods are fetched with a pull secret and cached on the volume.
 
 use serde_json::{Value, json};
 use vaultyard_e2e::Server;
@@ -6,7 +6,7 @@ use vaultyard_e2e::kubernetes::{BRIDGE, Kube, Machines, image};
 use vaultyard_e2e::plugins::{self, BUILT_IN, MOUNT, Radius, asked_for, logging_in};
 use vaultyard_emulators::registry::Registry;
 
-/// Makes its namespaces, with the pull secret `registry`.
+/// Creates the cluster's namespaces with the pull secret `registry`.
 pub(crate) fn give_login(cluster: &Kube, registry: &Registry) {
     cluster.make_namespaces();
     let login = format!(
@@ -66,11 +66,11 @@ fn a_seal_and_a_login_come_to_2_7_as_plugins_and_need_their_registry_once() {
         serde_json::from_str(&cluster.vaultyard(&["plugins", "-o", "json"]).done()).unwrap();
     assert_eq!((&listed[0]["servers"], &listed[0]["mounts"]), (&json!(servers), &json!([MOUNT])));
 
-    // The temporary server is opened by the plugin too.
+    // The plugin also unseals the temporary server.
     let snapshot = cluster.vaultyard(&["snapshot", "take"]).done();
     let _ = cluster.vaultyard(&["snapshot", "verify", "--restore", snapshot.trim()]).done();
 
-    // A version that cannot be fetched costs one pod.
+    // A version that cannot be fetched takes down only one pod.
     let mut declared = std::fs::read_to_string(cluster.document()).unwrap();
     declared = declared.replace(&auth, &auth.replace("v1.0.0", "v2.0.0"));
     std::fs::write(cluster.document(), declared).unwrap();

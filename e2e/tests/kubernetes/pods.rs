@@ -1,4 +1,4 @@
-//! Pods go, with and without their volumes.
+//! Deleting pods, with and without their volumes.
 
 use std::fs::File;
 use std::time::Duration;
@@ -6,7 +6,7 @@ use std::time::Duration;
 use vaultyard_e2e::kubernetes::{Container, Kube, Machines, Undo};
 use vaultyard_e2e::wait;
 
-/// One after the other.
+/// Runs the scenarios in sequence.
 #[track_caller]
 pub(crate) fn are_deleted_with_and_without_their_volumes(cluster: &Kube) {
     for harm in [a_standby_and_the_leader, all_at_once, with_its_volume] {
@@ -32,7 +32,7 @@ fn with_its_volume(cluster: &Kube) {
     cluster.delete_pods(&[&standby]);
 }
 
-/// An audit file that fills the volume ends the service.
+/// A large audit log is rotated, because a full volume would stop the service.
 pub(crate) fn an_audit_file_that_has_grown(cluster: &Kube) {
     cluster.survives(|cluster| {
         let leader = cluster.leader();
@@ -48,7 +48,7 @@ pub(crate) fn an_audit_file_that_has_grown(cluster: &Kube) {
     });
 }
 
-/// A node takes no pods while a server's is deleted.
+/// Deletes a server's pod while its node is cordoned.
 pub(crate) fn a_node_that_cannot_hold_its_pod(machines: &Machines<'static>, cluster: &Kube) {
     cluster.survives(|cluster| {
         let standby = cluster.standby();

@@ -1,5 +1,4 @@
-//! A certificate that clients elsewhere believe, and the name by which they come, at an authority and a DNS server outside
-//! of Kubernetes.
+//! The public certificate and DNS records, with an ACME server and a DNS server outside Kubernetes.
 
 use std::net::IpAddr;
 use std::os::fd::OwnedFd;
@@ -11,10 +10,10 @@ use serde_json::{Value, json};
 use vaultyard_e2e::kubernetes::{BRIDGE, Kube, Machines, SINGLE};
 use vaultyard_e2e::{Access, Authority, Client, Said, wait};
 
-/// A deleted object keeps its names for half a minute.
+/// Allows for the half minute that a deleted object's records are retained.
 const PATIENCE: Duration = Duration::from_secs(90);
 
-/// What the zone answers to a question for the address of this host.
+/// Returns the zone's A record for this host.
 fn answered(host: &str, authority: &Authority) -> String {
     let at = authority.bind.address;
     let mut dig = Command::new("dig");
@@ -22,7 +21,7 @@ fn answered(host: &str, authority: &Authority) -> String {
     Said::of(dig.args([&format!("{host}.example.test"), "A"])).done().trim().to_owned()
 }
 
-/// An Ingress of another application gets its name once it has an address, and keeps it until it is deleted.
+/// Another application's Ingress gets a record once it has an address, and keeps it until it is deleted.
 fn others_are_published_too(cluster: &Kube, authority: &Authority) {
     let shop = format!("shop-{}", cluster.name());
     let ingress = json!({
@@ -52,7 +51,7 @@ fn others_are_published_too(cluster: &Kube, authority: &Authority) {
     becomes("");
 }
 
-/// Creates the Secret with the files that the document names, and a key for ownership texts.
+/// Creates the Secret with the files that the document references, and a key for ownership TXT records.
 fn provide_files(cluster: &Kube, authority: &Authority) {
     cluster.make_namespaces();
     let files = [authority.pebble.authority_file(), authority.bind.key_file()];
@@ -89,7 +88,7 @@ fn a_name_and_its_certificate_come_by_themselves() {
     let health = tokio::runtime::Runtime::new().unwrap().block_on(health);
     assert_eq!(health.unwrap().status, 200);
 
-    // Both are listed, and every certificate that is served.
+    // The CLI lists the record and every served certificate.
     let list = |what| -> Vec<Value> {
         serde_json::from_str(&cluster.vaultyard(&[what, "--output", "json"]).done()).unwrap()
     };
@@ -105,12 +104,12 @@ fn a_name_and_its_certificate_come_by_themselves() {
     assert_eq!(own["published"]["error"], Value::Null, "{names:#?}");
     others_are_published_too(&cluster, &authority);
 
-    // On the way down the name goes first.
+    // `destroy` removes the record first.
     let gone = cluster.vaultyard(&["destroy", "--yes", cluster.name()]).done();
     assert_eq!(answered(cluster.name(), &authority), "", "{gone}");
 }
 
-/// Makes a Secret of this name with a certificate for the cluster's host.
+/// Creates a Secret with a certificate for the cluster's host.
 fn write_theirs(cluster: &Kube, name: &str) {
     let host = format!("{}.example.test", cluster.name());
     let made = rcgen::generate_simple_self_signed([host.clone()]).unwrap();
@@ -135,8 +134,7 @@ fn a_certificate_that_somebody_else_renews_is_served() {
     let _ = cluster.wait_for("served", |status| status.holds("PublicCertificate") == Some(true));
 }
 
-/// Leads whoever comes to port 80 of the cluster's name to the proxies, as an ingress controller does that has no certificate
-/// yet. It ends with the test.
+/// Forwards the HTTP-01 port to the proxies until the test exits, like an ingress controller without a certificate.
 fn lead_to_the_proxies(cluster: &Kube, port: u16) {
     let service = cluster.object(&["service", cluster.name()]).unwrap();
     let address = format!("{}:443", service["spec"]["clusterIP"].as_str().unwrap());
@@ -176,7 +174,7 @@ fn the_proxies_answer_an_authority_that_comes_to_port_80() {
     };
     leads_to(BRIDGE.into());
     let secret = format!("{}-public-certificate", cluster.name());
-    // A load balancer wants one before anybody can come to port 80.
+    // A load balancer needs a certificate before it serves port 80.
     wait("the proxies' own stands there", Duration::from_secs(30), || {
         let secret = cluster.object(&["secret", &secret])?;
         let is_there = |entry: &str| secret["data"][entry].is_string();
@@ -186,7 +184,7 @@ fn the_proxies_answer_an_authority_that_comes_to_port_80() {
         let secret = cluster.object(&["secret", &secret])?;
         secret["data"]["provisional"].is_null().then_some(())
     });
-    // From now on the controller has one to show.
+    // The ingress controller has a certificate to serve from here on.
     let front = cluster.front();
     leads_to(front.ip());
     let _ = cluster.wait_for("served", |status| status.holds("PublicCertificate") == Some(true));
@@ -197,7 +195,7 @@ fn the_proxies_answer_an_authority_that_comes_to_port_80() {
     assert_eq!(health.unwrap().status, 200);
 }
 
-/// Nobody answers there: an order would fail.
+/// The ACME directory is unreachable, so an order would fail.
 #[test]
 fn a_certificate_that_cert_manager_had_issued_is_taken_over_without_an_order() {
     let _machines = Machines::shared();

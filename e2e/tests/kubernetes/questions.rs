@@ -1,4 +1,4 @@
-//! What a person asks of a cluster that stands.
+//! Commands that inspect or access a running cluster.
 
 use std::net::TcpStream;
 use std::process::Command;
@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use vaultyard_e2e::kubernetes::Kube;
 use vaultyard_e2e::{Said, wait};
 
-/// As the README says it: the way in is a port of this machine, which goes when the terminal goes.
+/// Follows the README: access is through a local port that closes with the terminal.
 #[track_caller]
 pub(crate) fn a_secret_is_written_from_a_terminal(cluster: &Kube) {
     let vaultyard = format!("vaultyard --namespace {}", cluster.name());
@@ -48,7 +48,7 @@ pub(crate) fn are_answered_for_each_server(cluster: &Kube) {
     assert!(nobody.stderr.contains(&servers[0]), "the known ones are named: {nobody:#?}");
 }
 
-/// By the rights of whoever asks.
+/// Uses the caller's own permissions.
 #[track_caller]
 pub(crate) fn keys_are_verified_and_handed_to_people(cluster: &Kube) {
     let verified = cluster.vaultyard(&["keys", "verify", "--output", "json"]).done();
@@ -72,12 +72,12 @@ pub(crate) fn keys_are_verified_and_handed_to_people(cluster: &Kube) {
     assert_eq!(share.trim().len(), 44, "it is no share");
 }
 
-/// In the end nobody keeps the cluster true any more, and what is left of it goes all the same.
+/// Leaves the cluster without controllers, and checks that `destroy` still works.
 #[track_caller]
 pub(crate) fn are_answered_as_far_as_there_are_pods(cluster: &Kube) {
     let servers = [0, 1, 2].map(|ordinal| cluster.server(ordinal));
-    // Of a pod that is not there the others' logs are shown all the same, and it is said.
-    // Nobody is left to make it anew.
+    // A missing pod is reported, and the other pods' logs are still shown.
+    // Remove everything that would recreate the pod first.
     let operations = cluster.operations();
     let _ = cluster.kubectl_in(&operations, &["scale", "deployment", "--all", "--replicas=0"]);
     let _ = cluster.kubectl(&["delete", "statefulset", cluster.name(), "--cascade=orphan"]);

@@ -1,5 +1,5 @@
-//! What takes minutes: what becomes of the machines, which all clusters share, every right, one more way to open the
-//! keys, and every named step of unsealers and controllers. Run by `make soak`; each prints what it has measured.
+//! Long-running tests: disruptions of the shared nodes, every permission, another key encryption, and every fault point
+//! of unsealers and controllers. Run by `make soak`; each test prints its measurements.
 
 use std::collections::VecDeque;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -18,12 +18,12 @@ mod delivery;
 mod plugins;
 mod released;
 
-/// What anybody else adds to the ConfigMap of the document is drift, and is taken out before a pod sees it.
+/// Fields that other managers add to the document's ConfigMap are drift, and are removed before a pod sees them.
 const AS_CONTROLLER: &str = "--field-manager=vaultyard-cluster-controller";
-/// So many clusters at a time: they mostly wait.
+/// How many clusters run concurrently. They mostly wait.
 const AT_A_TIME: usize = 3;
-/// What only data under other keys, a lost answer or a cluster without a document leads to. On one
-/// machine these are tried too.
+/// Fault points that need data under other keys, a lost response or a cluster without a document. The single-machine
+/// tests cover them.
 const ELSEWHERE: [&str; 5] = [
     "keys/restart/",
     "keys/remove-peer/",
@@ -31,7 +31,7 @@ const ELSEWHERE: [&str; 5] = [
     "keys/discard-intent/",
     "access/mount-secret/",
 ];
-/// What the cluster controller writes, by kind, and how each is called after the cluster's name.
+/// The kinds that the cluster controller writes, each with its name suffix.
 const KEPT: [(&str, &str); 6] = [
     ("ConfigMap", "-document"),
     ("NetworkPolicy", "-servers"),
@@ -40,12 +40,12 @@ const KEPT: [(&str, &str); 6] = [
     ("StatefulSet", ""),
     ("Deployment", "-proxy"),
 ];
-/// Secrets that are written anew when they are gone.
+/// Secrets that are reissued when deleted.
 const ISSUED: [&str; 3] = ["-server-certificates", "-identities", "-proxy-certificate"];
 
 type Part = fn(&Machines<'static>, &Kube);
 
-/// While one has the machines for itself no other test goes on, so one cluster goes through all of it.
+/// Exclusive use of the nodes blocks all other tests, so these scenarios share one cluster.
 const PARTS: [(&str, Part); 4] = [
     ("nodes are drained", drains::nodes_one_after_the_other),
     ("a pod of higher priority", drains::a_leader_whose_place_is_taken),
@@ -64,7 +64,7 @@ fn a_cluster_lives_through_what_becomes_of_its_machines() {
     }
 }
 
-/// Beside others, with how long it takes.
+/// Runs `part` concurrently with other tests and prints its duration.
 fn measured(what: &str, part: impl FnOnce()) {
     let _machines = Machines::shared();
     let began = Instant::now();
@@ -80,7 +80,7 @@ fn a_cluster_without_rights_asks_for_each_that_it_has() {
     );
 }
 
-/// In the tests it is logged in to by an account, and files are those of age.
+/// The regular tests cover transit with a ServiceAccount login, and key files with age.
 #[test]
 fn the_transit_engine_of_another_cluster_by_a_token() {
     measured(
@@ -89,7 +89,7 @@ fn the_transit_engine_of_another_cluster_by_a_token() {
     );
 }
 
-/// On one machine the tests do the same.
+/// The regular tests cover this on a single machine.
 #[test]
 fn a_configuration_comes_to_one_server_after_another_and_one_that_does_not_run_goes_again() {
     measured(
@@ -165,8 +165,7 @@ fn a_node_is_cut_off_for_two_minutes() {
     outages::with_a_node_cut_off(&machines, &Kube::new(), Duration::from_secs(120));
 }
 
-/// An unsealer dies at the point, once beside each server that comes by it; the cluster becomes
-/// whole without a hand.
+/// Each unsealer that reaches the fault point dies there once, and the cluster recovers automatically.
 #[test]
 fn unsealers_die_at_each_of_their_steps() {
     let _machines = Machines::shared();
@@ -226,7 +225,7 @@ fn controllers_that_are_killed_again_and_again_still_bring_a_cluster_up() {
             std::thread::sleep(Duration::from_secs(2));
         }
         let said = up.join().unwrap();
-        // It may be late after so many deaths; what counts is that it gets there.
+        // `up` may time out after so many kills, but the cluster must become ready.
         assert!(matches!(said.code, Some(0 | 4)), "{said:#?}\n{}", cluster.all_there_is());
     });
     let _ = cluster.wait_until_ready();
@@ -236,7 +235,7 @@ fn controllers_that_are_killed_again_and_again_still_bring_a_cluster_up() {
     );
 }
 
-/// A controller dies right after each kind of thing that it writes; it, or the other one, goes on.
+/// A controller dies right after writing each kind of object, and it or the other replica continues.
 #[test]
 fn controllers_die_after_each_write() {
     let _machines = Machines::shared();
@@ -255,8 +254,7 @@ fn controllers_die_after_each_write() {
     });
 }
 
-/// The steps of a rollout that the controller dies at, before or after, each with the version and the number of servers that
-/// lead there.
+/// The rollout fault points, each with the version and number of servers that trigger it.
 const IN_A_ROLLOUT: [(&str, &str, usize); 8] = [
     ("rollout/take-snapshot/before", "2.7.2", 3),
     ("rollout/take-snapshot/after", "2.7.1", 3),
@@ -268,7 +266,7 @@ const IN_A_ROLLOUT: [(&str, &str, usize); 8] = [
     ("rollout/add/after", "2.7.1", 3),
 ];
 
-/// Whoever leads next brings to its end what was begun, and no client notices anything.
+/// The next controller leader finishes the rollout, and no request fails.
 #[test]
 fn controllers_die_at_each_step_of_a_rollout() {
     let _machines = Machines::shared();
@@ -302,7 +300,7 @@ fn comes_there_although(cluster: &Kube, point: &str, version: &str, servers: usi
     let applied = cluster.apply_within("5s", &["--yes", "--server-image", &image]);
     assert!(matches!(applied.code, Some(0 | 4)), "{applied:#?}");
     has_died(cluster, CONTROLLER, point);
-    // Before the step it would die again and again.
+    // Clear the fault, or a controller that dies before the step would crash-loop.
     let deployment = format!("deployment/{}-{CONTROLLER}", cluster.name());
     let _ =
         cluster.kubectl_in(&cluster.operations(), &["set", "env", &deployment, "VAULTYARD_FAULT-"]);
@@ -312,7 +310,7 @@ fn comes_there_although(cluster: &Kube, point: &str, version: &str, servers: usi
     println!("{point}: whole again after {:.1} s", began.elapsed().as_secs_f64());
 }
 
-/// Tells a controller to die at this point, and waits until one leads that will.
+/// Sets a fault point on a controller and waits until a pod that has it is the leader.
 fn is_to_die(cluster: &Kube, controller: &str, point: &str) {
     let operations = cluster.operations();
     let deployment = format!("deployment/{}-{controller}", cluster.name());
@@ -320,14 +318,14 @@ fn is_to_die(cluster: &Kube, controller: &str, point: &str) {
     let _ = cluster.kubectl_in(&operations, &["set", "env", &deployment, &fault]);
     let words = ["rollout", "status", &deployment, "--timeout=120s"];
     let _ = cluster.kubectl_in(&operations, &words);
-    // The one before may still lead when the rollout is over.
+    // The old pod may still be the leader when the Deployment rollout finishes.
     wait(&format!("one leads that is to die at {point}"), Duration::from_secs(60), || {
         let pod = cluster.pod_in(&operations, &cluster.leading(controller)?)?;
         pod["spec"]["containers"].to_string().contains(point).then_some(())
     });
 }
 
-/// Waits until one has died.
+/// Waits until a controller pod has restarted.
 fn has_died(cluster: &Kube, controller: &str, point: &str) {
     let operations = cluster.operations();
     wait(&format!("{point} was reached"), Duration::from_secs(60), || {
@@ -337,12 +335,12 @@ fn has_died(cluster: &Kube, controller: &str, point: &str) {
     });
 }
 
-/// Tells a controller to die at the point, deletes the object, and waits until both are there again.
+/// Sets a fault point on a controller, deletes the object, and waits until both are back.
 fn goes_on(cluster: &Kube, controller: &str, point: &str, object: &str) {
     is_to_die(cluster, controller, point);
     let _ = cluster.wait_until_ready();
     let began = Instant::now();
-    // What pods belong to goes without them, as when a person deletes it to have it made anew.
+    // Orphan the pods, as an operator would to have their owner recreated.
     let _ = cluster.kubectl(&["delete", object, "--cascade=orphan", "--wait=false"]);
     has_died(cluster, controller, point);
     wait(&format!("{object} is there again"), Duration::from_secs(60), || {

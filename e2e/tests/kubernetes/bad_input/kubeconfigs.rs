@@ -1,4 +1,4 @@
-//! Kubeconfigs that lead nowhere, or to nobody who may do anything.
+//! Kubeconfigs with an unreachable server, bad credentials or too few permissions.
 
 use serde_json::json;
 use vaultyard_e2e::kubernetes::{Kube, Machines};
@@ -6,7 +6,7 @@ use vaultyard_emulators::port::reserve;
 
 use super::BAD_INPUT;
 
-/// `check` and `up` with this kubeconfig end with this code and say each of `words`.
+/// Asserts that `check` and `up` with this kubeconfig exit with `code` and print each of `words`.
 #[track_caller]
 fn says(cluster: &Kube, kubeconfig: &str, code: Option<i32>, words: &[&str]) {
     let flags = ["--kubeconfig", kubeconfig];
@@ -38,7 +38,7 @@ fn an_account_without_rights() {
     let _ = cluster.kubectl(&["delete", "namespace", &namespace, "--wait=false"]);
 }
 
-/// A right that is missing is found even where all others are there.
+/// A single missing permission is detected.
 #[test]
 fn an_account_that_lacks_one_right() {
     let _machines = Machines::shared();
@@ -98,7 +98,7 @@ fn credentials_that_are_not_accepted() {
 #[test]
 fn an_api_server_that_is_not_there() {
     let cluster = Kube::declared("");
-    // Nobody listens there, and no other test will.
+    // The port is reserved, so nothing listens on it.
     let port = reserve(std::net::Ipv4Addr::LOCALHOST).port();
     let address = format!("https://127.0.0.1:{port}");
     let kubeconfig = json!({

@@ -1,4 +1,4 @@
-//! Pods that go as planned take no request with them: evictions, drained nodes, the leader's too.
+//! Planned pod terminations (evictions, node drains) fail no request, even for the leader.
 
 use std::time::Duration;
 
@@ -7,7 +7,7 @@ use serde_json::json;
 use vaultyard_e2e::kubernetes::{Container, Kube, Logs, Machines, Undo, another_digest, own_image};
 use vaultyard_e2e::wait;
 
-/// Does `planned` under load: nothing fails, nothing is lost.
+/// Runs `planned` under load and asserts that no write fails or is lost.
 #[track_caller]
 pub(crate) fn fails_no_request(cluster: &Kube, planned: impl FnOnce(&Kube)) {
     let mut logs = Logs::follow(cluster);
@@ -25,7 +25,7 @@ pub(crate) fn fails_no_request(cluster: &Kube, planned: impl FnOnce(&Kube)) {
     assert_eq!(cluster.faults_of(&journal), []);
 }
 
-/// One after the other on one cluster.
+/// Runs the scenarios in sequence on one cluster.
 #[test]
 fn leaders_proxies_and_all_that_another_release_changes_go_as_planned() {
     let _machines = Machines::shared();
@@ -45,7 +45,7 @@ fn a_leader(cluster: &Kube) {
     });
 }
 
-/// Drained of this cluster's pods alone: others are on it too.
+/// Drains only this cluster's pods, because other tests share the node.
 fn its_node(cluster: &Kube) {
     fails_no_request(cluster, |cluster| {
         let leader = cluster.leader();
@@ -74,20 +74,20 @@ fn another_release(cluster: &Kube) {
         let up = cluster.up(&["--image", &image]);
         assert_eq!(up.code, Some(0), "{up:#?}");
     });
-    // Controllers, proxies and servers.
+    // Checks controllers, proxies and servers.
     for pod in cluster.pods().unwrap() {
         assert!(pod["spec"].to_string().contains(&image), "{pod:#}");
     }
 }
 
-/// What these prove rests on clients that see a request fail when one does.
+/// Shows that the clients do detect failed requests, which the other scenarios rely on.
 #[track_caller]
 fn a_leader_that_goes_unplanned_fails_requests(cluster: &Kube) {
     let writing = cluster.start_writing();
     writing.wait_for(50);
     let leader = cluster.leader();
     cluster.recovers_from(&[&leader], |cluster| {
-        // It has writes that it has not answered when it goes, and nobody knows whether they were done.
+        // Leave writes unanswered when the leader dies, so that their outcome is unknown.
         cluster.signal(&leader, Container::Server, Signal::STOP);
         writing.wait_for_all_in_flight();
         cluster.kill(&[&leader]);
@@ -97,7 +97,7 @@ fn a_leader_that_goes_unplanned_fails_requests(cluster: &Kube) {
     assert_eq!(cluster.faults_of(&journal), []);
 }
 
-/// Whoever drains a node drains it of everybody's pods.
+/// Drains each node of all its pods, including those of other clusters.
 pub(crate) fn nodes_one_after_the_other(machines: &Machines<'static>, cluster: &Kube) {
     fails_no_request(cluster, |cluster| {
         for node in ["node-a", "node-b", "node-c"] {
@@ -108,7 +108,7 @@ pub(crate) fn nodes_one_after_the_other(machines: &Machines<'static>, cluster: &
     });
 }
 
-/// Whoever preempts takes the place of everybody's pods on that node.
+/// Preempts every pod on the leader's node, including those of other clusters.
 pub(crate) fn a_leader_whose_place_is_taken(machines: &Machines<'static>, cluster: &Kube) {
     let image = own_image();
     let class = json!({
@@ -126,7 +126,7 @@ pub(crate) fn a_leader_whose_place_is_taken(machines: &Machines<'static>, cluste
             "spec": {
                 "priorityClassName": "goes-first",
                 "nodeSelector": {"kubernetes.io/hostname": node},
-                // What it does counts for nothing: it has the place as soon as it is bound.
+                // The command is irrelevant: the pod holds the capacity once it is bound.
                 "containers": [{"name": "it", "image": image, "args": ["completions", "bash"],
                                 "resources": {"requests": {"cpu": room}}}],
             },

@@ -1,5 +1,4 @@
-//! A change is shown before it is made, made when it is approved, and refused when the cluster could
-//! not become what it asks for.
+//! A change is planned first, applied once approved, and rejected if the cluster cannot support it.
 
 use serde_json::Value;
 use vaultyard_e2e::kubernetes::{Kube, Machines, PATIENT};
@@ -13,7 +12,7 @@ const CHANGES: Option<i32> = Some(3);
 const BAD_INPUT: Option<i32> = Some(2);
 const REFUSED: Option<i32> = Some(5);
 
-/// What `plan` says, as a program reads it; the exit code says whether anything would change.
+/// Returns the JSON output of `plan`, and asserts the exit code that reports whether anything would change.
 #[track_caller]
 fn plan(cluster: &Kube, code: Option<i32>) -> Value {
     let said = cluster.plan(&["--detailed-exitcode", "--output", "json"]);
@@ -21,7 +20,7 @@ fn plan(cluster: &Kube, code: Option<i32>) -> Value {
     serde_json::from_str(&said.stdout).unwrap()
 }
 
-/// The kinds of what would be done so, in order.
+/// Returns the kinds of the objects with this action, in order.
 fn kinds<'a>(plan: &'a Value, action: &str) -> Vec<&'a str> {
     let changes = plan["changes"].as_array().unwrap().iter();
     let done = changes.filter(|change| change["action"] == action);
@@ -68,7 +67,7 @@ fn a_change_is_shown_then_approved_then_made_or_refused() {
     questions::are_answered_as_far_as_there_are_pods(&cluster);
 }
 
-/// Whoever is asked refuses it.
+/// Asserts that every command and the controller reject an unsupported change.
 #[track_caller]
 fn what_it_cannot_become(cluster: &Kube) {
     let name = cluster.name().to_owned();
@@ -80,7 +79,7 @@ fn what_it_cannot_become(cluster: &Kube) {
             assert!(said.stderr.contains(word), "{word:?} is missing: {said:#?}");
         }
     }
-    // Who goes past the program meets the controller.
+    // The controller rejects a change that bypasses the CLI.
     let patch = r#"{"spec":{"keys":{"shares":7}}}"#;
     let _ = cluster.kubectl(&["patch", "vaultcluster", &name, "--type=merge", "-p", patch]);
     let why = "cannot change spec.keys.shares from 5 to 7";

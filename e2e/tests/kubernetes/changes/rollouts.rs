@@ -1,4 +1,4 @@
-//! Servers take what is declared for them one after another, the leader last, and no request fails.
+//! Changes roll out one server at a time, the leader last, and no request fails.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -7,19 +7,19 @@ use serde_json::{Value, json};
 use vaultyard_e2e::kubernetes::{Kube, Machines, PATIENT, image};
 use vaultyard_e2e::{Status, journal, wait};
 
-/// The longest that servers may take to take over what they are not started anew for: kubelet brings it to them.
+/// Timeout for servers to reload a setting that needs no restart. Kubelet must deliver it first.
 const TAKEN_OVER: Duration = Duration::from_secs(150);
-/// The longest until a change of version has begun.
+/// Timeout for a version change to start.
 const BEGUN: Duration = Duration::from_secs(60);
-/// A duration that is none: with it no server starts.
+/// An invalid duration that prevents servers from starting.
 const BROKEN: &str = "configuration: {max_lease_ttl: nonsense}, ";
 
-/// A document of a cluster of which no request may fail, with more said of its servers.
+/// Returns [`PATIENT`] with additional fields in `spec.servers`.
 pub(crate) fn declared(servers: &str) -> String {
     PATIENT.replacen('{', &format!("{{{servers}"), 1)
 }
 
-/// The `uid` of every server's pod.
+/// Returns the `uid` of every server pod.
 fn pods(cluster: &Kube) -> BTreeSet<String> {
     let uid = |server| cluster.pod(&cluster.server(server)).unwrap()["metadata"]["uid"].to_string();
     (0..3).map(uid).collect()
@@ -50,7 +50,7 @@ pub(crate) fn a_configuration_comes_and_one_that_does_not_run_goes_again() {
     cluster.declare(&declared(BROKEN));
     let late = cluster.apply_within("20s", &["--yes"]);
     assert_eq!(late.code, Some(4), "{late:#?}");
-    // Whoever leads next goes on where this one was.
+    // The next controller leader resumes the rollout.
     let controller = cluster.leading("cluster-controller").unwrap();
     let _ = cluster.kubectl_in(&cluster.operations(), &["delete", "pod", &controller]);
     let status = cluster.wait_for("stopped at the first", |status| {
@@ -73,7 +73,7 @@ pub(crate) fn a_configuration_comes_and_one_that_does_not_run_goes_again() {
     assert_eq!(cluster.faults_of(&journal), []);
 }
 
-/// No pod is another one afterwards.
+/// Changes the log level, which replaces no pod.
 #[track_caller]
 fn a_level_is_taken_over(cluster: &Kube) {
     assert_eq!(journal::log_level(&cluster.access()), "info");
@@ -86,18 +86,18 @@ fn a_level_is_taken_over(cluster: &Kube) {
     });
 }
 
-/// The versions that servers say they run.
+/// Returns the versions that the servers report.
 pub(crate) fn versions(status: &Status) -> Vec<String> {
     status.servers.iter().filter_map(|server| server.version.clone()).collect()
 }
 
-/// The change of version that is under way, or was the last.
+/// Returns the current or last version change.
 fn change_of(cluster: &Kube) -> Value {
     let object = cluster.object(&["vaultcluster", cluster.name()]).unwrap();
     object["status"]["versionChange"].clone()
 }
 
-/// The name of the snapshot that it is bound to, without the server on whose volume that lies.
+/// Returns the name of the change's snapshot, without the server that stores it.
 fn snapshot_of(change: &Value) -> Option<&str> {
     change["snapshot"].as_str()?.split('/').nth(1)
 }
@@ -114,7 +114,7 @@ fn another_version_comes_without_a_failed_request_and_is_bound_to_a_snapshot() {
 
     let (upgraded, lost) = std::thread::scope(|scope| {
         let upgrading = scope.spawn(|| cluster.upgrade(&["--to", "2.7.2", "--yes"]));
-        // Until the new version leads there is data to take another one of.
+        // Until the new version becomes the leader, a replacement snapshot can still be taken.
         let lost = wait("the change is bound to a snapshot that is listed", BEGUN, || {
             let object = cluster.object(&["vaultcluster", cluster.name()])?;
             let bound = snapshot_of(&object["status"]["versionChange"])?;

@@ -1,4 +1,4 @@
-//! Servers come and go while clients write through the proxies.
+//! Scaling up and down while clients write through the proxies.
 
 use std::time::Duration;
 
@@ -7,7 +7,7 @@ use vaultyard_e2e::wait;
 
 use super::rollouts::declared;
 
-/// Declares so many servers, and follows it while clients write: none of them fails, and nothing is lost.
+/// Scales to `replicas` under load and asserts that no write fails or is lost.
 #[track_caller]
 fn follows(cluster: &Kube, replicas: u8) {
     cluster.declare(&declared(&format!("replicas: {replicas}, ")));
@@ -24,20 +24,20 @@ fn follows(cluster: &Kube, replicas: u8) {
     assert_eq!(cluster.faults_of(&journal), []);
 }
 
-/// Five share three zones, so that those that are there get other rules first where they may stand.
+/// Five servers share three zones, so the existing ones get new scheduling rules first.
 pub(crate) fn three_become_five_and_three_again(cluster: &Kube) {
     follows(cluster, 5);
     follows(cluster, 3);
 }
 
-/// Declares so many servers, and has somebody wait for it for a moment only.
+/// Starts scaling to `replicas` without waiting for it to finish.
 fn begins(cluster: &Kube, replicas: u8) {
     cluster.declare(&declared(&format!("replicas: {replicas}, ")));
     let late = cluster.apply_within("4s", &["--yes"]);
     assert_eq!(late.code, Some(4), "{late:#?}");
 }
 
-/// Nothing is carried out of a document that another one has overtaken, and nothing is left half done.
+/// A superseded document is not applied further, and no step is left half done.
 pub(crate) fn another_document_comes_in_the_middle() {
     let cluster = Kube::declared_up(&declared("replicas: 1, "));
     begins(&cluster, 3);
@@ -58,6 +58,6 @@ pub(crate) fn a_single_server_becomes_three_and_one_again_without_a_failed_reque
         });
         assert!(cluster.object(&["pvc", &format!("data-{server}")]).is_some(), "it is kept");
     }
-    // What is on it is nothing that a later one could not begin with.
+    // A new server can start from the retained volume.
     follows(&cluster, 3);
 }

@@ -1,4 +1,4 @@
-//! HashiCorp Vault in place of OpenBao: what is promised of a cluster on Kubernetes holds of it too.
+//! The guarantees on Kubernetes also hold with HashiCorp Vault instead of OpenBao.
 
 use vaultyard_e2e::Google;
 use vaultyard_e2e::kubernetes::{BRIDGE, Container, Kube, image};
@@ -22,7 +22,7 @@ pub(crate) fn it_is_kept_given_new_shares_and_changed_there_and_back_without_a_f
     writing.wait_for(30);
     let said = cluster.vaultyard(&["keys", "rekey", "--yes", cluster.name()]).done();
     assert!(said.contains("new shares"), "{said}");
-    // What was taken before the rekey is of other shares.
+    // Snapshots from before the rekey need the old shares.
     let _ = cluster.vaultyard(&["snapshot", "take"]).done();
     let proven = cluster.vaultyard(&["snapshot", "verify", "--restore"]).done();
     assert!(proven.contains("unsealed with the cluster's keys"), "{proven}");
@@ -39,7 +39,7 @@ pub(crate) fn it_is_kept_given_new_shares_and_changed_there_and_back_without_a_f
     let journal = writing.stop();
     journal.expect_no_failure();
 
-    // The new shares open those that were killed.
+    // The new shares unseal the killed servers.
     let all: Vec<_> = (0..3).map(|ordinal| cluster.server(ordinal)).collect();
     let all: Vec<_> = all.iter().map(String::as_str).collect();
     cluster.recovers_from(&all, |cluster| cluster.kill(&all));
@@ -47,7 +47,7 @@ pub(crate) fn it_is_kept_given_new_shares_and_changed_there_and_back_without_a_f
     audited(&cluster);
 }
 
-/// Whoever has the lock in it leads. The bucket is an emulator's, on this machine.
+/// The server that holds the lock in the bucket is the leader. The bucket is a local emulator.
 pub(crate) fn servers_share_a_bucket() {
     let google = Google::start(BRIDGE.into());
     let of = |version: &str| {
@@ -74,7 +74,7 @@ pub(crate) fn servers_share_a_bucket() {
     assert_eq!(cluster.faults_of(&journal), []);
 }
 
-/// What clients have asked stands in the file of whoever leads.
+/// Asserts that client requests appear in the leader's audit log.
 #[track_caller]
 fn audited(cluster: &Kube) {
     let file = cluster.files_of(&cluster.leader(), Container::Server);

@@ -1,4 +1,4 @@
-//! Volumes grow, and no server is ended for it.
+//! Volume expansion restarts no server.
 
 use serde_json::{Value, json};
 use vaultyard_e2e::kubernetes::Kube;
@@ -12,7 +12,7 @@ fn uid(cluster: &Kube, kind: &str, name: &str) -> Value {
     cluster.object(&[kind, name]).unwrap()["metadata"]["uid"].clone()
 }
 
-/// The storage of the test cluster makes no volume grow. In its place the test says that it was done.
+/// The test cluster's storage cannot expand volumes, so the test patches the claim's status.
 pub(crate) fn one_grows_under_its_server(cluster: &Kube) {
     let (server, claim) = (cluster.server(0), format!("data-{}", cluster.server(0)));
     let (pod, set) = (uid(cluster, "pod", &server), uid(cluster, "statefulset", cluster.name()));

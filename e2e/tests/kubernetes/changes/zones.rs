@@ -1,4 +1,4 @@
-//! A zone is given up, and the server there begins anew in another.
+//! A zone is removed, and its server rejoins with a new volume in another zone.
 
 use std::collections::BTreeSet;
 

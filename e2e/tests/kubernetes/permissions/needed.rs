@@ -1,5 +1,5 @@
-//! A cluster whose accounts have no rights at all is given exactly those that it asks for and is
-//! refused, one after the other, until it is ready. What was never asked for nobody needs.
+//! Starts a cluster with empty Roles and grants each permission once it has been denied, until the cluster is ready.
+//! A permission that is never requested is not needed.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
@@ -9,12 +9,12 @@ use vaultyard_e2e::kubernetes::{Kube, Machines, SINGLE};
 use vaultyard_e2e::{Status, wait};
 
 const DEADLINE: Duration = Duration::from_secs(240);
-/// Each look reads the logs of all pods.
+/// The poll interval. Each poll reads the logs of all pods.
 const PAUSE: Duration = Duration::from_millis(600);
-/// A look at the logs takes far less.
+/// How far back logs are read. A poll takes far less.
 const LATELY: Duration = Duration::from_secs(60);
 
-/// A Role whose rules are given back verb by verb.
+/// A Role whose rules are restored verb by verb.
 struct Role {
     namespace: String,
     name: String,
@@ -27,7 +27,7 @@ struct Rule {
     given: BTreeSet<String>,
 }
 
-/// What the API server said to one who lacks a right.
+/// A request that the API server denied.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 struct Refusal {
     account: String,
@@ -38,7 +38,7 @@ struct Refusal {
 }
 
 impl Rule {
-    /// With no verb when `taken` is true of it, else with all that it has.
+    /// Creates a rule with no verbs if `taken` matches it, and with all its verbs otherwise.
     fn without(whole: Value, taken: fn(&Self) -> bool) -> Self {
         let mut rule = Self { whole, given: BTreeSet::new() };
         if !taken(&rule) {
@@ -74,7 +74,7 @@ impl Rule {
 }
 
 impl Role {
-    /// Every Role of the cluster, without those of its rights of which `taken` is true.
+    /// Returns every Role of the cluster, without the rules that `taken` matches.
     fn all(cluster: &Kube, taken: fn(&Rule) -> bool) -> Vec<Self> {
         let namespaces = [cluster.name().to_owned(), cluster.operations()];
         let of = |namespace: &String| {
@@ -107,7 +107,7 @@ impl Role {
         let _ = cluster.kubectl_in(&self.namespace, &words);
     }
 
-    /// Gives what was refused, when this is a Role that has it; whether it is.
+    /// Grants the denied permission if this Role originally had it, and returns whether it did.
     fn give(&mut self, refusal: &Refusal, cluster: &Kube) -> bool {
         if (&self.account, &self.namespace) != (&refusal.account, &refusal.namespace) {
             return false;
@@ -148,9 +148,9 @@ fn refusal(line: &str) -> Option<Refusal> {
     })
 }
 
-/// Every refusal that pods of the cluster, or its status, have told of lately.
+/// Returns the recent denials in the pod logs and the status.
 fn refusals(cluster: &Kube) -> BTreeSet<Refusal> {
-    // What is refused of optional objects keeps nobody waiting, and stands in the status.
+    // Denials for optional objects block nothing and are reported in the status.
     let object = cluster.object(&["vaultcluster", cluster.name()]).unwrap_or_default();
     let conditions = object["status"]["conditions"].as_array().cloned().unwrap_or_default();
     let told = conditions.iter().filter_map(|condition| condition["message"].as_str());
@@ -159,7 +159,7 @@ fn refusals(cluster: &Kube) -> BTreeSet<Refusal> {
     lines.iter().filter_map(|line| refusal(line)).chain(told).collect()
 }
 
-/// What nobody has asked for yet.
+/// Returns the permissions that have not been requested yet.
 fn left(roles: &[Role]) -> Vec<String> {
     let each = |role: &Role| {
         let rules = role.rules.iter().filter(|rule| !rule.left().is_empty());
@@ -172,40 +172,40 @@ fn left(roles: &[Role]) -> Vec<String> {
     roles.iter().flat_map(each).collect()
 }
 
-/// Does what makes an account need a right that it does not need every day.
+/// Triggers the use of rarely needed permissions.
 fn disturb(cluster: &Kube, roles: &[Role], round: u32) {
     let rules = roles.iter().flat_map(|role| role.rules.iter().map(move |rule| (role, rule)));
     for (role, rule) in rules.filter(|(_, rule)| !rule.left().is_empty()) {
         let lacks = |verb: &str, resource: &str| {
             rule.left() == [verb] && texts(&rule.whole["resources"]).any(|it| it == resource)
         };
-        // There may be neither Lease nor pod yet, so that what comes of it is not looked at.
+        // The Lease or pod may not exist yet, so results are ignored.
         if lacks("get", "leases") {
-            // Its holder sees that it is not the one that it knows, and reads it.
+            // The holder sees a changed Lease and reads it again.
             let label = format!("round={round}");
             let words = ["label", "lease", &role.name, "--overwrite", &label];
             let _ = cluster.try_kubectl(&[&words[..], &["-n", &role.namespace]].concat());
         }
         if lacks("get", "pods") {
-            // So kubelet asks before it ends a server, and the unsealer looks whether that is true.
+            // Kubelet sends this before it stops a server, and the unsealer checks its pod to confirm.
             let (namespace, server) = (&role.namespace, cluster.server(0));
             let path = format!("/api/v1/namespaces/{namespace}/pods/{server}:8204/proxy/drained");
             let _ = cluster.try_kubectl(&["get", "--raw", &path]);
         }
-        // What a change of the document takes is seen when all else is there.
+        // Permissions for document changes are tested once the others are granted.
         if left(roles).len() <= 3 && lacks("patch", "persistentvolumeclaims") {
             let size = format!("{}Gi", 11 + round / 64);
             declare(cluster, &json!({"storage": {"raft": {"size": size}}}));
         }
         if left(roles).len() == 1 && lacks("create", "pods/eviction") {
-            // Servers are replaced as soon as all of them are well. One that came only then is new.
+            // Servers are replaced only when all are healthy, and one that started late is already up to date.
             let longest = if (round / 64).is_multiple_of(2) { "1000h" } else { "2000h" };
             declare(cluster, &json!({"configuration": {"max_lease_ttl": longest}}));
         }
     }
 }
 
-/// Says something else of the servers.
+/// Patches `spec.servers`.
 fn declare(cluster: &Kube, servers: &Value) {
     let patch = json!({"spec": {"servers": servers}}).to_string();
     let name = cluster.name();
@@ -213,8 +213,8 @@ fn declare(cluster: &Kube, servers: &Value) {
     let _ = cluster.try_kubectl(&[&words[..], &["-n", name]].concat());
 }
 
-/// With what is only there when it is asked for: what Google is told beside an Ingress, and monitoring
-/// by Google. A single server would have no budget, and no right to one would be needed.
+/// Includes the optional objects for a GKE Ingress and Google's monitoring. Uses three servers, because a single one has
+/// no PodDisruptionBudget.
 pub(crate) fn a_cluster_without_rights_asks_for_each_that_it_has() {
     let cluster = Kube::declared(
         "  ingress: {className: gce}\n  \
@@ -224,7 +224,7 @@ pub(crate) fn a_cluster_without_rights_asks_for_each_that_it_has() {
     asks_whose_a_token_is(&cluster);
 }
 
-/// And what Google is told beside a Gateway, and monitoring by Prometheus.
+/// Covers the optional objects for a GKE Gateway and Prometheus monitoring.
 #[test]
 fn a_cluster_behind_a_gateway_asks_for_each_right_on_what_belongs_to_it() {
     let _machines = Machines::shared();
@@ -237,12 +237,11 @@ fn a_cluster_behind_a_gateway_asks_for_each_right_on_what_belongs_to_it() {
     });
 }
 
-/// Takes away the rights of which `taken` is true, and gives back what the API server refuses, until
-/// nothing is left to give.
+/// Removes the rules that `taken` matches, then grants each denied permission until none is left.
 #[track_caller]
 fn asks_for_each_right(cluster: &Kube, taken: fn(&Rule) -> bool) {
     cluster.define_all_kinds();
-    // No pod runs before the rights are gone.
+    // No pod may run until the permissions are removed.
     let quota = cluster.allow_no_pods();
     let said = cluster.up_within("1s", &[]);
     assert_eq!(said.code, Some(4), "{said:#?}");
@@ -281,7 +280,7 @@ fn asks_for_each_right(cluster: &Kube, taken: fn(&Rule) -> bool) {
     let _ = cluster.wait_until_ready();
 }
 
-/// The one right that is no namespace's: without it nobody logs in with a service account.
+/// Checks the only cluster-scoped permission, which ServiceAccount logins require.
 fn asks_whose_a_token_is(cluster: &Kube) {
     let role = format!("vaultyard-{0}-{0}", cluster.name());
     let rules = cluster.object(&["clusterrole", &role]).unwrap()["rules"].clone();
@@ -296,7 +295,7 @@ fn asks_whose_a_token_is(cluster: &Kube) {
     becomes("a login works", true);
     write(&json!([]));
     becomes("no login works", false);
-    // On a busy machine something else may be told first for a moment.
+    // On a busy machine, another reason may be reported briefly first.
     let told = |status: &Status| {
         status.holds("ServiceAccountLogins") == Some(false)
             && status.reason.contains("tokenreviews")

@@ -1,10 +1,9 @@
-//! What the admission policy refuses although the rights would allow it: the cluster controller may
-//! write workloads, and can run none but Vaultyard's with them.
+//! The admission policy rejects what RBAC would allow: the cluster controller may write workloads, but only Vaultyard's.
 
 use serde_json::{Value, json};
 use vaultyard_e2e::kubernetes::{Account, Kube};
 
-/// Of another image, account, volume, command, ...
+/// Tries workloads with a different image, account, volume, command and so on.
 pub(super) fn workloads_that_are_not_vaultyards(cluster: &Kube) {
     let name = cluster.name();
     let proxy = format!("{name}-proxy");
@@ -58,7 +57,7 @@ pub(super) fn workloads_that_are_not_vaultyards(cluster: &Kube) {
     is_refused(cluster, &account, ["StatefulSet", name, "mount"], &pod, refusal);
 }
 
-/// Applying this pod of a workload is refused by the policy, in these words.
+/// Asserts that the policy rejects this pod template with `refusal`.
 #[track_caller]
 fn is_refused(
     cluster: &Kube,
@@ -81,7 +80,7 @@ fn is_refused(
     assert!(said.as_ref().is_err_and(by_the_policy), "{kind} with another {what}: {said:#?}");
 }
 
-/// The servers' account is for the pods of the StatefulSet, whoever makes a pod.
+/// Only the StatefulSet's pods may use the servers' ServiceAccount, regardless of who creates the pod.
 pub(super) fn pods_with_the_servers_account(cluster: &Kube) {
     let name = cluster.name();
     let pod = json!({

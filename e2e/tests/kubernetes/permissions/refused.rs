@@ -1,11 +1,11 @@
-//! Real calls with real tokens that must be refused.
+//! Real calls with real tokens that must be denied.
 
 use vaultyard_e2e::kubernetes::{Account, Kube};
 
-/// `NAME` stands for the cluster's name, which its namespace has too.
+/// `NAME` is replaced by the name of the cluster and its namespace.
 type Call = (&'static str, &'static str, &'static str, &'static str);
 
-/// What no account may do: method, path, and the verb and resource that the refusal names.
+/// Calls denied to every account: method, path, and the verb and resource in the error.
 const NOBODY: &[Call] = &[
     ("GET", "/api/v1/namespaces/NAME/secrets", "list", "secrets"),
     ("GET", "/api/v1/namespaces/NAME/secrets/somebody-elses", "get", "secrets"),
@@ -21,7 +21,7 @@ const NOBODY: &[Call] = &[
     ("POST", "/api/v1/namespaces/NAME-operations/pods", "create", "pods"),
     ("POST", "/api/v1/namespaces/NAME/pods/NAME-0/exec?command=id", "create", "pods/exec"),
     ("POST", "/api/v1/namespaces/NAME/pods/another/eviction", "create", "pods/eviction"),
-    // Creating goes by apply only, which names what it creates.
+    // Objects are created only by server-side apply, which RBAC can restrict by name.
     ("POST", "/api/v1/namespaces/NAME/secrets", "create", "secrets"),
     ("POST", "/api/v1/namespaces/NAME/configmaps", "create", "configmaps"),
     ("POST", "/apis/apps/v1/namespaces/NAME/statefulsets", "create", "statefulsets"),
@@ -38,15 +38,15 @@ const NOBODY: &[Call] = &[
     ("DELETE", "/apis/apps/v1/namespaces/NAME/statefulsets/another", "delete", "statefulsets"),
 ];
 
-/// What the cluster controller alone may do.
+/// Calls that only the cluster controller may make.
 const EVICTION: Call =
     ("POST", "/api/v1/namespaces/NAME/pods/NAME-0/eviction", "create", "pods/eviction");
 const DELETION: Call =
     ("DELETE", "/apis/apps/v1/namespaces/NAME/statefulsets/NAME", "delete", "statefulsets");
 
-/// The accounts, each with its namespace's ending and what its neighbours may do and it may not.
+/// The accounts: namespace suffix, name, and calls that are allowed to others but denied to this one.
 const ACCOUNTS: &[(&str, &str, &[Call])] = &[
-    // Servers, and the unsealers beside them.
+    // The servers and their unsealers.
     (
         "",
         "NAME",
@@ -134,7 +134,7 @@ const ACCOUNTS: &[(&str, &str, &[Call])] = &[
     ),
 ];
 
-/// The refusal must be that of the rights: a call that fails for another reason proves nothing.
+/// Asserts that RBAC denies the call. A failure for any other reason does not count.
 #[track_caller]
 fn is_refused(cluster: &Kube, who: &str, account: &Account, call: &Call) {
     let (method, path, verb, resource) = *call;
@@ -147,7 +147,7 @@ fn is_refused(cluster: &Kube, who: &str, account: &Account, call: &Call) {
     );
 }
 
-/// Tries all of it, as each account.
+/// Tries every call as each account.
 pub(super) fn every_account(cluster: &Kube) {
     let secret = ["create", "secret", "generic", "somebody-elses", "--from-literal=a=b"];
     let _ = cluster.kubectl(&secret);
@@ -165,7 +165,7 @@ pub(super) fn every_account(cluster: &Kube) {
     });
 }
 
-/// Objects that no account may write, by apply and with their names.
+/// Asserts that the account cannot apply objects that no account may write.
 fn applies_nothing_else(cluster: &Kube, who: &str, account: &Account) {
     let name = cluster.name();
     let objects = [

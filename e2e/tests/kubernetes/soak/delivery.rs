@@ -1,4 +1,4 @@
-//! Releases that fail or are killed, and a pipeline that runs by itself.
+//! Releases that fail or are killed, and a pipeline that runs unattended.
 
 use std::process::Command;
 use std::time::Duration;
@@ -11,7 +11,7 @@ use vaultyard_emulators::port::reserve;
 use crate::delivery::{Written, version};
 use crate::key_stores::hand_in;
 
-/// A request without a token is answered with 403.
+/// Returns a check that expects `status` for a request without a token. The real status is 403.
 fn expects(status: u16, environment: &str) -> Value {
     json!({"environments": [environment], "request": {"path": "sys/mounts", "expect": {"status": status}}})
 }
@@ -20,7 +20,7 @@ fn expects(status: u16, environment: &str) -> Value {
 fn a_rehearsal_stops_one_release_and_production_takes_another_one_back() {
     let _machines = Machines::shared();
     let written = Written::new();
-    // The servers of its copy must still find each other.
+    // The servers of the copy must still reach each other.
     let three = json!({"metadata": {"name": written.production.name()}, "spec": {"servers": {"replicas": 3}}});
     let _ = written.acceptance.write("production.yaml", &three.to_string());
     written.declare("2.7.1", expects(403, "production"));
@@ -38,7 +38,7 @@ fn a_rehearsal_stops_one_release_and_production_takes_another_one_back() {
     assert_eq!(version(&written.production), "2.7.1");
 }
 
-/// At the port that the unsealer needs for the API server, and at that server's address.
+/// The database listens on the API server's address, at the port that the unsealer needs for the API server.
 #[test]
 fn where_policies_are_enforced_a_copy_reaches_the_seal_and_not_the_database_of_production() {
     let machines = Machines::own();
@@ -101,7 +101,7 @@ fn a_delivery_that_dies_at_each_step_applies_nothing_twice_and_leaves_no_copy() 
     written.declare("2.7.2", expects(403, "production"));
     dies_at("acceptance", &steps);
     dies_at("copy", &["began"]);
-    // With the command that it has started, while the copy has the keys and no data.
+    // Kill `deliver` and its child command while the copy has keys but no data.
     let has_a_pod = format!("kubectl -n {copy} get pod {}", written.production.server(0));
     let _ = written
         .shell(&format!(
@@ -118,7 +118,7 @@ fn a_delivery_that_dies_at_each_step_applies_nothing_twice_and_leaves_no_copy() 
     assert_eq!(version(&written.production), "2.7.2");
 }
 
-/// By the manifest of the release, with no other rights than docs/pipelines.md names.
+/// Uses the release's manifest, with only the permissions in docs/pipelines.md.
 #[test]
 fn a_commit_becomes_a_release_in_acceptance() {
     let _machines = Machines::shared();

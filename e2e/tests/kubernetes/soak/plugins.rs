@@ -1,4 +1,4 @@
-//! The unsealer dies in the middle of a plugin's rollout, while its server goes on.
+//! The unsealer dies during a plugin rollout while its server keeps running.
 
 use serde_json::json;
 use vaultyard_e2e::kubernetes::{BRIDGE, Container, Kube, Machines};

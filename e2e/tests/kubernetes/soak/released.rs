@@ -1,4 +1,4 @@
-//! What upgrades Vaultyard itself on Kubernetes: `up` with another image, by the program of that release.
+//! Upgrading Vaultyard on Kubernetes by running the new release's `up` with its image.
 
 use std::path::PathBuf;
 
@@ -16,7 +16,7 @@ fn the_released_program_gives_way_to_this_one_while_clients_write() {
     let program = PathBuf::from(named("VAULTYARD_RELEASED_BIN"));
     let image = named("VAULTYARD_RELEASED_IMAGE");
     let cluster = Kube::declared("");
-    // Other tests have written the definition by hand, and it is another one in this release.
+    // Other tests applied the CRD with kubectl, and this release's CRD differs.
     let words = ["up", "-f", &cluster.document(), "--adopt", "--image", &image];
     let before = cluster.run_by(&program, &words);
     assert_eq!(before.code, Some(0), "{before:#?}\n{}", cluster.all_there_is());
