@@ -123,7 +123,9 @@ fn an_authority_of_the_company_stands_above_the_certificates_and_is_replaced() {
     let _ = home.write("company.crt", &leaf.cert.pem());
     let refused = home.run(&["up", "--detach"]);
     assert_eq!(refused.code, Some(2), "{refused:#?}");
-    assert!(refused.stderr.contains("company.crt cannot be used"), "{refused:#?}");
+    for words in ["cannot use the CA in ", "company.crt: "] {
+        assert!(refused.stderr.contains(words), "{refused:#?}");
+    }
     let _ = home.write("company.crt", &good);
     let mut cluster = Cluster::of(home, &[]);
     let _ = cluster.wait_until_ready();
@@ -136,7 +138,7 @@ fn an_authority_of_the_company_stands_above_the_certificates_and_is_replaced() {
     };
     assert!(sees(&cluster, &root));
     let same = cluster.home().run(&["certificates", "rotate-ca"]);
-    assert!(same.code == Some(1) && same.stderr.contains("in use already"), "{same:#?}");
+    assert!(same.code == Some(1) && same.stderr.contains("already in use"), "{same:#?}");
     let next = company(cluster.home());
     let _ = cluster.home().run(&["certificates", "rotate-ca", "--finish"]).done();
     assert!(sees(&cluster, &next) && !sees(&cluster, &root));

@@ -13,7 +13,7 @@ fn a_clock_before_or_behind_the_authority_is_refused_by_name_and_nothing_is_chan
         home.set_clock(wrong_by);
         let said = home.run(&["up"]);
         assert_eq!(said.code, Some(1), "{said:#?}");
-        assert!(said.stderr.contains("the clock says"), "{said:#?}");
+        assert!(said.stderr.contains("the current time is"), "{said:#?}");
         // But for the process id of who was there last.
         let mut changed = contents(&home.state());
         changed.retain(|path, content| before.get(path) != Some(content));
@@ -39,7 +39,7 @@ fn a_clock_that_jumps_ends_no_server_and_loses_no_request() {
     }
     cluster.home().set_clock(-30 * DAY);
     let status = cluster.wait_for("told of the clock", |_, status| status.phase == "Degraded");
-    assert!(status.reason.contains("the clock says"), "{status:#?}");
+    assert!(status.reason.contains("the current time is"), "{status:#?}");
     writing.wait_for(100);
     cluster.home().set_clock(0);
     cluster.wait_until_ready();

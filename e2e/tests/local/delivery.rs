@@ -130,7 +130,7 @@ fn a_change_of_version_comes_to_production_by_way_of_a_copy_of_it() {
     assert!(!home.state().join("rehearsal").exists(), "the copy was destroyed");
     assert!(waits.stdout.contains("the server is replaced"), "{waits:#?}");
     let around = home.run(&["rollback", "production", &second]);
-    assert!(around.code == Some(5) && around.stderr.contains("no way back"), "{around:#?}");
+    assert!(around.code == Some(5) && around.stderr.contains("never passed its checks"), "{around:#?}");
     approve(&home, &second);
     kill_while_production_changes(&home);
     let arrived = deliver(&home);
@@ -186,7 +186,7 @@ fn a_kept_plan_is_applied_as_it_is_or_not_at_all() {
     assert!(home.run(&["status"]).done().contains("2.7.2"));
     let again = home.run(&["apply", "kept.json"]);
     assert_eq!(again.code, Some(5), "{again:#?}");
-    assert!(again.stderr.contains("not as it was when the plan was made"), "{again:#?}");
+    assert!(again.stderr.contains("has changed since the plan was created"), "{again:#?}");
 }
 
 #[test]
@@ -196,7 +196,7 @@ fn a_release_that_fails_its_checks_is_taken_back() {
     declare(&home, "2.7.2", "404");
     let failed = deliver(&home);
     assert_eq!((failed.code, standing(&failed).1), (Some(1), vec![false; 3]), "{failed:#?}");
-    for told in ["expected 404, got 403", &format!("acceptance goes back to {good}")] {
+    for told in ["expected 404, got 403", &format!("acceptance is rolled back to {good}")] {
         assert!(failed.stderr.contains(told), "{failed:#?}");
     }
     let status = home.run(&["status", "--environment", "acceptance", "--output", "json"]).done();

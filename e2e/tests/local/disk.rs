@@ -10,7 +10,7 @@ fn a_server_is_not_initialised_while_its_disk_is_small_and_goes_on_when_there_is
     let disk = home.put_on_a_disk(&home.state(), 90);
     let mut cluster = Cluster::starting(home, &[]);
     let status = cluster.wait_for("held back for want of room", |home, _| {
-        home.run(&["why", "vault-0"]).stdout.contains("MiB are free")
+        home.run(&["why", "vault-0"]).stdout.contains("MiB free; initialisation requires")
     });
     assert!(status.servers.iter().all(|server| server.initialized != Some(true)), "{status:#?}");
 
@@ -72,7 +72,7 @@ fn a_leader_whose_data_disk_is_full_says_so_while_the_others_go_on() {
     cluster.wait_for("led by another, and aware of the full disk", |home, status| {
         write_much(home);
         let led = status.leader().is_some_and(|leader| leader != full);
-        led && home.run(&["why", &full]).stdout.contains("make room")
+        led && home.run(&["why", &full]).stdout.contains("free up space")
     });
     writing.wait_for(50);
 

@@ -33,7 +33,7 @@ fn a_snapshot_of_another_cluster_becomes_one_of_ours() {
     assert_eq!(verified.code, Some(0), "{verified:#?}");
     let _ = home.run(&["down"]).done();
     let again = import("init.txt");
-    assert!(again.code == Some(2) && again.stderr.contains("has data already"), "{again:#?}");
+    assert!(again.code == Some(2) && again.stderr.contains("already has data"), "{again:#?}");
 }
 
 #[test]

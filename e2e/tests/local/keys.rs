@@ -40,10 +40,10 @@ fn damaged_lost_and_rolled_back_keys_are_told_and_no_server_is_wiped() {
         "echo x > key-encryption/key-encryption.key",
         &["key-encryption.key"],
     );
-    waits_for_a_person(&home, "rm -r keys", &["keys", "gone"]);
+    waits_for_a_person(&home, "rm -r keys", &["keys", "does not exist"]);
     waits_for_a_person(&home, "rm keys/keys-*", &["rolled back"]);
     waits_for_a_person(&home, "rm keys/*", &["rolled back"]);
-    waits_for_a_person(&home, "rm -r keys key-encryption", &["keys", "gone"]);
+    waits_for_a_person(&home, "rm -r keys key-encryption", &["keys", "does not exist"]);
 
     let cluster = Cluster::of(home, &[]);
     cluster.keys_verify();

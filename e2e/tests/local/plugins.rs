@@ -117,12 +117,12 @@ fn another_version_of_a_plugin_is_rolled_out_or_back_and_one_that_nobody_needs_g
         || ask(&access, Method::GET, "notes/version", &Value::Null)["data"]["plugin"].take();
 
     let (said, _) = apply("2.7.2", &[&engine, &login("v0.9.0", "with-data")]);
-    refused(&said, 1, "has no earlier version of it to go back to");
+    refused(&said, 1, "has no earlier version to roll back to");
     assert_eq!(versions(&cluster.status().unwrap()), ["2.6.2"]);
     let _ = apply("2.7.2", &[&engine, &login("v1.0.0", "")]).0.done();
 
     let (said, answers) = apply("2.7.2", &[&engine, &login("v1.0.1", "with-data")]);
-    refused(&said, 1, "fails at team/auth/corp (radius logins), and was rolled back");
+    refused(&said, 1, "fails at team/auth/corp (radius auth), and was rolled back");
     assert_eq!(answers.last().unwrap(), "v1.0.0");
 
     let engine = backend("secret", "notes", "v2.0.0", "");
@@ -187,7 +187,7 @@ fn the_key_of_a_static_seal_is_rotated() {
     seal(&home, format!("current: {first}"));
     let home = Cluster::of(home, &FILE).stop();
     seal(&home, format!("current: {second}"));
-    refused(&run(&home, "check"), 2, "was static by a and is static by b now");
+    refused(&run(&home, "check"), 2, "from static by a to static by b");
     seal(&home, format!("current: {second}, previous: {first}"));
     let home = Cluster::of(home, &FILE).stop();
     seal(&home, format!("current: {second}"));

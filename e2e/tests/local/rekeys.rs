@@ -87,11 +87,11 @@ fn a_snapshot_of_before_brings_the_shares_of_its_time_back() {
     assert_eq!(cluster.faults_of(&journal), []);
     let refused = cluster.home().run(&["keys", "verify", "--restore"]);
     assert_eq!(refused.code, Some(2), "{refused:#?}");
-    assert!(refused.stderr.contains("was taken under other key shares"), "{refused:#?}");
+    assert!(refused.stderr.contains("was taken with different key shares"), "{refused:#?}");
     // What is taken now is of the shares of now.
     let _ = cluster.home().run(&["snapshot", "take"]).done();
     let proven = cluster.home().run(&["keys", "verify", "--restore"]).done();
-    assert!(proven.contains("of them open a server with the snapshot"), "{proven}");
+    assert!(proven.contains("of them unsealed a server restored from the snapshot"), "{proven}");
 }
 
 /// A key beside the data is for trials: here one of age takes its place. What encrypted before is given up in the end.

@@ -22,7 +22,7 @@ fn a_version_without_the_logins_that_are_used_is_refused_until_they_are_gone() {
     {
         let refused = cluster.home().run(words);
         assert_eq!(refused.code, Some(5), "{refused:#?}");
-        assert!(refused.stderr.contains("team/auth/corp (ldap logins)"), "{refused:#?}");
+        assert!(refused.stderr.contains("team/auth/corp (ldap auth)"), "{refused:#?}");
     }
     assert_eq!(versions(&cluster.wait_until_ready()), ["2.6.2"; 3].map(str::to_owned));
     as_administrator(&cluster, "bao auth disable -namespace=team corp");

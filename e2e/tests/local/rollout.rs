@@ -61,7 +61,7 @@ fn a_new_minor_comes_without_a_failed_request_and_its_way_back_is_a_snapshot() {
     let planned = document(cluster.home(), "2.7.2", "");
     let plan = cluster.home().run(&["plan", "-f", &planned, "--detailed-exitcode"]);
     assert_eq!(plan.code, Some(3), "{plan:#?}");
-    assert!(plan.stdout.contains("2.6.2 → 2.7.2") && plan.stdout.contains("way back"), "{plan:#?}");
+    assert!(plan.stdout.contains("2.6.2 → 2.7.2") && plan.stdout.contains("\n  rollback "), "{plan:#?}");
     let unasked = cluster.home().run(&["apply", "-f", &planned]);
     assert_eq!(unasked.code, Some(5), "{unasked:#?}");
     follows(&mut cluster, "2.7.2", "");
@@ -150,7 +150,7 @@ fn a_level_is_taken_over_without_a_restart() {
     let wrong = document(cluster.home(), "2.7.2", ", configuration: {log_level: nonsense}");
     let refused = cluster.home().run(&["apply", "-f", &wrong, "--yes"]);
     assert_eq!(refused.code, Some(2), "{refused:#?}");
-    assert!(refused.stderr.contains("no server starts with log_level"), "{refused:#?}");
+    assert!(refused.stderr.contains("the servers cannot start with log_level"), "{refused:#?}");
     let file = document(cluster.home(), "2.7.2", ", configuration: {log_level: debug}");
     let writing = cluster.start_writing();
     writing.wait_for(20);

@@ -82,7 +82,7 @@ fn no_server_is_touched_while_the_disk_of_another_is_full() {
     let disk = fill(&disks, &full);
     cluster.wait_for("aware of the full disk", |home, _| {
         write_much(home);
-        home.run(&["why", &full]).stdout.contains("make room")
+        home.run(&["why", &full]).stdout.contains("free up space")
     });
     let others = |cluster: &Cluster| {
         let processes = cluster.home().processes();

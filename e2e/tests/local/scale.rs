@@ -47,7 +47,7 @@ fn three_servers_become_five_and_three_again_without_a_failed_request() {
     let file = document(cluster.home(), 5, "");
     let plan = cluster.home().run(&["plan", "-f", &file, "--detailed-exitcode"]);
     assert_eq!(plan.code, Some(3), "{plan:#?}");
-    assert!(plan.stdout.contains("2 servers are added one after another"), "{plan:#?}");
+    assert!(plan.stdout.contains("2 servers are added one at a time"), "{plan:#?}");
     let status = follows(&mut cluster, &file);
     assert_eq!(names(&status), ["vault-0", "vault-1", "vault-2", "vault-3", "vault-4"]);
     // Those that were there are not even restarted.
@@ -111,7 +111,7 @@ fn what_was_interrupted_goes_on() {
     assert_eq!(names(&status), ["vault-0", "vault-1", "vault-2"]);
     assert!(!is_there(&cluster, "vault-3"));
     let log = std::fs::read_to_string(cluster.home().state().join("vaultyard.log")).unwrap();
-    assert_eq!(log.matches("it is restored into a temporary server").count(), 1, "{log}");
+    assert_eq!(log.matches("testing the snapshot by restoring it").count(), 1, "{log}");
     let home = cluster.stop();
     let file = document(&home, 5, "");
     let mut cluster = Cluster::of(home, &["-f", &file]);

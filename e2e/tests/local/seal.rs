@@ -65,7 +65,7 @@ fn servers_with_a_seal_become_ready_open_themselves_and_have_recovery_keys() {
     let status = cluster.wait_until_ready();
     assert_eq!(status.holds("RootTokenRevoked"), Some(true));
     let said = cluster.home().run(&["keys", "verify"]).done();
-    assert!(said.contains("5 of which 3 make a root token"), "{said}");
+    assert!(said.contains("5 of which 3 generate a root token"), "{said}");
 
     let standby = cluster.standby();
     cluster.recovers_from(&[&standby], |cluster| cluster.kill(&[&standby]));
@@ -90,7 +90,7 @@ fn servers_with_a_seal_become_ready_open_themselves_and_have_recovery_keys() {
     let without = document.split_once("spec:").unwrap().0;
     home.write("without.yaml", without);
     let said = home.run(&["up", "-f", "without.yaml"]);
-    assert!(said.code == Some(2) && said.stderr.contains("spec.seal was transit"), "{said:#?}");
+    assert!(said.code == Some(2) && said.stderr.contains("cannot change spec.seal from transit"), "{said:#?}");
 }
 
 /// The snapshot is from before a rekey, and from before the authority of certificates.
@@ -139,11 +139,11 @@ fn servers_that_had_none_come_to_a_seal_one_after_another() {
     let status = cluster.home().shell(status).done();
     assert!(status.contains("\"type\": \"transit\""), "{status}");
     let said = cluster.home().run(&["snapshot", "verify", "--restore", before.trim()]);
-    assert!(said.code == Some(1) && said.stderr.contains("seal does not open"), "{said:#?}");
+    assert!(said.code == Some(1) && said.stderr.contains("cannot decrypt the snapshot with the declared seal"), "{said:#?}");
 
     let _ = cluster.home().run(&["keys", "rewrap"]).done();
     let said = cluster.home().run(&["keys", "verify"]).done();
-    assert!(said.contains("5 of which 3 make a root token"), "{said}");
+    assert!(said.contains("5 of which 3 generate a root token"), "{said}");
     cluster.recovers_from(&SERVERS, |cluster| cluster.kill(&SERVERS));
     assert_eq!(cluster.faults_of(&journal), []);
     let _ = cluster.home().run(&["keys", "generate-root", "--yes", "vault"]).done();

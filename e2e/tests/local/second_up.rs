@@ -60,7 +60,7 @@ fn one_that_still_fetches_says_so_and_can_be_stopped() {
 
     let status = home.run(&["status"]);
     assert_eq!(status.code, Some(1), "{status:#?}");
-    assert!(status.stderr.contains("has only begun"), "{status:#?}");
+    assert!(status.stderr.contains("is still starting"), "{status:#?}");
     let second = home.run(&["up"]);
     assert_eq!(second.code, Some(1), "{second:#?}");
     assert!(second.stderr.contains(&up.id().to_string()), "{second:#?}");

@@ -45,7 +45,7 @@ pub(crate) fn they_change_their_version_without_a_failed_request() {
     journal::provide(&cluster.access());
     let planned = document(cluster.home(), "1.21.1", &servers);
     let plan = cluster.home().run(&["plan", "-f", &planned]).done();
-    assert!(plan.contains("none: there are no snapshots of data that lies in a bucket"), "{plan}");
+    assert!(plan.contains("none: bucket storage does not support snapshots"), "{plan}");
     follows(&mut cluster, "1.21.1", &servers);
     let back = cluster.home().run(&["rollback", "-f", &planned, "--yes"]);
     assert_eq!(back.code, Some(0), "{back:#?}");
@@ -64,7 +64,7 @@ fn a_lost_answer_asks_for_an_empty_bucket_and_begins_anew() {
     home.up_until(&Faults { point, servers_live: false }).wait(SOON);
     let mut up = home.up(&[]);
     wait("somebody is told what to do", SOON, || {
-        home.run(&["why"]).stdout.contains("Remove all objects of the bucket").then_some(())
+        home.run(&["why"]).stdout.contains("Delete all its objects").then_some(())
     });
     up.interrupt();
     up.wait(SOON);

@@ -35,7 +35,7 @@ fn a_snapshot_is_kept_encrypted_and_one_that_was_changed_is_told() {
     let listed: Value = serde_json::from_str(&listed).unwrap();
     assert!(listed[0]["proven"].is_string(), "{listed:#}");
     let status = home.run(&["status"]).done();
-    assert!(status.contains("the newest that is proven"), "{status}");
+    assert!(status.contains("the newest restore-tested one is"), "{status}");
 
     let file = home.state().join(format!("snapshots/{name}.snapshot"));
     assert_eq!(std::fs::metadata(&file).unwrap().permissions().mode() & 0o777, 0o600);
@@ -128,10 +128,10 @@ fn a_snapshot_is_restored_by_schedule_and_one_that_was_changed_is_told() {
             (told && condition.message.contains(what)).then(|| condition.message.clone())
         })
     };
-    told("there is no snapshot yet", false);
+    told("there is no snapshot to restore yet", false);
     let first = home.run(&["snapshot", "take"]).done().trim().to_owned();
     assert!(told("was restored at", true).contains(&first));
-    assert!(home.run(&["status"]).done().contains("the newest that is proven"));
+    assert!(home.run(&["status"]).done().contains("the newest restore-tested one is"));
 
     let changed = home.run(&["snapshot", "take"]).done().trim().to_owned();
     let file = home.state().join(format!("snapshots/{changed}.snapshot"));
@@ -139,7 +139,7 @@ fn a_snapshot_is_restored_by_schedule_and_one_that_was_changed_is_told() {
     let middle = bytes.len() / 2;
     bytes[middle] ^= 1;
     std::fs::write(&file, &bytes).unwrap();
-    assert!(told("was not restored", false).contains(&changed));
+    assert!(told("cannot restore snapshot", false).contains(&changed));
     // It is not what clients feel.
     assert!(home.run(&["status"]).done().contains(": Ready\n"));
     let _ = home.run(&["snapshot", "delete", &changed, "--yes", "vault"]).done();
@@ -162,7 +162,7 @@ fn snapshots_in_a_bucket_are_proven_put_in_place_and_removed_from_there() {
     );
     let _ = home.write("vaultyard.yaml", &document);
     let checked = home.run(&["check"]).done();
-    let works = "kept in gs://vault-keys/vault/snapshots: it does its part";
+    let works = "stored in gs://vault-keys/vault/snapshots: works";
     assert!(checked.contains(works), "{checked}");
     let mut cluster = Cluster::of(home, &[]);
     let home = cluster.home();
@@ -170,7 +170,7 @@ fn snapshots_in_a_bucket_are_proven_put_in_place_and_removed_from_there() {
     let listed = home.run(&["snapshot", "list"]).done();
     assert!(listed.contains("bucket gs://vault-keys/vault/snapshots"), "{listed}");
     let _ = home.run(&["snapshot", "verify", "--restore", &asked]).done();
-    assert!(home.run(&["status"]).done().contains("the newest that is proven"));
+    assert!(home.run(&["status"]).done().contains("the newest restore-tested one is"));
     let _ = home.run(&["snapshot", "restore", &asked, "--yes", "vault"]).done();
     assert!(cluster.wait_until_ready().is_ready());
 
@@ -185,7 +185,7 @@ fn snapshots_in_a_bucket_are_proven_put_in_place_and_removed_from_there() {
     drop(google);
     let taken = home.run(&["snapshot", "take"]);
     assert_eq!(taken.code, Some(1), "{taken:#?}");
-    let place = "the snapshot cannot be kept in bucket gs://vault-keys/vault/snapshots";
+    let place = "cannot store the snapshot in bucket gs://vault-keys/vault/snapshots";
     assert!(taken.stderr.contains(place), "{taken:#?}");
     wait("nothing is left of those that were taken in vain", Duration::from_secs(20), || {
         (files(home) == 0).then_some(())

@@ -39,11 +39,11 @@ fn the_keys_that_vault_init_left_are_taken_over_whole_or_not_at_all() {
     let refused = |said: &Said, code: i32, word: &str| {
         assert!(said.code == Some(code) && said.stderr.contains(word), "{word:?}: {said:#?}");
     };
-    refused(&take_over(&home, &google), 2, "vault-init left no keys");
+    refused(&take_over(&home, &google), 2, "cannot find keys from vault-init");
 
     let answer = json!({"keys": [], "keys_base64": SHARES, "root_token": "s.root"});
     google.leave("unseal-keys.json.enc", &answer.to_string());
-    refused(&take_over(&home, &google), 1, "no root-token.enc");
+    refused(&take_over(&home, &google), 1, "but not root-token.enc");
 
     google.leave("root-token.enc", "s.root");
     let said = take_over(&home, &google).done();
@@ -52,5 +52,5 @@ fn the_keys_that_vault_init_left_are_taken_over_whole_or_not_at_all() {
     assert!(kept.contains(&format!("\"{KEY}/cryptoKeyVersions/1\"")), "{kept}");
     assert!(SHARES.iter().all(|share| !kept.contains(share)), "{kept}");
 
-    refused(&take_over(&home, &google), 1, "holds records of this cluster already");
+    refused(&take_over(&home, &google), 1, "already holds records of this cluster");
 }

@@ -15,7 +15,7 @@ fn an_approval_that_would_not_count_is_refused_and_not_kept() {
     let (release, _) = standing(&before);
     for (release, key, code, why) in [
         (release.as_str(), "ann", 5, "the author of a release cannot approve it"),
-        (&release, "stranger", 5, "a key that is not in the approvers' file"),
+        (&release, "stranger", 5, "a key that is not in the approvers file"),
         (&release, "bob.pub", 2, "bob.pub is a public key"),
         ("vault-none", "bob", 2, "there is no release vault-none"),
     ] {

@@ -83,7 +83,7 @@ fn with_auto_unseal_its_copy_reaches_the_seal_and_nothing_else() {
     let _ = home.write("checks.yaml", &checks(&password, "127.0.0.1", &outside));
     let waits = deliver(&home);
     assert_eq!((waits.code, standing(&waits).1), (Some(5), vec![true, false]), "{waits:#?}");
-    assert_eq!(outside.was_reached(), waits.stderr.contains("takes Linux 6.7"), "{waits:#?}");
+    assert_eq!(outside.was_reached(), waits.stderr.contains("requires Linux 6.7"), "{waits:#?}");
 }
 
 #[test]
@@ -116,11 +116,11 @@ fn its_copy_reaches_nothing_elsewhere_and_people_change_it_only_when_that_is_app
     assert!(waits.stderr.contains("checks passed while rehearsal changed"), "{waits:#?}");
     assert!(waits.stderr.contains("4 of 6 reads in the audit log"), "{waits:#?}");
     // An older kernel closes nothing on this machine itself, and that is said.
-    assert_eq!(outside.was_reached(), waits.stderr.contains("takes Linux 6.7"), "{waits:#?}");
+    assert_eq!(outside.was_reached(), waits.stderr.contains("requires Linux 6.7"), "{waits:#?}");
     let plan = &serde_json::from_str::<Value>(&waits.stdout).unwrap()["environments"][1];
     assert_eq!(plan["rollbackClass"], "restart", "{plan:#}");
     assert_eq!(plan["vulnerabilities"]["fixed"], json!(["CVE-2026-99999 (unknown)"]), "{plan:#}");
-    assert!(plan["steps"].as_str().unwrap().contains("stopped and started"), "{plan:#}");
+    assert!(plan["steps"].as_str().unwrap().contains("the cluster is restarted"), "{plan:#}");
     assert_eq!(plan["verdicts"], json!([{"of": "openbao 2.7.2", "vulnerabilities": {}}]));
     approve(&home, &standing(&waits).0);
 

@@ -35,7 +35,7 @@ fn another_machine_approves_and_a_release_without_a_safe_way_back_stops() {
     approve(&home, &standing(&waits).0);
     let stopped = deliver(&home);
     assert_eq!(stopped.code, Some(1), "{stopped:#?}");
-    for told in ["production is stopped, since 2.6.2 cannot follow 2.7.2", "snapshot restore"] {
+    for told in ["production is stopped: 2.7.2 cannot be downgraded to 2.6.2", "snapshot restore"] {
         assert!(stopped.stderr.contains(told), "{stopped:#?}");
     }
     assert_eq!(home.run(&["rollback", "production"]).code, Some(5));
@@ -49,7 +49,7 @@ fn another_machine_approves_and_a_release_without_a_safe_way_back_stops() {
         heads
     );
     let changed = home.shell("sed -i '$s/frozen/resumed/' state/production.log; vaultyard history");
-    assert!(changed.stderr.contains("is another one than"), "{changed:#?}");
+    assert!(changed.stderr.contains("differs from"), "{changed:#?}");
 }
 
 #[test]
@@ -78,7 +78,7 @@ fn an_approval_that_is_killed_and_given_again_counts_once() {
         }
         assert!(home.shell(&format!("{line} bob")).done().contains("1 of 2 missing"));
         assert!(
-            home.shell(&format!("{line} cy")).done().contains("production may have the release")
+            home.shell(&format!("{line} cy")).done().contains("approved for production")
         );
     }
 }

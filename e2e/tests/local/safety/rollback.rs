@@ -71,7 +71,7 @@ fn a_protected_environment_returns_to_the_old_minor_during_maintenance() {
     assert_refused(&home.run(&restore), "`vaultyard maintenance production`");
     approve(&home, "maintenance");
     let _ = home.run(&["maintenance", "production"]).done();
-    assert!(home.run(&restore).done().contains("production is back at"));
+    assert!(home.run(&restore).done().contains("production is rolled back to"));
     assert_eq!(versions_in(&home, &["--environment", "production"]), ["2.6.2"]);
     assert!(!in_production(&home, "bao secrets list").contains("after/"));
 

@@ -77,7 +77,7 @@ fn three_isolated_servers_are_upgraded_and_a_release_that_breaks_a_read_stops_th
         "{failed:#?}"
     );
     assert!(
-        failed.stderr.contains("a read that clients of production make fails: GET /v1/notes/"),
+        failed.stderr.contains("a read replayed from production failed: GET /v1/notes/"),
         "{failed:#?}"
     );
 }
