@@ -6,14 +6,14 @@ use std::time::Duration;
 
 use vaultyard_e2e::Home;
 
-/// A document: the built-in one with this `spec`.
+/// Returns the built-in document with this `spec`.
 fn document(spec: &str) -> String {
     format!(
         "apiVersion: vaultyard.dev/v1alpha1\nkind: VaultCluster\nmetadata: {{name: vault}}\n{spec}"
     )
 }
 
-/// `up -f FILE` is refused, and says each of `words`.
+/// Asserts that `up -f FILE` is refused with a message that contains each of `words`.
 #[track_caller]
 fn refuses(content: &str, words: &[&str]) {
     let home = Home::new();

@@ -1,4 +1,4 @@
-//! Versions that are no good come to one server alone, and whoever leads loses nothing.
+//! A broken version reaches only one server, and no write is lost whichever server is the leader.
 
 use std::fs::Permissions;
 use std::os::unix::fs::PermissionsExt;
@@ -10,14 +10,14 @@ use vaultyard_e2e::{Cluster, Home, SERVERS, journal, wait};
 
 use crate::rollout::{cluster_of, document, versions};
 
-/// The longest that an election may take, and who has won it may take to be told.
+/// The time limit for an election and for its result to be reported.
 const LED: Duration = Duration::from_secs(60);
-/// What a program says that does not run.
+/// The output of a broken binary.
 const BROKEN: &str = "it is broken";
-/// What an old server says that has won an election, and cannot read what a newer minor has written.
+/// The log message of an old server that wins an election but cannot read the data of a newer minor version.
 const CANNOT_LEAD: &str = "post-unseal setup failed";
 
-/// The program of this version is this script from now on; gives back the real one.
+/// Replaces the binary of this version with a script, and returns the path of the real binary.
 fn replace_program(home: &Home, version: &str, script: impl FnOnce(&Path) -> String) -> PathBuf {
     let program = program(home, version);
     let real = std::fs::read_link(&program).unwrap();
@@ -31,7 +31,7 @@ fn program(home: &Home, version: &str) -> PathBuf {
     home.state().join("binaries").join(version).join("bao")
 }
 
-/// It runs as this server alone.
+/// Makes the binary of this version fail on every server except `server`.
 fn broken_but_for(home: &Home, version: &str, server: &str) -> PathBuf {
     replace_program(home, version, |real| {
         let real = real.display();
@@ -47,8 +47,7 @@ fn broken(home: &Home, version: &str) {
     let _ = broken_but_for(home, version, "nobody");
 }
 
-/// It answers clients, and no other server reaches it: it runs, is unsealed, and never has what the leader
-/// writes.
+/// Makes servers of this version unreachable for their peers: they unseal and respond to clients, but never replicate.
 fn deaf(home: &Home, version: &str) {
     let _ = replace_program(home, version, |real| {
         let real = real.display();
@@ -60,7 +59,7 @@ fn deaf(home: &Home, version: &str) {
     });
 }
 
-/// A change that holds for `reason` at the first server is gone back from, and no request fails.
+/// Asserts that a rollout stalls for `reason` at the first server, and is rolled back without a failed request.
 #[track_caller]
 fn comes_to_one_and_goes_again(
     from: &str,
@@ -102,14 +101,14 @@ fn one_that_serves_but_lags() {
     comes_to_one_and_goes_again("2.7.2", "2.7.1", deaf, "it has not caught up", &back);
 }
 
-/// The way back from a newer minor is open as long as none of its servers has led.
+/// A minor upgrade can be rolled back until a server of the new version has been the leader.
 #[test]
 fn one_that_does_not_run() {
     comes_to_one_and_goes_again("2.6.2", "2.7.1", broken, BROKEN, &["rollback"]);
 }
 
-/// Whoever wins the others' votes has all that was acknowledged, but an old server cannot read what a newer
-/// minor has written as a leader.
+/// An election winner has every acknowledged write, but an old server cannot read what a newer minor version wrote
+/// as the leader.
 pub(crate) fn an_old_server_that_is_elected_after_a_new_one_has_led_loses_nothing() {
     let (mut cluster, _) = cluster_of("2.6.2");
     let old = cluster.leader();
@@ -122,7 +121,7 @@ pub(crate) fn an_old_server_that_is_elected_after_a_new_one_has_led_loses_nothin
     assert_eq!(late.code, Some(4), "{late:#?}");
     cluster.wait_for("stopped at the second", |_, status| status.reason.contains(BROKEN));
 
-    // A server that was just started lets others go first.
+    // A server that has just started rarely wins the next election.
     leads_after_the_end_of(&mut cluster, &old, |cluster| cluster.leader() == new);
     let log = cluster.home().state().join("servers").join(&old).join("server.log");
     leads_after_the_end_of(&mut cluster, new, |_| {
@@ -137,8 +136,8 @@ pub(crate) fn an_old_server_that_is_elected_after_a_new_one_has_led_loses_nothin
     assert_eq!(cluster.faults_of(&writing.stop()), []);
 }
 
-/// Once a new minor has led, old servers win elections and cannot lead: with the last new server gone for good nobody would
-/// ever lead again.
+/// Once a new minor version has been the leader, old servers win elections but cannot become active. Losing the last
+/// new server would leave the cluster without a leader permanently.
 pub(crate) fn where_only_old_servers_are_left_one_of_them_becomes_new_and_leads() {
     let home = Home::new();
     ["2.6.2", "2.7.1"].iter().for_each(|version| home.has_fetched(version));
@@ -191,14 +190,14 @@ pub(crate) fn where_only_old_servers_are_left_one_of_them_becomes_new_and_leads(
     assert_eq!(cluster.faults_of(&writing.stop()), []);
 }
 
-/// The program of this version is the real one again.
+/// Restores the real binary of this version.
 fn restore(home: &Home, version: &str, real: &Path) {
     let program = program(home, version);
     std::fs::remove_file(&program).unwrap();
     std::os::unix::fs::symlink(real, program).unwrap();
 }
 
-/// Ends this server until the election that follows has come out so.
+/// Kills `server` repeatedly until the election that follows satisfies `came_out`.
 #[track_caller]
 fn leads_after_the_end_of(
     cluster: &mut Cluster,

@@ -1,11 +1,11 @@
-//! Certificates are renewed while everything goes on.
+//! Certificates are renewed without interrupting clients.
 
 use std::fs::Permissions;
 use std::os::unix::fs::PermissionsExt;
 
 use vaultyard_e2e::{Cluster, Home, Status};
 
-/// Renewed after 20 s. Raft is patient, since other clusters run on this machine too.
+/// Certificates are renewed after 20 s. Raft timeouts are long because other clusters share this machine.
 const SHORT_LIVED: &str = "\
 apiVersion: vaultyard.dev/v1alpha1
 kind: VaultCluster
@@ -29,7 +29,7 @@ fn servers_serve_new_certificates_without_a_restart_or_a_failed_write() {
     assert_eq!(before.len(), 3);
     let mut processes = cluster.home().processes().servers();
 
-    // Only the built-in cluster has it from the start.
+    // Only the built-in cluster has this mount from the start.
     let mount = "eval \"$(vaultyard env)\"; vaultyard login; \
                  bao secrets enable -path=secret kv-v2";
     let _ = cluster.home().shell(mount).done();
@@ -67,10 +67,10 @@ fn another_authority_comes_without_a_restart_or_a_failed_write_and_old_snapshots
     let both = std::fs::read_to_string(&file).unwrap();
     assert!(both.starts_with(&old) && both.len() > old.len());
     writing.stop().expect_no_failure();
-    // Clients that have been given both.
+    // These clients trust both CAs.
     let writing = cluster.start_writing();
     writing.wait_for(20);
-    // A command that is broken off is repeated.
+    // An interrupted command can be repeated.
     let broken = cluster.home().shell("timeout 1 vaultyard certificates rotate-ca --finish");
     assert_eq!(broken.code, Some(124), "{broken:#?}");
     let _ = cluster.home().run(&["certificates", "rotate-ca", "--finish"]).done();
@@ -82,13 +82,13 @@ fn another_authority_comes_without_a_restart_or_a_failed_write_and_old_snapshots
     now.sort_unstable();
     assert_eq!(now, processes, "a server was restarted");
 
-    // Its logins believe the old authority alone.
+    // The snapshot's auth methods trust only the old CA.
     let _ = cluster.home().run(&["snapshot", "restore", &early, "--yes", "vault"]).done();
     let read = "eval \"$(vaultyard env)\"; vaultyard login; bao kv get -field=a secret/early";
     assert_eq!(cluster.home().shell(read).done().lines().last(), Some("b"));
 }
 
-/// Writes a new authority of a company, below its root, where the document says; the root.
+/// Writes a new corporate intermediate CA to the files that the document names, and returns its root certificate.
 fn company(home: &Home) -> String {
     let key = || rcgen::KeyPair::generate().unwrap();
     let authority = |name: &str| {
@@ -117,7 +117,7 @@ fn an_authority_of_the_company_stands_above_the_certificates_and_is_replaced() {
          {{certificate: {folder}/company.crt, key: {folder}/company.key}}}}}}\n",
     );
     let _ = home.write("vaultyard.yaml", &document);
-    // One that may not sign others changes nothing.
+    // A certificate that is not a CA is refused.
     let leaf = rcgen::generate_simple_self_signed(["a.test".to_owned()]).unwrap();
     let good = std::fs::read_to_string(home.folder().join("company.crt")).unwrap();
     let _ = home.write("company.crt", &leaf.cert.pem());
@@ -129,7 +129,7 @@ fn an_authority_of_the_company_stands_above_the_certificates_and_is_replaced() {
     let _ = home.write("company.crt", &good);
     let mut cluster = Cluster::of(home, &[]);
     let _ = cluster.wait_until_ready();
-    // Who knows only the company's root, and has OpenSSL, which wants to see all that leads there.
+    // A client that trusts only the corporate root and uses OpenSSL, which requires the full chain.
     let sees = |cluster: &Cluster, root: &str| {
         let file = cluster.home().write("root.pem", root).display().to_string();
         let address = cluster.home().address();

@@ -1,4 +1,4 @@
-//! The journal's checker, shown to fail on a real cluster: a loss and a double are planted.
+//! The journal checker detects a lost and a duplicated write that are planted in a real cluster.
 
 use vaultyard_e2e::verdict::Fault;
 use vaultyard_e2e::{Cluster, journal};

@@ -1,11 +1,11 @@
-//! What people do with the plain `bao` client at the address that `vaultyard env` gives.
+//! The plain `bao` client works at the address that `vaultyard env` prints.
 
 use std::time::Duration;
 
 use rcgen::{CertificateParams, ExtendedKeyUsagePurpose, KeyPair};
 use vaultyard_e2e::{Cluster, Home, wait};
 
-/// Says a line of shell with the way in to the cluster.
+/// Runs a shell command in the cluster's environment and returns its output.
 fn said(home: &Home, line: &str) -> String {
     home.shell(&format!("eval \"$(vaultyard env)\"; {line}")).done().trim().to_owned()
 }
@@ -17,7 +17,7 @@ fn applications_log_in_by_their_own_certificates_and_snapshots_go_both_ways() {
     let _ = said(home, "vaultyard login; bao secrets enable -path=secret -version=2 kv");
     an_application_logs_in_by_its_own_certificate(home);
 
-    // Larger than what the proxy takes whole, and hard to compress.
+    // Larger than the proxy's buffer, and hard to compress.
     let values = "for n in 1 2 3; do head -c 500000 /dev/urandom | base64 -w 0 > value; \
                   bao kv put secret/large/$n value=@value; done";
     let _ = said(home, values);

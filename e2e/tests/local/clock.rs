@@ -1,4 +1,4 @@
-//! The clock jumps, before the start and while the cluster lives.
+//! The clock jumps, before startup and while the cluster is running.
 
 use vaultyard_e2e::{Cluster, Home, contents};
 
@@ -14,7 +14,7 @@ fn a_clock_before_or_behind_the_authority_is_refused_by_name_and_nothing_is_chan
         let said = home.run(&["up"]);
         assert_eq!(said.code, Some(1), "{said:#?}");
         assert!(said.stderr.contains("the current time is"), "{said:#?}");
-        // But for the process id of who was there last.
+        // Only the lock file, which holds the last process ID, may change.
         let mut changed = contents(&home.state());
         changed.retain(|path, content| before.get(path) != Some(content));
         assert!(changed.keys().all(|path| path.ends_with("lock")), "{:?}", changed.keys());
@@ -25,7 +25,7 @@ fn a_clock_before_or_behind_the_authority_is_refused_by_name_and_nothing_is_chan
 
 #[test]
 fn a_clock_that_jumps_ends_no_server_and_loses_no_request() {
-    // The authority is a day old, so that a clock two hours behind is still within its validity.
+    // The CA is a day old, so that it is still valid when the clock is two hours behind.
     let home = Home::new();
     home.set_clock(-DAY);
     let mut cluster = Cluster::of(home, &[]);
@@ -33,7 +33,7 @@ fn a_clock_that_jumps_ends_no_server_and_loses_no_request() {
     let writing = cluster.start_writing();
     for wrong_by in [2 * HOUR, 10 * DAY, 0, -2 * HOUR] {
         cluster.home().set_clock(wrong_by);
-        // It takes a few rounds of everything until nothing comes of it.
+        // Give every reconciler a few rounds in which to react.
         writing.wait_for(100);
         cluster.wait_until_ready();
     }

@@ -1,4 +1,4 @@
-//! Releases on their way from acceptance to production, on one machine.
+//! Releases are delivered from acceptance to production, on one machine.
 
 mod approvals;
 mod production;
@@ -28,10 +28,10 @@ spec:
     approvals: {required: 1, approvers: approvers}
   verification: checks.yaml
 ";
-/// What the last check expects of a request without a token.
+/// The status that the last check expects for a request without a token.
 pub(crate) const REFUSED: &str = "403";
 
-/// A folder with the documents of a pipeline, and somebody who may approve.
+/// Returns a home with the documents of a pipeline and one approver.
 pub(crate) fn written() -> Home {
     let home = Home::new();
     for version in ["2.7.1", "2.7.2"] {
@@ -44,7 +44,7 @@ pub(crate) fn written() -> Home {
     home
 }
 
-/// Makes it a pipeline in which no cluster starts before so many have approved. `more` is a field of its `spec`.
+/// Writes a pipeline with only production, which needs `required` approvals. `more` is another field of its `spec`.
 pub(crate) fn production_alone(home: &Home, required: u8, more: &str) {
     let pipeline = format!(
         "apiVersion: vaultyard.dev/v1alpha1\nkind: Pipeline\nmetadata: {{name: vault}}\nspec:\n  base: vaultyard.yaml\n  \
@@ -71,7 +71,7 @@ pub(crate) fn deliver(home: &Home) -> Said {
     home.run(&["deliver", "--author", "ann@example.com", "--output", "json"])
 }
 
-/// The release's name, and which environments have it.
+/// Returns the name of the release and, for each environment, whether it is deployed there.
 pub(crate) fn standing(said: &Said) -> (String, Vec<bool>) {
     let report: Value = serde_json::from_str(&said.stdout).unwrap_or_else(|_| panic!("{said:#?}"));
     let environments = report["environments"].as_array().unwrap();
@@ -85,14 +85,14 @@ pub(crate) fn approve(home: &Home, release: &str) {
     let _ = home.run(&words).done();
 }
 
-/// A command for a shell that speaks with production.
+/// Runs a shell command that is logged in to production.
 pub(crate) fn in_production(home: &Home, command: &str) -> String {
     let state = home.state().join("production").display().to_string();
     let line = format!("eval \"$(vaultyard --state {state} env)\"; vaultyard login -q; {command}");
     home.shell(&line).done()
 }
 
-/// Begins a delivery and kills it once it has written down that production gets the release.
+/// Starts a delivery and kills it once it has logged that the deployment to production began.
 fn kill_while_production_changes(home: &Home) {
     let mut deliver = Command::new(binary());
     deliver.args(["deliver", "--author", "ann@example.com"]).current_dir(home.folder());
@@ -138,12 +138,12 @@ fn a_change_of_version_comes_to_production_by_way_of_a_copy_of_it() {
     assert!(in_production(&home, "bao status; bao kv get secret/hello").contains("2.7.2"));
     assert!(in_production(&home, "bao kv get -field=name secret/hello").contains("world"));
 
-    // An approval is used up: the first release does not come back by that which it had.
+    // An approval is single-use: redeploying the first release needs a new one.
     declare(&home, "2.7.1", REFUSED);
     let waits = deliver(&home);
     assert_eq!((waits.code, standing(&waits)), (Some(5), (first, vec![true, true, false])));
 
-    // A log that somebody has edited is found out.
+    // An edited log is detected.
     let heads = home.run(&["history", "verify", "--environment", "production"]).done();
     let head = heads.split_whitespace().last().unwrap().to_owned();
     let verify = ["history", "verify", "--environment", "production", "--expect", &head];
@@ -180,7 +180,7 @@ fn a_kept_plan_is_applied_as_it_is_or_not_at_all() {
         next_month.display()
     ));
     assert!(expired.code == Some(5) && expired.stderr.contains("expired"), "{expired:#?}");
-    // What is written meanwhile does not matter.
+    // Later edits to the document do not affect a saved plan.
     declare(home, "2.6.2", REFUSED);
     let _ = home.run(&["apply", "kept.json"]).done();
     assert!(home.run(&["status"]).done().contains("2.7.2"));
@@ -202,11 +202,11 @@ fn a_release_that_fails_its_checks_is_taken_back() {
     let status = home.run(&["status", "--environment", "acceptance", "--output", "json"]).done();
     let status: Value = serde_json::from_str(&status).unwrap();
     assert_eq!(status["servers"][0]["version"], "2.7.1");
-    // It does not come again by itself.
+    // The release is not retried automatically.
     let waits = deliver(&home);
     assert_eq!(waits.code, Some(5), "{waits:#?}");
 
-    // What only production has is found out on a copy of it.
+    // An error in production's overlay is found in the rehearsal.
     declare(&home, "2.7.2", REFUSED);
     let wrong = "spec: {servers: {configuration: {default_lease_ttl: 2h, max_lease_ttl: 1h}}}\n";
     let _ = home.write("production.yaml", wrong);

@@ -1,5 +1,4 @@
-//! Disks without room: nothing is begun that would be lost, what runs out of room says so, and
-//! nothing is wiped.
+//! Full disks: initialisation waits for space, a server that runs out of space is reported, and no data is wiped.
 
 use vaultyard_e2e::journal::Journal;
 use vaultyard_e2e::{Cluster, Disk, Home, SERVERS};
@@ -19,7 +18,7 @@ fn a_server_is_not_initialised_while_its_disk_is_small_and_goes_on_when_there_is
     cluster.keys_verify();
 }
 
-/// Gives every server a disk of its own for this folder of it.
+/// Puts this directory of every server on its own disk.
 fn put_on_disks(home: &Home, folder: &str) -> Vec<(&'static str, Disk)> {
     let disk = |server| {
         let place = home.state().join("servers").join(server).join(folder);
@@ -28,32 +27,32 @@ fn put_on_disks(home: &Home, folder: &str) -> Vec<(&'static str, Disk)> {
     SERVERS.map(disk).into()
 }
 
-/// A cluster whose servers have this folder of theirs each on a disk of its own.
+/// Returns a cluster in which this directory of every server is on its own disk.
 pub(crate) fn on_disks(folder: &str) -> (Cluster, Vec<(&'static str, Disk)>) {
     let home = Cluster::new().stop();
     let disks = put_on_disks(&home, folder);
     (Cluster::of(home, &[]), disks)
 }
 
-/// Fills the disk of the server that leads; its name, and its disk.
+/// Fills the leader's disk, and returns the leader's name and the disk.
 fn fill_the_leaders(cluster: &mut Cluster, disks: &[(&str, Disk)]) -> (String, Disk) {
     let leader = cluster.leader();
     let disk = fill(disks, &leader);
     (leader, disk)
 }
 
-/// Fills the disk of this server; gives it back.
+/// Fills the disk of this server and returns it.
 pub(crate) fn fill(disks: &[(&str, Disk)], server: &str) -> Disk {
     let (_, disk) = disks.iter().find(|(name, _)| *name == server).unwrap();
     disk.fill();
     disk.clone()
 }
 
-/// Writes more than fits into the room that the server's files have within themselves.
+/// Writes more data than fits in the space that the server's files have already allocated.
 pub(crate) fn write_much(home: &Home) {
     let line = "eval \"$(vaultyard env)\"; vaultyard login; head -c 900000 /dev/zero | tr '\\0' x > big; \
                 bao kv put secret/big value=@big";
-    // Nobody may be there to take it.
+    // The write may fail because there is no leader.
     let _ = home.shell(line);
 }
 
@@ -82,8 +81,7 @@ fn a_leader_whose_data_disk_is_full_says_so_while_the_others_go_on() {
     keeps_everything(cluster, &journal);
 }
 
-/// Where the log finds room and the data does not, the server ends with a panic, and again each time
-/// it is unsealed.
+/// If there is space for the raft log but not for the data, the server panics, and again after each unseal.
 pub(crate) fn a_server_that_panics_for_want_of_room_says_so_and_nothing_is_wiped() {
     let home = Cluster::new().stop();
     let disks = put_on_disks(&home, "data");
@@ -104,7 +102,7 @@ pub(crate) fn a_server_that_panics_for_want_of_room_says_so_and_nothing_is_wiped
     keeps_everything(cluster, &journal);
 }
 
-/// Its answers are errors then, and an answer is life.
+/// Such a leader responds with errors, so it still passes the liveness check.
 #[test]
 fn a_leader_whose_audit_disk_is_full_is_reported_and_hands_over() {
     let (mut cluster, disks) = on_disks(".");

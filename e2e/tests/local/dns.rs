@@ -1,16 +1,16 @@
-//! The embedded DNS server, asked by an independent program.
+//! The embedded DNS server, queried with `dig`.
 
 use std::time::{Duration, Instant};
 
 use vaultyard_e2e::{Cluster, SERVERS, Said, Status, wait};
 
-/// `dig` with these words, at the cluster's DNS server.
+/// Runs `dig` with these arguments against the cluster's DNS server.
 fn dig(cluster: &Cluster, words: &str) -> Said {
     let address = cluster.home().address();
     cluster.home().shell(&format!("dig @{address} -p 8053 +time=2 +tries=1 {words}"))
 }
 
-/// The addresses of a name, sorted.
+/// Returns the sorted addresses of a name.
 fn addresses(cluster: &Cluster, name: &str) -> Vec<String> {
     let said = dig(cluster, &format!("+short {name} A")).done();
     let mut found: Vec<String> = said.lines().map(str::to_owned).collect();
@@ -18,7 +18,7 @@ fn addresses(cluster: &Cluster, name: &str) -> Vec<String> {
     found
 }
 
-/// The IP addresses of the servers with this role, sorted.
+/// Returns the sorted IP addresses of the servers with this role.
 fn of_role(status: &Status, role: &str) -> Vec<String> {
     let servers = status.servers.iter().filter(|server| server.role == role);
     let ip = |address: &str| {

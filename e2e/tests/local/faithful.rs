@@ -1,4 +1,4 @@
-//! The proxy before a real server: what a client sends is what the server gets.
+//! The proxy in front of a real server forwards requests unchanged.
 
 use std::net::SocketAddr;
 
@@ -17,7 +17,7 @@ mod wire;
 use made_up::{asked, some};
 use wire::{Asked, Cut, One, Two};
 
-/// A cluster of one server, the way in through the proxy, and the one past it.
+/// Returns a single-server cluster, access through the proxy, and direct access to the server.
 fn one_server() -> (Cluster, Access, Access) {
     let mut cluster = Cluster::of_one();
     let address = cluster.wait_until_ready().servers[0].address.clone();
@@ -31,7 +31,7 @@ fn runtime() -> tokio::runtime::Runtime {
     tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap()
 }
 
-/// A server ends a connection of HTTP/1 after many an error, so each request has its own.
+/// Sends a request on its own connection, because a server closes an HTTP/1 connection after many kinds of error.
 async fn ask(access: &Access, asked: &Asked, version: Version) -> (u16, Value) {
     let (status, body) = match version {
         Version::HTTP_2 => Two::over(access.tls("h2", None).await).await.ask(asked).await,
@@ -40,7 +40,7 @@ async fn ask(access: &Access, asked: &Asked, version: Version) -> (u16, Value) {
     (status, plain(&body))
 }
 
-/// An answer without what differs from one to the next.
+/// Parses a response and removes the fields that differ between requests.
 fn plain(body: &[u8]) -> Value {
     let mut all = serde_json::from_slice(body)
         .unwrap_or_else(|_| Value::from(String::from_utf8_lossy(body).into_owned()));
@@ -59,11 +59,11 @@ fn with_token(mut asked: Asked, token: &str) -> Asked {
     asked
 }
 
-/// JSON in every other one, so that some are carried out.
+/// Gives every second request a valid JSON body, so that some requests succeed.
 fn understood(mut asked: Asked, at: usize) -> Asked {
-    // Another content type has the server read a form.
+    // Another content type makes the server parse a form.
     asked.headers.remove("accept");
-    // Of what it refuses a server reads no more than this much before it ends the connection.
+    // A server reads only about this much of a rejected request before it closes the connection.
     asked.body.truncate(200_000);
     if at.is_multiple_of(2) {
         let rest = " ".repeat(asked.body.len());
@@ -79,7 +79,7 @@ fn a_real_server_answers_alike_through_the_proxy_and_past_it() {
         let mount = json!({"type": "kv", "options": {"version": "2"}});
         let mounted = Client::new(&access).send(Method::POST, "sys/mounts/secret", &mount).await;
         assert_eq!(mounted.unwrap().status, 204);
-        // It takes no secret before it has settled.
+        // A new mount rejects writes until its setup is complete.
         let secret = json!({"data": {"a": 1}});
         let mut first = Client::new(&access);
         while first.send(Method::POST, "secret/data/first", &secret).await.unwrap().status != 200 {}
@@ -89,7 +89,7 @@ fn a_real_server_answers_alike_through_the_proxy_and_past_it() {
             let answers = [ask(&access, &asked, version).await, ask(&past, &asked, version).await];
             assert_eq!(answers[0], answers[1], "{version:?} {} {}", asked.method, asked.target);
         }
-        // As HAProxy's `option httpchk` asks, and many a monitor.
+        // HAProxy's `option httpchk` and many monitors send this request.
         let mut monitor = One(access.tls("http/1.1", None).await);
         monitor.write("GET /v1/sys/health HTTP/1.0\r\n\r\n").await;
         assert_eq!(monitor.answer().await.0, 200);
@@ -106,7 +106,7 @@ async fn half_of_a_request_is_not_carried_out(access: &Access) {
     for (at, (size, part, reset, has_length)) in
         some(24, (sizes, 0.0..1.0, resets, any::<bool>())).into_iter().enumerate()
     {
-        // It would be understood from its first bytes.
+        // The first bytes alone are a valid request body.
         let body = Bytes::from(format!("{{\"data\":{{\"a\":1}}}}{}", " ".repeat(size)));
         let after = (body.len() as f64 * part) as usize;
         let (headers, target) = (HeaderMap::new(), format!("/v1/secret/data/half/{at}"));
@@ -124,7 +124,7 @@ async fn half_of_a_request_is_not_carried_out(access: &Access) {
     assert_eq!(listed.unwrap().status, 404, "some were carried out");
 }
 
-/// Its body reached the server empty, once, and the token had the rights of who asked.
+/// Regression test: if the body reaches the server empty, the token inherits the caller's policies.
 async fn a_token_has_the_rights_that_were_asked_for(access: &Access) {
     let body = json!({"policies": ["default"], "no_parent": true, "ttl": "5m"}).to_string();
     let asked = Asked {

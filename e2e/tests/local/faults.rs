@@ -1,5 +1,5 @@
-//! Vaultyard dies at every named point of initialising, with the servers dying too and with the
-//! servers living on. The next `up` goes on from there, and in the end there is a working cluster, and only one.
+//! Vaultyard is killed at every fault point of initialisation, both with and without its servers. The next `up`
+//! resumes, and the result is exactly one working cluster.
 
 use std::collections::VecDeque;
 use std::os::unix::process::ExitStatusExt;
@@ -10,25 +10,25 @@ use std::time::Duration;
 
 use vaultyard_e2e::{Cluster, Faults, Home, journal};
 
-/// So many clusters at a time: they mostly wait, for elections and for each other.
+/// The number of concurrent clusters. They mostly wait, for elections and for each other.
 const AT_A_TIME: usize = 4;
 
-/// The steps that only a server whose data is under other keys leads to.
+/// The steps that run only for a server whose data is encrypted with other keys.
 const REPLACING: [&str; 2] = ["keys/restart/", "keys/remove-peer/"];
-/// The steps that only a lost answer leads to, which dying here makes.
+/// The steps that run only after a lost init response, which a crash at `LOSES_THE_ANSWER` causes.
 const BEGINNING_ANEW: [&str; 2] = ["keys/wipe/", "keys/discard-intent/"];
 const LOSES_THE_ANSWER: &str = "keys/request/after";
-/// What a cluster of one server that a file declares does not come to.
+/// The steps that a single-server cluster declared in a file never reaches.
 const NOT_ALONE: [&str; 2] = ["keys/join/", "access/mount-secret/"];
 const ALONE: &str = "apiVersion: vaultyard.dev/v1alpha1\nkind: VaultCluster\n\
                      metadata: {name: vault}\nspec: {servers: {replicas: 1}}\n";
 
-/// What one cluster is taken through: each `up` dies where the one before would have gone on.
+/// The fault points for one cluster: each `up` is killed at the next one.
 #[derive(Debug)]
 struct Deaths {
     points: Vec<String>,
     servers_live: bool,
-    /// Whether it is of one server.
+    /// Whether the cluster has a single server.
     alone: bool,
 }
 
@@ -38,13 +38,13 @@ fn every_fault_point_leads_to_a_working_cluster() {
     all_recover(in_turn(&points).collect());
 }
 
-/// The same with a cluster for each, which dies once.
+/// Tests each fault point on its own cluster.
 pub(crate) fn each_alone_leads_to_a_working_cluster() {
     let points = fault_points();
     all_recover(in_turn(&points).flat_map(Deaths::each_alone).collect());
 }
 
-/// Every one that a new cluster can come to, in the order in which it does.
+/// Returns the fault points that a new cluster can reach, in execution order.
 fn fault_points() -> Vec<String> {
     let points = Home::new().run(&["fault-points"]).done();
     let points = points.lines().filter(|point| !is_of(point, &REPLACING)).map(str::to_owned);
@@ -59,9 +59,9 @@ fn is_of(point: &str, steps: &[&str]) -> bool {
     steps.iter().any(|step| point.starts_with(step))
 }
 
-/// All points, by what can come after each other. What followers have done is nothing to a step when the
-/// servers die too, and nothing to what is done with the cluster that they are in: one server comes to it, and
-/// the machine starts a third of the processes.
+/// Groups the points into sequences that one cluster can pass through. Followers do not affect a step if the servers
+/// are killed too, or if the step only configures the cluster. Those cases use a single server, which needs a third
+/// of the processes.
 fn in_turn(points: &[String]) -> impl Iterator<Item = Deaths> {
     let those = |holds: &dyn Fn(&str) -> bool| {
         points.iter().filter(|point| holds(point)).cloned().collect::<Vec<_>>()
@@ -100,7 +100,7 @@ impl Deaths {
     }
 }
 
-/// Takes so many at a time, and tells of all that are not recovered from.
+/// Runs `AT_A_TIME` cases concurrently, and reports all that do not recover.
 fn all_recover(deaths: VecDeque<Deaths>) {
     assert!(!deaths.is_empty());
     let (open, failed) = (Mutex::new(deaths), Mutex::new(Vec::new()));
@@ -123,12 +123,12 @@ fn take(open: &Mutex<VecDeque<Deaths>>) -> Option<Deaths> {
     open.lock().expect("a queue").pop_front()
 }
 
-/// With the servers dying, and with the servers living on.
+/// Returns the fault both with and without killing the servers.
 fn both_ways(point: &str) -> [Faults; 2] {
     [false, true].map(|servers_live| Faults { point: point.to_owned(), servers_live })
 }
 
-/// `up` comes to this point and dies there.
+/// Asserts that `up` reaches this fault point and is killed there.
 pub(crate) fn dies_at(home: &Home, faults: &Faults) {
     let mut up = home.up_until(faults);
     let ended = up.wait(Duration::from_secs(60));
@@ -138,7 +138,7 @@ pub(crate) fn dies_at(home: &Home, faults: &Faults) {
     }
 }
 
-/// The next `up` ends with a cluster that works.
+/// Asserts that the next `up` produces a working cluster.
 pub(crate) fn is_whole(home: Home) -> Cluster {
     let cluster = Cluster::of(home, &[]);
     cluster.keys_verify();
@@ -149,8 +149,8 @@ pub(crate) fn is_whole(home: Home) -> Cluster {
     cluster
 }
 
-/// A follower gets the data of a cluster that was here before, under other keys. A quorum without
-/// it is active, so it is taken out of raft, wiped, and joins anew.
+/// A follower gets the data of an earlier cluster with other keys. The other servers have a quorum, so it is removed
+/// from raft, is wiped, and rejoins.
 pub(crate) fn a_follower_with_data_under_other_keys_is_replaced_whenever_vaultyard_dies() {
     let home = Cluster::new().stop();
     let save = "mv state/servers/vault-2/data foreign; vaultyard destroy --yes vault";

@@ -1,4 +1,4 @@
-//! What a new user does, word for word, and what he finds.
+//! The commands that a new user runs, and their results.
 
 use std::thread;
 use std::time::Duration;
@@ -6,7 +6,7 @@ use std::time::Duration;
 use rustix::process::Signal;
 use vaultyard_e2e::{Cluster, Home, SERVERS, wait};
 
-/// The commands that `up` proposes at its end.
+/// Returns the commands that `up` suggests when the cluster is ready.
 fn proposed(said: &str) -> String {
     let mut lines = said.lines().skip_while(|line| *line != "In another terminal:").skip(1);
     let commands = lines.by_ref().take_while(|line| !line.is_empty());
@@ -62,14 +62,13 @@ fn an_interrupt_before_it_is_ready_ends_it_with_130_and_the_next_up_works() {
     wait("a server runs", Duration::from_secs(30), || processes.servers().first().copied());
     up.interrupt();
     assert_eq!(up.wait(Duration::from_secs(60)).code(), Some(130), "{}", up.said());
-    // One that was just being started is ended by the kernel.
+    // The kernel kills a server that was still starting.
     processes.wait_until_no_server_runs();
 
     Cluster::of(home, &[]).keys_verify();
 }
 
-/// Ended in the middle of joining, a server may be left with half a state that it does not get out
-/// of by itself.
+/// A server that is stopped while joining may be left with partial state from which it cannot recover alone.
 #[test]
 fn an_interrupt_while_followers_join_does_not_keep_the_next_up_from_working() {
     let joining = Duration::from_secs(3);
@@ -95,7 +94,7 @@ fn a_second_interrupt_stops_at_once_whatever_is_under_way() {
     let mut cluster = Cluster::new();
     let writing = cluster.start_writing();
     writing.wait_for(20);
-    // Requests in flight are never answered: an orderly end would wait for them.
+    // Requests in flight never complete, so a graceful shutdown would wait for them.
     let leader = cluster.leader();
     cluster.signal(&leader, Signal::STOP);
     cluster.up().interrupt();

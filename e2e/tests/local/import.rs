@@ -1,4 +1,4 @@
-//! People come with data of their own: a cluster is made of it, and one that was overwritten with it by force is led back.
+//! Foreign snapshots: importing one creates a cluster, and a cluster recovers from a forced restore of one.
 
 use vaultyard_e2e::{Cluster, Home};
 

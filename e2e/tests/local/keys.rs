@@ -1,11 +1,11 @@
-//! The stored keys: checked, handed out, and the way back in.
+//! The stored keys are verified, exported, and used to regain access.
 
 use std::net::Ipv4Addr;
 use std::time::Duration;
 
 use vaultyard_e2e::{Cluster, Google, Home};
 
-/// After this `harm` to the state of a stopped cluster, `up` gives up, and says each of `words`.
+/// Applies `harm` to the state of a stopped cluster, and asserts that `up` fails with each of `words`.
 #[track_caller]
 fn waits_for_a_person(home: &Home, harm: &str, words: &[&str]) {
     let _ = home.shell(&format!("cp -a state aside; cd state; {harm}")).done();
@@ -21,7 +21,7 @@ fn waits_for_a_person(home: &Home, harm: &str, words: &[&str]) {
     let _ = home.shell(back).done();
 }
 
-/// Nothing of it may cost data: with keys and key file as they were, the cluster is whole again.
+/// No data may be lost: the cluster works again once the keys and the key file are restored.
 #[test]
 fn damaged_lost_and_rolled_back_keys_are_told_and_no_server_is_wiped() {
     let cluster = Cluster::new();
@@ -81,7 +81,7 @@ fn a_root_token_can_be_made_when_logins_are_lost() {
     assert!(cluster.home().shell(&use_it).done().contains("\"root\""));
 }
 
-/// Without any help of Vaultyard: the day it is needed may be a day without it.
+/// The shares must work without Vaultyard, which may be unavailable when they are needed.
 #[test]
 fn shares_that_were_handed_to_people_unseal_a_server_by_hand() {
     let cluster = Cluster::new();

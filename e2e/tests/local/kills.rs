@@ -1,11 +1,10 @@
-//! Servers die in every way while clients write. Whatever happens, the cluster comes back by itself,
-//! no acknowledged write is lost and none is applied twice.
+//! Servers fail in various ways while clients write. The cluster always recovers automatically, and no acknowledged
+//! write is lost or applied twice.
 
 use rustix::process::Signal;
 use vaultyard_e2e::{Cluster, SERVERS};
 
-/// Does `harm` to the servers it chooses, under load, and holds the journal against the store after
-/// a full restart.
+/// Applies `harm` to the chosen servers under load, then checks the journal against the data after a full restart.
 #[track_caller]
 fn survives(
     choose: impl FnOnce(&mut Cluster) -> Vec<String>,

@@ -1,5 +1,5 @@
-//! Everything that is promised, tried on real servers through the built binary. One program, so
-//! that the tests of all files share the machine.
+//! End-to-end tests of the built binary with real servers on one machine. They form one test binary, so that the tests
+//! of all files run in parallel.
 #![allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
 
 mod bad_input;

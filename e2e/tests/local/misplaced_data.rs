@@ -1,10 +1,10 @@
-//! Data that is not the server's own, or only a part of its own: the server would run and never
-//! take part, or look like a new one. It is not started and says why, and nothing is wiped.
+//! A server with another server's data would never join, and one with incomplete data would look new. Such a server
+//! is not started, the reason is reported, and no data is wiped.
 
 use vaultyard_e2e::{Cluster, Home};
 
-/// After this `harm` to the stopped servers' folders, vault-1 says `words` and does not run, and
-/// the others work.
+/// Applies `harm` to the stopped servers' directories. Asserts that vault-1 is not started, that `why` reports
+/// `words`, and that the other servers work.
 #[track_caller]
 fn is_told(home: Home, harm: &str, words: &str) -> Home {
     let _ = home.shell(&format!("cd state/servers; {harm}")).done();

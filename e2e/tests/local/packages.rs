@@ -1,9 +1,9 @@
-//! The packages that people install, each as its users do.
+//! Each package is installed the way its users install it.
 
 use serde_json::Value;
 use vaultyard_e2e::{Cluster, Home, journal, package};
 
-/// What the README proposes for a first try.
+/// The command that the README suggests for a first try.
 const TRIED: &str = "vaultyard run -- sh -c \
                      'bao kv put secret/hello name=world && bao kv get -field=name secret/hello'";
 
@@ -56,7 +56,7 @@ fn dpkg_installs_it_with_a_unit_that_starts_nothing() {
     assert!(said.stdout.ends_with("\n0\n0\n"), "something is left: {said:#?}");
 }
 
-/// pip deletes the old program before it writes the new one; dpkg moves it into place.
+/// pip deletes the old binary before it writes the new one; dpkg renames the new one into place.
 #[test]
 fn a_package_is_upgraded_under_a_running_cluster() {
     let pip = format!(
@@ -96,7 +96,7 @@ fn every_package_has_the_sum_that_is_listed() {
     assert_eq!((said.code, said.stdout.matches(": OK").count()), (Some(0), 11), "{said:#?}");
 }
 
-/// The digests in the documents are those of the package, or they would say nothing of it.
+/// The digests in the SBOM and the provenance must match the package.
 #[test]
 fn a_package_comes_with_what_it_holds_and_what_it_was_made_of() {
     let read = |ending: &str| -> Value {

@@ -24,7 +24,7 @@ fn run(home: &Home, words: &str) -> Said {
     home.run(&words.split(' ').chain(FILE).collect::<Vec<_>>())
 }
 
-/// An entry whose program is a file.
+/// Returns a plugin entry whose binary is a local file.
 pub(crate) fn backend(kind: &str, name: &str, version: &str, fails: &str) -> String {
     json!({
         "type": kind, "name": name, "version": version, "file": plugins::program("backend"), "sha256sum": checksum("backend"),
@@ -32,14 +32,14 @@ pub(crate) fn backend(kind: &str, name: &str, version: &str, fails: &str) -> Str
     }).to_string()
 }
 
-/// These fields of each row of `vaultyard plugins`.
+/// Returns these fields of each row of `vaultyard plugins`.
 fn listed(home: &Home, fields: &[&str]) -> Value {
     let rows: Vec<Value> =
         serde_json::from_str(&home.run(&["plugins", "-o", "json"]).done()).unwrap();
     rows.iter().map(|row| fields.iter().map(|it| row[it].clone()).collect::<Value>()).collect()
 }
 
-/// How many processes of plugins of this home there are.
+/// Counts the plugin processes of this home.
 fn processes(home: &Home) -> usize {
     let all = std::fs::read_dir("/proc").unwrap().flatten();
     let programs = all.filter_map(|it| it.path().join("exe").read_link().ok());

@@ -1,5 +1,4 @@
-//! The load that dead-locks a server whose requests nobody counts: many readers and some writers of
-//! one key.
+//! Many readers and a few writers of one key, which deadlock a server unless concurrent requests are limited.
 
 use std::time::{Duration, Instant};
 
@@ -25,7 +24,7 @@ fn readers_and_writers_of_one_key_do_not_lock_the_server() {
     assert!(status.leader().is_some());
 }
 
-/// Gives the number of writes that succeeded, and every failure.
+/// Returns the number of successful writes, and every failure.
 async fn load(access: &Access) -> (usize, Vec<String>) {
     let end = Instant::now() + LOAD;
     let writers = (0..WRITERS).map(|_| tokio::spawn(repeat(access.clone(), Method::POST, end)));

@@ -1,4 +1,4 @@
-//! A certificate that clients elsewhere believe, and the name by which they come.
+//! The publicly trusted certificate and the DNS record by which clients connect.
 
 use std::fs::Permissions;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
@@ -11,7 +11,7 @@ use vaultyard_e2e::{Access, Authority, Client, Cluster, Home, Status, wait};
 
 const HOST: &str = "vault.example.test";
 
-/// Ownership texts in the zone are encrypted with a key if `encrypted`.
+/// Starts a cluster that uses this ACME challenge. If `encrypted`, the ownership TXT records are encrypted.
 fn brought_up(authority: &Authority, challenge: &str, encrypted: bool) -> Cluster {
     let home = Home::new();
     let key = home.write("texts.key", &"k".repeat(32));
@@ -34,7 +34,7 @@ fn brought_up(authority: &Authority, challenge: &str, encrypted: bool) -> Cluste
     cluster
 }
 
-/// What the zone answers; the proxy's address.
+/// Resolves the proxy's address in the zone.
 fn address(cluster: &Cluster, authority: &Authority) -> SocketAddr {
     let at = authority.bind.address;
     let ask = format!("dig +short @{} -p {} {HOST} A", at.ip(), at.port());
@@ -42,7 +42,7 @@ fn address(cluster: &Cluster, authority: &Authority) -> SocketAddr {
     SocketAddr::new(said.trim().parse().unwrap(), 8200)
 }
 
-/// All records of the zone.
+/// Returns all records of the zone.
 fn zone(cluster: &Cluster, authority: &Authority) -> String {
     let (at, key) = (authority.bind.address, authority.bind.key_file());
     let ask = format!("dig -k {} @{} -p {} example.test axfr", key.display(), at.ip(), at.port());
@@ -66,7 +66,7 @@ fn with_a_proof_in_the_zone_a_name_and_its_certificate_come_by_themselves() {
     let authority = Authority::start(IpAddr::V4(Ipv4Addr::LOCALHOST));
     let cluster = brought_up(&authority, "dns-01", true);
     a_client_who_knows_nothing_of_the_cluster_is_served(&cluster, &authority);
-    // Who comes by the address still sees what the private CA vouches for.
+    // A client that connects by IP address still gets the certificate from the private CA.
     let _ = cluster.home().shell("eval \"$(vaultyard env)\"; bao status").done();
 
     // Both are listed.
@@ -86,7 +86,7 @@ fn with_a_proof_in_the_zone_a_name_and_its_certificate_come_by_themselves() {
     let in_clear = "heritage=external-dns";
     assert!(!zone(&cluster, &authority).contains(in_clear), "the ownership text is encrypted");
 
-    // What is there is neither ordered nor written again.
+    // A restart neither orders nor writes anything that already exists.
     let orders =
         |cluster: &Cluster| std::fs::read(cluster.home().state().join("pki/acme.account")).unwrap();
     let before = orders(&cluster);
@@ -97,13 +97,13 @@ fn with_a_proof_in_the_zone_a_name_and_its_certificate_come_by_themselves() {
     a_client_who_knows_nothing_of_the_cluster_is_served(&cluster, &authority);
     assert!(orders(&cluster) == before, "another certificate was ordered");
 
-    // Nothing of it is left in the zone.
+    // `destroy` removes all of the cluster's records.
     let _ = cluster.home().shell("vaultyard destroy --yes vault").done();
     let left = zone(&cluster, &authority);
     assert!(left.contains("SOA") && !left.contains("vault.example"), "{left}");
 }
 
-/// A certificate for the host that is its own issuer, written where the document says.
+/// Writes a self-signed certificate for the host to the files that the document names.
 fn write_existing(home: &Home) -> Vec<u8> {
     let made = rcgen::generate_simple_self_signed([HOST.to_owned()]).unwrap();
     let key = home.write("tls.key", &made.signing_key.serialize_pem());
@@ -174,7 +174,7 @@ fn with_a_proof_that_a_person_has_written_no_access_to_the_zone_is_needed() {
     );
     let _ = home.write("vaultyard.yaml", &document);
     let mut cluster = Cluster::of(home, &[]);
-    // The condition says what is to be written.
+    // The condition contains the TXT record to create.
     let told = |status: &Status| {
         let message = &status.conditions.iter().find(|it| it.kind == "PublicCertificate")?.message;
         message.rsplit('"').nth(1).filter(|it| it.contains("; accounturi=")).map(str::to_owned)

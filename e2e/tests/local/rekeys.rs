@@ -1,4 +1,4 @@
-//! New shares in place of the old ones, and snapshots of before.
+//! Rekeying, and snapshots that were taken before a rekey.
 
 use std::time::Duration;
 
@@ -8,7 +8,7 @@ use vaultyard_e2e::{Cluster, Home};
 const ALONE: &str = "apiVersion: vaultyard.dev/v1alpha1\nkind: VaultCluster\n\
                      metadata: {name: vault}\nspec: {servers: {replicas: 1}}\n";
 
-/// The longest that `up` may take to refuse a document.
+/// The time limit for `up` to refuse a document.
 const REFUSED: Duration = Duration::from_secs(20);
 
 fn verified(home: &Home) -> Value {
@@ -53,7 +53,7 @@ fn new_shares_open_every_server_and_no_request_fails() {
     );
     assert!(keys["lastUnsealed"].is_null(), "no server needed them yet: {keys:#}");
 
-    // Servers that ended in any way are opened with them, the one that led too.
+    // The new shares unseal killed and restarted servers, including the former leader.
     let leader = cluster.leader();
     let _ = cluster.recovers_from(&[&leader], |cluster| cluster.kill(&[&leader]));
     let cluster = cluster.restart();
@@ -75,7 +75,7 @@ fn a_snapshot_of_before_brings_the_shares_of_its_time_back() {
 
     let restored = cluster.home().run(&["snapshot", "restore", &name, "--yes", "vault"]);
     assert_eq!(restored.code, Some(0), "{restored:#?}");
-    // They count again, as the newest.
+    // The snapshot's shares are stored again as the newest rekey.
     cluster.keys_verify();
     assert_eq!(verified(cluster.home())["rekey"], 2);
     let cluster = cluster.restart();
@@ -88,13 +88,13 @@ fn a_snapshot_of_before_brings_the_shares_of_its_time_back() {
     let refused = cluster.home().run(&["keys", "verify", "--restore"]);
     assert_eq!(refused.code, Some(2), "{refused:#?}");
     assert!(refused.stderr.contains("was taken with different key shares"), "{refused:#?}");
-    // What is taken now is of the shares of now.
+    // A new snapshot uses the current shares.
     let _ = cluster.home().run(&["snapshot", "take"]).done();
     let proven = cluster.home().run(&["keys", "verify", "--restore"]).done();
     assert!(proven.contains("of them unsealed a server restored from the snapshot"), "{proven}");
 }
 
-/// A key beside the data is for trials: here one of age takes its place. What encrypted before is given up in the end.
+/// Replaces the local key-encryption key, which is meant for evaluation, with age, then drops the former encryption.
 #[test]
 fn the_same_shares_are_encrypted_by_something_else() {
     let home = Home::new();
@@ -139,7 +139,7 @@ fn the_same_shares_are_encrypted_by_something_else() {
     let _ = cluster.home().run(&["snapshot", "verify", "--restore", &late]).done();
 }
 
-/// This document is refused before anything is changed, in these words among others.
+/// Asserts that `up` refuses this document as bad input, with a message that contains `words`.
 #[track_caller]
 fn declared_in_vain(home: &Home, document: &str, words: &str) {
     let _ = home.write("vaultyard.yaml", document);
@@ -148,7 +148,7 @@ fn declared_in_vain(home: &Home, document: &str, words: &str) {
     assert!(up.said().contains(words), "{}", up.said());
 }
 
-/// Whichever shares count then, the server is opened, and the next rekey makes new ones.
+/// The server is unsealed whichever shares are valid after the crash, and the next rekey succeeds.
 #[test]
 fn a_rekey_that_died_anywhere_costs_nothing() {
     let home = Home::new();
@@ -156,7 +156,7 @@ fn a_rekey_that_died_anywhere_costs_nothing() {
     dies_at_each_step(Cluster::of(home, &[]));
 }
 
-/// A rekey of this cluster of one server dies at each of its steps, and the next one settles it.
+/// Kills a rekey of this single-server cluster at each step, and asserts that the next rekey completes.
 pub(crate) fn dies_at_each_step(mut cluster: Cluster) {
     let points = cluster.home().run(&["fault-points", "--of", "rekey"]).done();
     assert!(points.lines().count() > 10, "{points}");
@@ -165,7 +165,7 @@ pub(crate) fn dies_at_each_step(mut cluster: Cluster) {
         let dies = format!("VAULTYARD_FAULT={point} vaultyard keys rekey --yes vault || exit $?");
         let said = cluster.home().shell(&dies);
         assert_eq!(said.code, Some(137), "{point} was not reached: {said:#?}");
-        // The newest keys that are kept are none of the server's; they are, and nobody knows it.
+        // At the first point the newest stored keys are not valid yet; at the second they are, but that is not recorded.
         if ["rekey/store-keys/after", "rekey/give-back/after"].contains(&point) {
             let _ = cluster.recovers_from(&["vault-0"], |cluster| cluster.kill(&["vault-0"]));
         }
@@ -180,7 +180,7 @@ pub(crate) fn dies_at_each_step(mut cluster: Cluster) {
     let _ = cluster.restart();
 }
 
-/// The newest keys that are kept open nothing then, and a server that joins does not say so.
+/// The newest stored keys are not valid at that point, and a joining server does not report that.
 #[test]
 fn a_server_that_lost_its_data_joins_while_a_rekey_is_unsettled() {
     let mut cluster = Cluster::new();

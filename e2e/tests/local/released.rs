@@ -1,9 +1,9 @@
-//! What released versions have stored opens whole with today's program.
+//! The current binary reads everything that released versions have stored.
 
 use serde_json::Value;
 use vaultyard_e2e::{Cluster, Home};
 
-/// Three servers with secrets, four snapshots, and new shares since three of them.
+/// The state has three servers with secrets and four snapshots, three of them from before a rekey.
 #[test]
 fn a_state_directory_of_6dde5c0_opens_with_its_keys_secrets_and_snapshots() {
     let mut cluster = Cluster::of(Home::of_release("6dde5c0"), &[]);

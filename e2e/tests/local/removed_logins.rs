@@ -1,4 +1,4 @@
-//! Logins that a later version does not have any more: nobody is locked out unasked.
+//! An upgrade to a version that drops an auth method in use is refused, so that no client is locked out.
 
 use vaultyard_e2e::Cluster;
 

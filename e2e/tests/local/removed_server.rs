@@ -1,4 +1,4 @@
-//! A server of HashiCorp Vault that was taken out of raft remembers that for ever.
+//! A HashiCorp Vault server that was removed from raft records that permanently.
 
 use crate::vault::cluster_of;
 
@@ -11,7 +11,7 @@ fn a_server_that_takes_itself_for_removed_is_told_and_begins_anew() {
         \"$VAULTYARD_STATE\"/binaries/1.21.1/vault operator raft remove-peer {standby}
         \"$VAULTYARD_STATE\"/binaries/1.21.1/vault operator raft list-peers; vaultyard why {standby}"
     );
-    // One that has only just joined may ask to join a second time, and is a member again.
+    // A server that has just joined may send a second join request and become a member again.
     let _ = cluster.wait_for("told", |home, _| {
         let said = home.shell(&line);
         said.stdout.contains("considers itself removed")

@@ -1,4 +1,4 @@
-//! Servers are changed while clients write: their version, and their configuration.
+//! The version and configuration of servers are changed while clients write.
 
 use std::os::unix::process::ExitStatusExt;
 use std::time::Duration;
@@ -6,7 +6,7 @@ use std::time::Duration;
 use serde_json::Value;
 use vaultyard_e2e::{Cluster, Faults, Home, SERVERS, Status, journal, wait};
 
-/// The longest that servers may take to take over what they are not started anew for.
+/// The time limit for servers to reload settings that need no restart.
 const TAKEN_OVER: Duration = Duration::from_secs(20);
 
 pub(crate) fn document(home: &Home, version: &str, servers: &str) -> String {
@@ -17,7 +17,7 @@ pub(crate) fn document(home: &Home, version: &str, servers: &str) -> String {
     home.write("cluster.yaml", &text).display().to_string()
 }
 
-/// A cluster of this version, and the file that declares it.
+/// Returns a cluster of this version, and the file that declares it.
 pub(crate) fn cluster_of(version: &str) -> (Cluster, String) {
     let home = Home::new();
     for version in ["2.6.2", "2.7.1"] {
@@ -33,7 +33,7 @@ pub(crate) fn versions(status: &Status) -> Vec<String> {
     status.servers.iter().filter_map(|server| server.version.clone()).collect()
 }
 
-/// Changes the document and applies it, while clients write: none of them fails, and nothing is lost.
+/// Applies a changed document while clients write, and asserts that no write fails or is lost.
 #[track_caller]
 pub(crate) fn follows(cluster: &mut Cluster, version: &str, servers: &str) {
     let file = document(cluster.home(), version, servers);
@@ -42,7 +42,7 @@ pub(crate) fn follows(cluster: &mut Cluster, version: &str, servers: &str) {
     writing.wait_for(50);
     let applied = cluster.home().run(&["apply", "-f", &file, "--yes"]);
     assert_eq!(applied.code, Some(0), "{applied:#?}\n{}", cluster.up().said());
-    // The leader does not go without clients that wait for the next one.
+    // The proxy holds requests during the leader change.
     assert!(applied.stderr.contains("held, for"), "{applied:#?}");
     writing.wait_for(50);
     let journal = writing.stop();
@@ -78,7 +78,7 @@ fn a_new_minor_comes_without_a_failed_request_and_its_way_back_is_a_snapshot() {
     assert!(rollback.stderr.contains(snapshot), "{rollback:#?}");
 }
 
-/// Until the new version leads there is data to take another one of.
+/// Another snapshot can be taken until a server of the new version becomes the leader.
 #[test]
 fn a_snapshot_that_is_cut_in_the_middle_is_made_up_for_before_the_new_version_leads() {
     let (mut cluster, back) = cluster_of("2.6.2");
@@ -141,7 +141,7 @@ fn a_patch_release_and_a_configuration_come_and_go() {
     assert_eq!(snapshots(cluster.home()), kept);
 }
 
-/// A level comes to all servers that run, stays when one is started again, and goes again.
+/// A log level reaches all running servers, survives a restart, and can be reset.
 #[test]
 fn a_level_is_taken_over_without_a_restart() {
     let (mut cluster, _) = cluster_of("2.7.2");
@@ -179,28 +179,28 @@ fn a_level_is_taken_over_without_a_restart() {
     });
 }
 
-/// What a server has logged.
+/// Returns the log of a server.
 fn log(home: &Home, server: &str) -> String {
     std::fs::read_to_string(home.state().join("servers").join(server).join("server.log")).unwrap()
 }
 
-/// Whether it has logged what only the level `debug` shows, behind so many bytes.
+/// Returns whether the server's log has a `debug` line after the first `behind` bytes.
 fn is_detailed(home: &Home, server: &str, behind: usize) -> bool {
     log(home, server)[behind..].contains(r#""@level":"debug""#)
 }
 
-/// What `snapshot list` says of each.
+/// Returns the entries of `snapshot list`.
 fn listed(home: &Home) -> Vec<Value> {
     let listed = home.run(&["snapshot", "list", "--output", "json"]).done();
     serde_json::from_str(&listed).unwrap()
 }
 
-/// The names of those that are kept.
+/// Returns the names of the stored snapshots.
 fn snapshots(home: &Home) -> Vec<String> {
     listed(home).iter().map(|it| it["name"].as_str().unwrap().to_owned()).collect()
 }
 
-/// The servers end with Vaultyard; each is started again as what it was, and the rest of the way is gone.
+/// The servers are killed with Vaultyard. Each restarts with the version it had, and the rollout resumes.
 #[test]
 fn a_rollout_goes_on_where_it_was_when_vaultyard_was_killed() {
     let (mut cluster, _) = cluster_of("2.7.1");
@@ -215,8 +215,8 @@ fn a_rollout_goes_on_where_it_was_when_vaultyard_was_killed() {
     assert_eq!(snapshots(cluster.home()).len(), 1);
 }
 
-/// The first `up` dies while somebody applies the document, each later one where the one before would have gone on;
-/// the last one comes to what the document says.
+/// Kills the first `up` while the document is applied, and each later one at the next fault point. The last `up`
+/// completes the rollout.
 #[track_caller]
 fn dies_at_each(home: Home, file: &str, points: &[String]) -> Cluster {
     for (number, point) in points.iter().enumerate() {
@@ -228,7 +228,7 @@ fn dies_at_each(home: Home, file: &str, points: &[String]) -> Cluster {
                 let status = home.run(&["status", "--output", "json"]);
                 status.stdout.contains("\"phase\": \"Ready\"").then_some(())
             });
-            // What comes of it nobody tells any more.
+            // `apply` gets no result, because `up` is killed.
             let _ = home.run(&["apply", "-f", file, "--yes"]);
         }
         let ended = up.wait(Duration::from_secs(60));
@@ -241,14 +241,14 @@ fn dies_at_each(home: Home, file: &str, points: &[String]) -> Cluster {
     cluster
 }
 
-/// The fault points of these steps of a rollout.
+/// Returns the fault points of these rollout steps.
 fn fault_points(home: &Home, steps: &[&str]) -> Vec<String> {
     let points = home.run(&["fault-points", "--of", "rollout"]).done();
     let of_them = |point: &&str| steps.iter().any(|step| point.contains(&format!("/{step}/")));
     points.lines().filter(of_them).map(str::to_owned).collect()
 }
 
-/// Of all the others, in the soak.
+/// The soak tests cover the other fault points.
 #[test]
 fn the_fault_points_of_a_server_that_is_replaced_lead_to_what_is_declared() {
     let (cluster, _) = cluster_of("2.7.1");
@@ -265,7 +265,7 @@ pub(crate) fn every_fault_point_leads_to_what_is_declared() {
     let mut home = cluster.stop();
     let points = home.run(&["fault-points", "--of", "rollout"]).done();
     let of = |steps: &[&str]| fault_points(&home, steps);
-    // Who leads after a death is seldom the one that was to go last, so each of these is come to anew.
+    // A crash usually changes the leader, so each of these points needs its own rollout.
     let drain = of(&["drain"]);
     let (version, fewer, more) =
         (of(&["take-snapshot", "renew"]), of(&["remove-peer", "remove"]), of(&["add"]));

@@ -1,4 +1,4 @@
-//! Servers are changed while something else goes wrong.
+//! Rollouts that coincide with another failure.
 
 use std::net::Ipv4Addr;
 
@@ -9,7 +9,7 @@ use crate::rollout::document;
 
 const OTHER: &str = ", configuration: {max_lease_ttl: 1000h}";
 
-/// Has it begun, and comes back at once.
+/// Starts a rollout without waiting for it to finish.
 #[track_caller]
 fn begins(cluster: &Cluster) {
     let file = document(cluster.home(), "2.7.2", OTHER);
@@ -21,7 +21,7 @@ fn is_done(status: &Status) -> bool {
     status.is_ready() && status.holds("RolledOut") == Some(true)
 }
 
-/// How many of these processes still run.
+/// Counts how many of these processes are still running.
 fn stay(home: &Home, before: &[u32]) -> usize {
     let now = home.processes().servers();
     before.iter().filter(|id| now.contains(id)).count()
@@ -43,7 +43,7 @@ fn a_leader_that_is_killed_in_the_middle_costs_no_acknowledged_write() {
     assert_eq!(cluster.faults_of(&writing.stop()), []);
 }
 
-/// Whoever has opened the keys once opens servers with them.
+/// A process that has decrypted the keys once can still unseal servers with them.
 #[test]
 fn servers_are_changed_while_nobody_decrypts_keys() {
     let google = Google::start(Ipv4Addr::LOCALHOST.into());

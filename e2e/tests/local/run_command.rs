@@ -1,4 +1,4 @@
-//! `vaultyard run -- COMMAND`: what a CI job wants.
+//! `vaultyard run -- COMMAND`, as used in a CI job.
 
 use vaultyard_e2e::Home;
 

@@ -1,4 +1,4 @@
-//! Servers come and go while clients write.
+//! Servers are added and removed while clients write.
 
 use std::path::Path;
 
@@ -20,7 +20,7 @@ fn is_there(cluster: &Cluster, server: &str) -> bool {
     Path::exists(&cluster.home().state().join("servers").join(server))
 }
 
-/// Applies a document while clients write: none of them fails, and nothing is lost.
+/// Applies a document while clients write, and asserts that no write fails or is lost.
 #[track_caller]
 fn follows(cluster: &mut Cluster, file: &str) -> Status {
     let writing = cluster.start_writing();
@@ -50,11 +50,11 @@ fn three_servers_become_five_and_three_again_without_a_failed_request() {
     assert!(plan.stdout.contains("2 servers are added one at a time"), "{plan:#?}");
     let status = follows(&mut cluster, &file);
     assert_eq!(names(&status), ["vault-0", "vault-1", "vault-2", "vault-3", "vault-4"]);
-    // Those that were there are not even restarted.
+    // The existing servers are not restarted.
     let five = cluster.home().processes().servers();
     assert!(three.iter().all(|server| five.contains(server)), "{three:?} {five:?}");
 
-    // One of those that go is to lead.
+    // Make one of the servers to be removed the leader.
     while !["vault-3", "vault-4"].contains(&cluster.leader().as_str()) {
         let leader = cluster.leader();
         cluster.recovers_from(&[leader.as_str()], |cluster| cluster.kill(&[leader.as_str()]));
@@ -65,7 +65,7 @@ fn three_servers_become_five_and_three_again_without_a_failed_request() {
     assert!(!is_there(&cluster, "vault-3") && !is_there(&cluster, "vault-4"));
     assert_eq!(cluster.home().processes().servers().len(), 3);
     let _ = cluster.home().run(&["apply", "-f", &file, "--yes"]).done();
-    // It knows how many there are when it begins anew.
+    // The number of servers survives a restart.
     let mut cluster = cluster.restart();
     assert_eq!(names(&cluster.wait_until_ready()).len(), 3);
 }
@@ -87,8 +87,8 @@ fn a_single_server_becomes_three_and_one_again_with_another_configuration() {
     assert_eq!(cluster.wait_until_ready().servers.len(), 1);
 }
 
-/// Servers come up as they stood, and what the document says by then follows. What is done once for the cluster, such as the
-/// test of a snapshot, is not cut off by that.
+/// The previous servers start first, and the current document is applied afterwards. That does not interrupt
+/// cluster-wide tasks such as a restore test.
 #[test]
 fn what_was_interrupted_goes_on() {
     const TESTED: &str = "}, snapshots: {restoreTest: {interval: 168h}";
@@ -102,7 +102,7 @@ fn what_was_interrupted_goes_on() {
     let status = cluster.wait_for("begun", |_, status| status.servers.len() == 4);
     assert_eq!(status.phase, "Upgrading", "{status:#?}");
     let home = cluster.crash();
-    // A person has thought better of it meanwhile.
+    // The user has reverted the change in the meantime.
     let file = document(&home, 3, TESTED);
     let mut cluster = Cluster::of(home, &["-f", &file]);
     let status = cluster.wait_for("the snapshot restored", |_, status| {
@@ -133,7 +133,7 @@ fn a_taken_address_is_told_before_anything_happens() {
     assert_eq!(cluster.wait_until_ready().servers.len(), 3);
 }
 
-/// It answers as if all were well, and hears of no write any more.
+/// Such a server responds normally, but receives no more writes.
 #[test]
 fn a_server_that_somebody_takes_out_of_raft_joins_anew() {
     let mut cluster = Cluster::new();
@@ -143,7 +143,7 @@ fn a_server_that_somebody_takes_out_of_raft_joins_anew() {
     let line = format!(
         "eval \"$(vaultyard env)\"; vaultyard login > /dev/null 2>&1 && bao operator raft remove-peer {standby}"
     );
-    // Who got its vote a moment ago is taken in again by the server itself.
+    // A server that has just become a voter may be added back automatically.
     let _ = cluster.wait_for("told", |home, _| {
         let _ = home.shell(&line).done();
         home.run(&["why", &standby]).stdout.contains("it is not in the raft configuration")

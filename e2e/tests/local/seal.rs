@@ -1,4 +1,4 @@
-//! Servers with a seal of their own: the transit engine of a second OpenBao opens them.
+//! Auto-unseal with the transit engine of a second OpenBao server.
 
 use std::net::Ipv4Addr;
 use std::time::Duration;
@@ -8,14 +8,14 @@ use vaultyard_emulators::port::reserve;
 
 use crate::snapshots::{lost, with_token};
 
-/// The second OpenBao. It ends when this is dropped.
+/// The second OpenBao server. It is stopped on drop.
 pub(crate) struct Other {
     home: Home,
     address: String,
 }
 
 impl Other {
-    /// With a key, and with a token that may use it and nothing else.
+    /// Starts the server with a transit key and a token that may use only that key.
     pub(crate) fn start() -> Self {
         let home = Home::new();
         let address = reserve(Ipv4Addr::LOCALHOST).to_string();
@@ -33,7 +33,7 @@ impl Other {
         Self { home, address }
     }
 
-    /// The `spec` of servers that this one opens.
+    /// Returns the `spec` of a cluster that uses this server as its seal.
     pub(crate) fn spec(&self) -> String {
         let (address, folder) = (&self.address, self.home.folder().display());
         format!(
@@ -48,7 +48,7 @@ impl Other {
         )
     }
 
-    /// A home whose document says that.
+    /// Returns a home whose document uses this server as its seal.
     fn opens(&self) -> Home {
         const HEAD: &str =
             "apiVersion: vaultyard.dev/v1alpha1\nkind: VaultCluster\nmetadata: {name: vault}\n";
@@ -84,7 +84,7 @@ fn servers_with_a_seal_become_ready_open_themselves_and_have_recovery_keys() {
     );
     assert!(cluster.home().shell(&use_it).done().contains("\"root\""));
 
-    // What opens the servers stays what it was.
+    // The seal cannot simply be removed.
     let home = cluster.stop();
     let document = std::fs::read_to_string(home.folder().join("vaultyard.yaml")).unwrap();
     let without = document.split_once("spec:").unwrap().0;
@@ -93,7 +93,7 @@ fn servers_with_a_seal_become_ready_open_themselves_and_have_recovery_keys() {
     assert!(said.code == Some(2) && said.stderr.contains("cannot change spec.seal from transit"), "{said:#?}");
 }
 
-/// The snapshot is from before a rekey, and from before the authority of certificates.
+/// The snapshot predates both a rekey and the current CA.
 #[test]
 fn servers_with_a_seal_that_have_lost_all_data_come_back_from_a_snapshot() {
     let other = Other::start();
@@ -116,7 +116,7 @@ fn servers_with_a_seal_that_have_lost_all_data_come_back_from_a_snapshot() {
         .done();
 }
 
-/// The shares that opened the servers before are what makes root tokens afterwards.
+/// The unseal keys become recovery keys.
 #[test]
 fn servers_that_had_none_come_to_a_seal_one_after_another() {
     let other = Other::start();
@@ -151,7 +151,7 @@ fn servers_that_had_none_come_to_a_seal_one_after_another() {
     give_it_up(cluster);
 }
 
-/// The way back: what made root tokens opens the servers again.
+/// Migrates back to Shamir: the recovery keys become unseal keys again.
 fn give_it_up(cluster: Cluster) {
     let home = cluster.stop();
     let document = std::fs::read_to_string(home.folder().join("vaultyard.yaml")).unwrap();

@@ -1,4 +1,4 @@
-//! One state, one Vaultyard.
+//! Only one Vaultyard process can use a state directory.
 
 use std::net::{Ipv4Addr, TcpListener};
 use std::time::Duration;
@@ -20,8 +20,8 @@ fn ports_in_use_are_named_before_anything_is_started() {
     let home = Home::new();
     let [a, b, c, first] = home.address().octets();
     let server = Ipv4Addr::new(a, b, c, first + 1);
-    // The proxy, the DNS server, a server's API, and its cluster port: a server that cannot have
-    // that one runs on all the same.
+    // The proxy, the DNS server, a server's API port, and its cluster port. A server keeps running even if it cannot
+    // bind the last one.
     let places = [(home.address(), 8200), (home.address(), 8053), (server, 8200), (server, 8201)];
     let taken = places.map(|place| TcpListener::bind(place).unwrap());
     let mut up = home.up(&[]);

@@ -1,4 +1,4 @@
-//! Secrets are nowhere in clear: not in a file, not in the arguments or environment of a process.
+//! No secret appears in plaintext in a file, or in the arguments or environment of a process.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use vaultyard_e2e::{Cluster, Home};
 
-/// Every file and folder below `folder`, itself included.
+/// Returns `folder` and every file and directory under it.
 fn everything(folder: &Path) -> Vec<PathBuf> {
     let mut found = vec![folder.to_path_buf()];
     if folder.is_dir() && !folder.is_symlink() {
@@ -17,7 +17,7 @@ fn everything(folder: &Path) -> Vec<PathBuf> {
     found
 }
 
-/// Whether the bytes hold an OpenBao token: `s.` and 24 letters or digits, as a word of its own.
+/// Returns whether the bytes contain an OpenBao token: `s.` and 24 letters or digits, as a whole word.
 fn holds_a_token(bytes: &[u8]) -> bool {
     let in_word = |at: usize| bytes.get(at).is_some_and(u8::is_ascii_alphanumeric);
     let begins = |at: usize| at == 0 || !in_word(at - 1);
@@ -29,7 +29,7 @@ fn holds_a_token(bytes: &[u8]) -> bool {
     })
 }
 
-/// A cluster that has done everything that touches secrets.
+/// Returns a cluster on which every command that handles secrets has run.
 fn used() -> Cluster {
     let cluster = Cluster::new();
     cluster.keys_verify();
@@ -72,13 +72,13 @@ fn nobody_else_can_read_what_is_kept() {
     }
 }
 
-/// Whether the file holds certificates and nothing else. They are public; the folder is not.
+/// Returns whether the file contains only certificates. They are public, although their directory is not.
 fn is_certificate(path: &Path) -> bool {
     let text = fs::read_to_string(path).unwrap_or_default();
     text.starts_with("-----BEGIN CERTIFICATE-----") && !text.contains("PRIVATE KEY")
 }
 
-/// Where `login` writes for `bao`: the one place for a token in clear.
+/// Returns the file that `login` writes for `bao`, the only place with a plaintext token.
 fn token_file(home: &Home) -> PathBuf {
     home.folder().join(".vault-token")
 }

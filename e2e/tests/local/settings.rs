@@ -1,10 +1,10 @@
-//! Settings that only the server can judge: `spec.servers.configuration`.
+//! Settings that only the server can validate: `spec.servers.configuration`.
 
 use std::time::Duration;
 
 use vaultyard_e2e::{Cluster, Home};
 
-/// A document of one server with these settings.
+/// Returns a single-server document with these settings.
 fn document(more: &str, settings: &str) -> String {
     format!(
         "apiVersion: vaultyard.dev/v1alpha1\nkind: VaultCluster\nmetadata: {{name: vault}}\n\

@@ -1,5 +1,4 @@
-//! Servers of HashiCorp Vault that keep their data in one bucket: whoever has the lock there leads, and nothing is asked of
-//! raft.
+//! HashiCorp Vault servers that store their data in one bucket, without raft. The holder of the lock is the leader.
 
 use std::net::{IpAddr, Ipv4Addr};
 use std::time::Duration;
@@ -52,7 +51,7 @@ pub(crate) fn they_change_their_version_without_a_failed_request() {
     assert_eq!(versions(&cluster.wait_until_ready()), ["1.21.0"; 3].map(str::to_owned));
 }
 
-/// Nobody has the keys then, and no server has data of its own that could be removed.
+/// The keys are lost in that case, and the servers have no local data that could be wiped.
 #[test]
 fn a_lost_answer_asks_for_an_empty_bucket_and_begins_anew() {
     let (google, home) = home("1.21.1");

@@ -1,4 +1,4 @@
-//! Snapshots of the data: taken, listed and checked.
+//! Snapshots are taken, listed, verified and restored.
 
 use std::net::Ipv4Addr;
 use std::os::unix::fs::PermissionsExt;
@@ -49,7 +49,7 @@ fn a_snapshot_is_kept_encrypted_and_one_that_was_changed_is_told() {
     }
     std::fs::write(&file, &good).unwrap();
 
-    // Nothing of it needs a server that runs, but taking one does.
+    // Taking a snapshot requires a running server; verifying one does not.
     let home = cluster.stop();
     let taken = home.run(&["snapshot", "take"]);
     assert_eq!(taken.code, Some(1), "{taken:#?}");
@@ -73,10 +73,10 @@ fn names(home: &Home) -> Vec<String> {
     listed.iter().filter_map(|kept| kept["name"].as_str().map(str::to_owned)).collect()
 }
 
-/// The first that is taken by itself, and one behind it.
+/// Returns the first scheduled snapshot and a manual one taken after it.
 fn one_by_itself_and_one_asked_for(home: &Home) -> (String, String) {
     let first = wait("one is taken", Duration::from_secs(60), || names(home).first().cloned());
-    // Names are seconds.
+    // Snapshot names have a resolution of one second.
     let asked = wait("another second has begun", Duration::from_secs(5), || {
         let taken = home.run(&["snapshot", "take"]);
         (taken.code == Some(0)).then(|| taken.stdout.trim().to_owned())
@@ -84,7 +84,7 @@ fn one_by_itself_and_one_asked_for(home: &Home) -> (String, String) {
     (first, asked)
 }
 
-/// What somebody has asked for stays until somebody removes it.
+/// A manual snapshot is kept until it is deleted manually.
 #[test]
 fn snapshots_are_taken_by_themselves_and_of_those_the_oldest_go() {
     let home = Home::new();
@@ -140,13 +140,13 @@ fn a_snapshot_is_restored_by_schedule_and_one_that_was_changed_is_told() {
     bytes[middle] ^= 1;
     std::fs::write(&file, &bytes).unwrap();
     assert!(told("cannot restore snapshot", false).contains(&changed));
-    // It is not what clients feel.
+    // A failed restore test does not affect clients.
     assert!(home.run(&["status"]).done().contains(": Ready\n"));
     let _ = home.run(&["snapshot", "delete", &changed, "--yes", "vault"]).done();
     assert!(told("was restored at", true).contains(&first));
 }
 
-/// What the state directory has of snapshots.
+/// Counts the snapshot files in the state directory.
 fn files(home: &Home) -> usize {
     std::fs::read_dir(home.state().join("snapshots")).map_or(0, Iterator::count)
 }
@@ -195,7 +195,7 @@ fn snapshots_in_a_bucket_are_proven_put_in_place_and_removed_from_there() {
     let _ = home.run(&["status"]).done();
 }
 
-/// Logs in, and does this in the cluster's shell.
+/// Logs in and runs a shell command in the cluster's environment.
 pub(crate) fn with_token(cluster: &Cluster, line: &str) -> vaultyard_e2e::Said {
     let login = "eval \"$(vaultyard env)\"; vaultyard login 2>/dev/null;";
     cluster.home().shell(&format!("{login} {line}"))
@@ -225,13 +225,13 @@ fn a_restored_cluster_has_the_data_of_its_snapshot_and_goes_on() {
     assert_eq!(cluster.home().processes().servers(), servers, "a server was ended");
     cluster.keys_verify();
 
-    // It is the data of all servers, whoever leads then.
+    // Every server has the restored data, whichever becomes the leader.
     let cluster = Cluster::of(cluster.stop(), &[]);
     let _ = with_token(&cluster, "bao kv get secret/before").done();
     let _ = with_token(&cluster, "bao kv get secret/later").done();
 }
 
-/// A cluster whose servers have lost all data, and what else is named; the keys and a snapshot are left.
+/// Stops the cluster and deletes all server data and the directory `more`. The keys and snapshots remain.
 pub(crate) fn lost(cluster: Cluster, more: &str) -> Home {
     let home = cluster.stop();
     for server in SERVERS {
@@ -264,7 +264,7 @@ fn a_cluster_of_which_only_keys_and_a_snapshot_are_left_comes_back() {
         assert_eq!(with_token(&cluster, "bao kv get secret/after").code, Some(2));
         cluster.keys_verify();
     }
-    // The first one is from before the authority that certificates come from now.
+    // The first snapshot predates the current CA.
     let _ = cluster.home().run(&["snapshot", "verify", "--restore", &name]).done();
     let _ = cluster.home().run(&["snapshot", "take"]).done();
     let _ = cluster.home().run(&["snapshot", "verify", "--restore"]).done();

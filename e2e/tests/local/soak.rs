@@ -1,4 +1,4 @@
-//! What takes minutes: `make soak`.
+//! Tests that take minutes: `make soak`.
 
 mod clean_debian;
 mod delivery;
@@ -56,7 +56,7 @@ fn three_servers_restore_and_roll_back_700_mib_under_write_load() {
     crate::safety::rollback::upgrades_and_rolls_back(&mut cluster, &file);
 }
 
-/// What upgrades Vaultyard itself on one machine: the program of a release is replaced, and `restart` has the new one go on.
+/// Upgrades Vaultyard itself on one machine: the released binary is replaced, and `restart` switches to the new one.
 #[test]
 fn the_released_program_gives_way_to_this_one_while_clients_write() {
     let released = std::env::var_os("VAULTYARD_RELEASED_BIN");
@@ -69,7 +69,7 @@ fn the_released_program_gives_way_to_this_one_while_clients_write() {
     cluster.home().has_program(&binary());
     let restarted = cluster.home().run(&["restart"]);
     assert_eq!(restarted.code, Some(0), "{restarted:#?}\n{}", cluster.up().said());
-    // Its servers are configured in another way, so they are replaced one after another.
+    // The server configuration differs between the versions, so the servers are replaced one at a time.
     wait("all servers are as this one has them", Duration::from_secs(120), || {
         let status = cluster.status()?;
         (status.is_ready() && status.holds("RolledOut") == Some(true)).then_some(())

@@ -1,12 +1,11 @@
-//! Folders that cannot serve as state directory: each is refused by what is wrong with it, and left
-//! as it was.
+//! An unusable state directory is refused with the reason, and left unchanged.
 
 use std::fs;
 use std::time::Duration;
 
 use vaultyard_e2e::{Home, contents};
 
-/// `up` on a state folder that holds this file is refused, and says each of `words`.
+/// Asserts that `up` refuses a state directory with this file, with a message that contains each of `words`.
 #[track_caller]
 fn refuses(file: &str, text: &str, words: &[&str]) {
     let home = Home::new();

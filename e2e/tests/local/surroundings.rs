@@ -1,10 +1,10 @@
-//! Paths and environments that people have.
+//! Unusual paths and environment variables.
 
 use std::time::Duration;
 
 use vaultyard_e2e::Home;
 
-/// What stands between the last two backticks.
+/// Returns the text between the last two backticks.
 fn last_command(said: &str) -> &str {
     said.rsplit('`').nth(1).unwrap_or_default()
 }

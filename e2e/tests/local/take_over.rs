@@ -1,4 +1,4 @@
-//! Keys that vault-init left in a bucket are kept as a document says.
+//! Keys that vault-init left in a bucket are imported into the store that the document names.
 
 use std::net::Ipv4Addr;
 
@@ -7,14 +7,14 @@ use vaultyard_e2e::{Google, Home, Said};
 use vaultyard_emulators::google::BUCKET;
 use vaultyard_emulators::google_kms::KEY;
 
-/// Three shares: 32 bytes and which it is, as base64.
+/// Three shares in base64, each with 32 bytes and an index.
 const SHARES: [&str; 3] = [
     "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAB",
     "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAC",
     "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAD",
 ];
 
-/// As a person would who has told his terminal to ask emulators in Google's place.
+/// Runs `keys take-over` in a shell whose environment points to the Google Cloud emulators.
 fn take_over(home: &Home, google: &Google) -> Said {
     let emulators = google.environment().into_iter().map(|(name, value)| format!("{name}={value}"));
     let emulators: Vec<_> = emulators.collect();

@@ -1,4 +1,4 @@
-//! Another Vaultyard takes the place of the one that runs, as after an upgrade of Vaultyard itself.
+//! A new Vaultyard process replaces the running one, as in an upgrade of Vaultyard itself.
 
 use std::time::Duration;
 
@@ -22,7 +22,7 @@ fn another_vaultyard_goes_on_with_the_servers_and_without_a_failed_request() {
     assert!(journal.longest_gap < Duration::from_secs(20), "{:?}", journal.longest_gap);
     assert_eq!(cluster.home().processes().servers(), servers, "none was ended");
 
-    // It did not start them, and looks after them all the same.
+    // The new process supervises the servers although it did not start them.
     let leader = cluster.leader();
     cluster.recovers_from(&[&leader], |cluster| cluster.kill(&[&leader]));
     cluster.crash().processes().wait_until_no_server_runs();

@@ -1,4 +1,4 @@
-//! HashiCorp Vault in place of OpenBao: what is promised of a cluster holds of one of its servers too.
+//! The same guarantees hold with HashiCorp Vault instead of OpenBao.
 
 use serde_json::Value;
 use vaultyard_e2e::{Cluster, Faults, Home, journal};
@@ -9,7 +9,7 @@ use crate::rollout::{document, follows, versions};
 
 const SOFTWARE: &str = ", software: vault";
 
-/// A cluster of it, and the file that declares it.
+/// Returns a Vault cluster of this version, and the file that declares it.
 pub(crate) fn cluster_of(version: &str) -> (Cluster, String) {
     let home = Home::new();
     home.has_vault(version);
@@ -58,7 +58,7 @@ fn audited(home: &Home, server: &str) -> bool {
     std::fs::metadata(file).is_ok_and(|file| file.len() > 0)
 }
 
-/// The step that only it leads to, and its own words to shares that are none of its.
+/// Covers the step that only Vault needs, and Vault's own error messages for invalid shares.
 #[test]
 fn a_death_where_it_differs_costs_nothing() {
     let home = Home::new();

@@ -1,4 +1,4 @@
-//! What runs is held against the policy for images again whenever the advisories change.
+//! The running version is checked against the image policy whenever the advisories change.
 
 use serde_json::{Value, json};
 use vaultyard_e2e::{Cluster, Home};
@@ -6,7 +6,7 @@ use vaultyard_e2e::{Cluster, Home};
 const DOCUMENT: &str = "apiVersion: vaultyard.dev/v1alpha1\nkind: VaultCluster\nmetadata: {name: vault}\n\
                         spec: {servers: {replicas: 1}, images: {policy: {}}}\n";
 
-/// Has an advisory for the server's program in place of those that are there; `more` is added to it.
+/// Imports or replaces an advisory for the server binary, extended with the fields in `more`.
 fn import(home: &Home, more: &Value) {
     let now = jiff::Timestamp::now().to_string();
     let mut advisory = json!({
@@ -25,7 +25,7 @@ fn import(home: &Home, more: &Value) {
     let _ = home.shell("vaultyard images advisories import advisory.json").done();
 }
 
-/// Waits until the condition has this reason, and says this. The cluster is `Ready` whatever it says.
+/// Waits until the condition has this reason and its message contains `words`. The cluster must stay `Ready`.
 #[track_caller]
 fn wait_until_told(cluster: &mut Cluster, reason: &str, words: &str) {
     let status = cluster.wait_for(words, |_, status| {

@@ -1,4 +1,4 @@
-//! What `approve` refuses.
+//! `approve` refuses approvals that would not count.
 
 use vaultyard_e2e::write_approvers;
 

@@ -1,4 +1,4 @@
-//! An environment with a life of its own: logins, engines that reach elsewhere, other unseal keys.
+//! An environment with its own state: auth methods, secrets engines with external credentials, and new unseal keys.
 
 use std::net::Ipv4Addr;
 
@@ -26,7 +26,7 @@ const SET_UP: &str = r#"
     done
     echo "$BAO_ADDR""#;
 
-/// The copy has the secrets of the original, and not its way into the database.
+/// Returns checks that the copy has the secrets of the original, but not its database connection.
 fn checks(password: &str, address: &str, outside: &Outside) -> String {
     let login = json!({"userpass": {"user": "smoke", "passwordFile": password}});
     let reads = |path: String, status: u16, environment: &str| {
@@ -51,7 +51,7 @@ fn checks(password: &str, address: &str, outside: &Outside) -> String {
     json!({"apiVersion": "vaultyard.dev/v1alpha1", "kind": "Verification", "metadata": {"name": "vault"}, "spec": {"checks": checks}}).to_string()
 }
 
-/// One vulnerability is known, of the versions before this one.
+/// Imports an advisory for one vulnerability that affects the versions before `fixed`.
 fn advise(home: &Home, fixed: &str) {
     let advisory = json!({"id": "CVE-2026-99999", "modified": jiff::Timestamp::now().to_string(), "affected": [{
         "package": {"ecosystem": "Go", "name": "github.com/openbao/openbao"},
@@ -61,7 +61,7 @@ fn advise(home: &Home, fixed: &str) {
     let _ = home.run(&["images", "advisories", "import", "advisory.json"]).done();
 }
 
-/// Production with this overlay and its first release, and a rehearsal before it.
+/// Delivers the first release to production with this overlay, through a rehearsal.
 fn delivered(overlay: &str) -> Home {
     let home = written();
     let pipeline =
@@ -115,7 +115,7 @@ fn its_copy_reaches_nothing_elsewhere_and_people_change_it_only_when_that_is_app
     assert_eq!((waits.code, standing(&waits).1), (Some(5), vec![true, false]), "{waits:#?}");
     assert!(waits.stderr.contains("checks passed while rehearsal changed"), "{waits:#?}");
     assert!(waits.stderr.contains("4 of 6 reads in the audit log"), "{waits:#?}");
-    // An older kernel closes nothing on this machine itself, and that is said.
+    // An older kernel cannot block local connections, and the output reports that.
     assert_eq!(outside.was_reached(), waits.stderr.contains("requires Linux 6.7"), "{waits:#?}");
     let plan = &serde_json::from_str::<Value>(&waits.stdout).unwrap()["environments"][1];
     assert_eq!(plan["rollbackClass"], "restart", "{plan:#}");
@@ -124,7 +124,7 @@ fn its_copy_reaches_nothing_elsewhere_and_people_change_it_only_when_that_is_app
     assert_eq!(plan["verdicts"], json!([{"of": "openbao 2.7.2", "vulnerabilities": {}}]));
     approve(&home, &standing(&waits).0);
 
-    // What is found after the approval still keeps the release out, and does not make another one of it.
+    // An advisory that arrives after the approval still blocks the release, and does not change its identity.
     advise(&home, "2.7.3");
     let refused = deliver(&home);
     assert!(refused.code == Some(5) && refused.stderr.contains("CVE-2026-99999"), "{refused:#?}");

@@ -1,4 +1,4 @@
-//! A pipeline whose signed log lies in a bucket.
+//! A pipeline that stores its signed log in a bucket.
 
 use std::net::Ipv4Addr;
 
@@ -43,7 +43,7 @@ fn another_machine_approves_and_a_release_without_a_safe_way_back_stops() {
     let heads = home.run(&["history", "verify"]).done();
     assert!(heads.contains("bob@example.com"), "{heads}");
     assert_eq!(elsewhere("history verify").done(), heads);
-    // An end that is cut off comes back; one that is changed is found.
+    // A truncated log is restored from the bucket; a modified one is detected.
     assert_eq!(
         home.shell("sed -i '$d' state/production.log; vaultyard history verify").done(),
         heads
@@ -55,7 +55,7 @@ fn another_machine_approves_and_a_release_without_a_safe_way_back_stops() {
 #[test]
 fn an_approval_that_is_killed_and_given_again_counts_once() {
     let google = Google::start(Ipv4Addr::LOCALHOST.into());
-    // With a bucket, `before` is when only that has it.
+    // With a bucket, at `before` the approval is only in the bucket.
     for (store, missing) in
         [(String::new(), [2, 1]), (format!("store: {}", google.snapshots()), [1, 1])]
     {

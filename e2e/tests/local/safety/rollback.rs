@@ -13,7 +13,7 @@ fn versions_in(home: &Home, words: &[&str]) -> Vec<String> {
     versions(&serde_json::from_str::<Status>(&status).unwrap())
 }
 
-/// Upgrades a cluster of 2.6.2 and rolls it back under write load, by the hints that are printed.
+/// Upgrades a 2.6.2 cluster and rolls it back under write load, following the printed hints.
 pub(crate) fn upgrades_and_rolls_back(cluster: &mut Cluster, file: &str) {
     let home = cluster.home();
     let _ = as_administrator(home, "bao kv put secret/before v=1").done();

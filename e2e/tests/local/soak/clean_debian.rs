@@ -1,4 +1,4 @@
-//! Each package on a Debian that knows nothing of this checkout, tried by the README's own lines, by somebody who is not root.
+//! Each package is installed on a clean Debian, where a non-root user runs the commands from the README.
 
 use std::path::Path;
 use std::process::Command;
@@ -8,7 +8,7 @@ use vaultyard_e2e::{Said, package};
 const README: &str = include_str!("../../../../README.md");
 const DEBIAN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../target/test-parts/debian");
 
-/// From `vaultyard up` to the secret that is read.
+/// Returns the README's commands from `vaultyard up` to reading the secret.
 fn lines_of_the_readme() -> String {
     let commands = README.lines().filter_map(|line| line.strip_prefix("    "));
     let commands = commands.skip_while(|line| !line.starts_with("vaultyard up"));
@@ -16,7 +16,7 @@ fn lines_of_the_readme() -> String {
     commands.join("\n")
 }
 
-/// Installs the package whose name ends so, tries it, and removes it. It lies in `/tmp` there.
+/// Copies the package with this suffix to `/tmp` in the clean system, then installs, tests and removes it.
 #[track_caller]
 fn try_out(ending: &str, install: &str, remove: &str) {
     assert!(Path::new(DEBIAN).is_dir(), "no clean Debian: run `cargo xtask test --packages`");
@@ -34,7 +34,7 @@ fn try_out(ending: &str, install: &str, remove: &str) {
          setpriv --reuid 1000 --regid 1000 --clear-groups env HOME=/home/user sh -e readme
          {remove}; files | diff before -"
     );
-    // Whatever is started there ends with the namespace.
+    // Every process started there is killed with the PID namespace.
     let mut apart = Command::new("unshare");
     apart.args(["--net", "--pid", "--fork"]).arg(format!("--mount-proc={}/proc", root.display()));
     apart.args(["sh", "-e", "-c", r#"ip link set lo up; exec chroot "$0" sh -e -c "$1""#]);

@@ -1,11 +1,11 @@
-//! A delivery that dies before and after every line of its logs, and a rehearsal of three servers.
+//! A delivery that is killed before and after every log entry, and a rehearsal with three servers.
 
 use serde_json::{Value, json};
 use vaultyard_e2e::Home;
 
 use crate::delivery::{REFUSED, approve, declare, deliver, in_production, standing, written};
 
-/// Each next `deliver` comes one step further.
+/// Kills `deliver` before and after each event, so that each run gets one step further.
 #[track_caller]
 fn dies_at(home: &Home, environment: &str, events: &[&str]) {
     for point in events.iter().flat_map(|it| ["before", "after"].map(|when| format!("{it}/{when}")))
@@ -31,7 +31,7 @@ fn nothing_is_applied_twice_and_no_copy_stays() {
     declare(&home, "2.7.2", REFUSED);
     dies_at(&home, "acceptance", &steps);
     dies_at(&home, "rehearsal", &["began"]);
-    // In the middle of the copy, by a command that outlives it.
+    // Kill it while the copy is created, by a child process that outlives it.
     let _ = home.shell("vaultyard deliver --author ann@example.com & until test -e state/rehearsal/recovery || ! kill -0 $!; do sleep 0.05; done; kill -9 $!").done();
     dies_at(&home, "rehearsal", &["rehearsed", "destroyed"]);
     approve(&home, &standing(&deliver(&home)).0);
@@ -47,7 +47,7 @@ fn nothing_is_applied_twice_and_no_copy_stays() {
     assert!(home.run(&["status", "--environment", "acceptance"]).done().contains("2.7.2"));
 }
 
-/// No check reads the secret: only production's audit log knows of it. Its name has a no-break space, which servers refuse by default.
+/// Only production's audit log mentions the secret. Its name has a no-break space, which servers reject by default.
 #[test]
 fn three_isolated_servers_are_upgraded_and_a_release_that_breaks_a_read_stops_there() {
     let home = written();

@@ -1,4 +1,4 @@
-//! Vaultyard and its server die in the middle of a plugin's rollout.
+//! Vaultyard and its server are killed during a plugin rollout.
 
 use std::net::Ipv4Addr;
 use std::time::Duration;
