@@ -3,13 +3,13 @@
 use std::net::{Ipv4Addr, TcpListener};
 use std::sync::atomic::{AtomicU16, Ordering};
 
-/// How many addresses a cluster takes at most: the proxy's and those of nine servers.
+/// The most addresses that a cluster needs: one for the proxy and nine for servers.
 const BLOCK: u8 = 10;
-/// API, cluster, metrics and DNS: what Vaultyard listens on.
+/// The ports that Vaultyard listens on: API, cluster, metrics and DNS.
 const PORTS: [u16; 4] = [8200, 8201, 8202, 8053];
 
-/// The first address of a block on which nothing listens. Blocks differ within a process by a
-/// counter and between processes by their id; what is taken all the same is passed over.
+/// Returns the first address of an unused block. Blocks are derived from the process ID and a counter, and those in use
+/// are skipped.
 pub(crate) fn free_block() -> Ipv4Addr {
     static NEXT: AtomicU16 = AtomicU16::new(0);
     let process = u16::try_from(std::process::id() % 50_000).unwrap_or_default();
@@ -17,7 +17,7 @@ pub(crate) fn free_block() -> Ipv4Addr {
         let count = NEXT.fetch_add(1, Ordering::Relaxed);
         assert!(count < 5_000, "no free block of loopback addresses was found");
         let [high, low] = process.wrapping_add(count.wrapping_mul(251)).to_be_bytes();
-        // 127.0 and 127.1 are left to people and to what the machine itself has there.
+        // 127.0/16 and 127.1/16 are left to users and the system.
         let first = Ipv4Addr::new(127, high.max(2), low, 10);
         if is_free(first) {
             return first;

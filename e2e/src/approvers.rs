@@ -1,10 +1,10 @@
-//! The SSH keys of those who approve releases.
+//! SSH keys of release approvers.
 
 use sha2::{Digest, Sha256};
 use ssh_key::LineEnding;
 use ssh_key::private::{Ed25519Keypair, PrivateKey};
 
-/// Has `write` write a private key under each name, always the same one, and then the file `approvers` that lists them.
+/// Writes a deterministic private key for each name, and the `approvers` file that lists them.
 ///
 /// # Panics
 /// When a key cannot be encoded.

@@ -1,4 +1,4 @@
-//! An authority that speaks ACME, and the DNS server that it asks.
+//! An ACME server and the DNS server that it queries.
 
 use std::net::IpAddr;
 
@@ -8,15 +8,15 @@ use vaultyard_emulators::power_dns::PowerDns;
 
 use crate::journal::runtime;
 
-/// Both. They go when this is dropped.
+/// An ACME server and a DNS server, stopped on drop.
 pub struct Authority {
-    /// The zone `example.test`.
+    /// The DNS server for `example.test`.
     pub bind: Bind,
-    /// Who issues for names in it.
+    /// The ACME server that issues certificates for that zone.
     pub pebble: Pebble,
 }
 
-/// A PowerDNS server of this zone.
+/// Starts a PowerDNS server for this zone.
 ///
 /// # Panics
 /// When it cannot be started.
@@ -27,10 +27,10 @@ pub fn power_dns(ip: IpAddr, zone: &str) -> PowerDns {
 }
 
 impl Authority {
-    /// Starts them at this address of the machine.
+    /// Starts both servers on this local address.
     ///
     /// # Panics
-    /// When that cannot be done.
+    /// If they cannot be started.
     #[must_use]
     #[track_caller]
     pub fn start(ip: IpAddr) -> Self {

@@ -1,20 +1,20 @@
-//! An OpenBao that somebody has set up after the guides, and not with Vaultyard.
+//! An OpenBao server set up manually, following the upstream guides.
 
 use std::path::PathBuf;
 
 use crate::Home;
 
-/// What is left of it: its secret `old/hello` has the name `world`.
+/// The snapshot and keys of such a server. Its secret `old/hello` has `name=world`.
 #[derive(Debug)]
 pub struct ByHand {
     /// A snapshot of its data.
     pub snapshot: PathBuf,
-    /// What `operator init` printed.
+    /// The output of `operator init`.
     pub keys: PathBuf,
 }
 
 impl Home {
-    /// Sets one up here, takes a snapshot of it, and ends it.
+    /// Sets up a server, takes a snapshot and stops it.
     ///
     /// # Panics
     /// When that fails.
@@ -23,7 +23,7 @@ impl Home {
         self.set_up_by_hand_with("table")
     }
 
-    /// Does the same with another `-format` of `operator init`.
+    /// Like [`Self::set_up_by_hand`], with this `-format` for `operator init`.
     ///
     /// # Panics
     /// When that fails.

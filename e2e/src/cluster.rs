@@ -1,4 +1,4 @@
-//! The built-in cluster of three servers, up and `Ready`.
+//! A running single-machine cluster, by default the built-in one with three servers.
 
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
@@ -9,41 +9,41 @@ use crate::journal::{self, Journal, Pace, Writing};
 use crate::verdict::Fault;
 use crate::{Access, Home, Status, Up, wait};
 
-/// The names of its servers.
+/// The server names of the built-in cluster.
 pub const SERVERS: [&str; 3] = ["vault-0", "vault-1", "vault-2"];
 
-/// The longest that a cluster may take to be `Ready` on a busy machine.
+/// Timeout for a cluster to become `Ready` on a busy machine.
 const READY: Duration = Duration::from_secs(120);
-/// The longest that an orderly end may take: a former leader waits for up to 10 s.
+/// Timeout for a graceful shutdown. A former leader waits for up to 10 s.
 const END: Duration = Duration::from_secs(60);
 
-/// Between two looks at the status; each starts a program.
+/// The interval between status polls, each of which starts a process.
 const PAUSE: Duration = Duration::from_millis(150);
 
-/// A running cluster in a home of its own.
+/// A running cluster with its own [`Home`].
 #[derive(Debug)]
 pub struct Cluster {
-    // Dropped in this order: what runs, then where it runs.
+    // Drop order matters: the process first, then its directory.
     up: Up,
     home: Home,
 }
 
 impl Cluster {
-    /// A new cluster, `Ready`.
+    /// Starts a cluster and waits for `Ready`.
     #[must_use]
     #[track_caller]
     pub fn new() -> Self {
         Self::of(Home::new(), &[])
     }
 
-    /// A new cluster of one server, `Ready`.
+    /// Starts a single-server cluster and waits for `Ready`.
     #[must_use]
     #[track_caller]
     pub fn of_one() -> Self {
         Self::of_one_in(Home::new())
     }
 
-    /// The same in this home.
+    /// Like [`Self::of_one`], in this home.
     #[must_use]
     #[track_caller]
     pub fn of_one_in(home: Home) -> Self {
@@ -53,7 +53,7 @@ impl Cluster {
         Self::of(home, &[])
     }
 
-    /// The cluster of this home, whatever was there before, `Ready`. `words` are added to `up`.
+    /// Runs `up` with `words` in this home, keeping any existing state, and waits for `Ready`.
     #[must_use]
     #[track_caller]
     pub fn of(home: Home, words: &[&str]) -> Self {
@@ -63,34 +63,34 @@ impl Cluster {
         cluster
     }
 
-    /// The same, at the moment when `up` was started.
+    /// Like [`Self::of`], without waiting.
     #[must_use]
     pub fn starting(home: Home, words: &[&str]) -> Self {
         Self { up: home.up(words), home }
     }
 
-    /// Where it lives.
+    /// Returns the cluster's home.
     #[must_use]
     pub fn home(&self) -> &Home {
         &self.home
     }
 
-    /// The `vaultyard up` that keeps it.
+    /// Returns the `vaultyard up` process.
     pub fn up(&mut self) -> &mut Up {
         &mut self.up
     }
 
-    /// `vaultyard status`, when it can be asked.
+    /// Returns the output of `vaultyard status`, if available.
     #[must_use]
     pub fn status(&self) -> Option<Status> {
         let said = self.home.run(&["status", "--output", "json"]);
         serde_json::from_str(&said.stdout).ok()
     }
 
-    /// Waits until `up` has said this.
+    /// Waits until `up` has printed `words`.
     ///
     /// # Panics
-    /// When that takes too long, or `up` ends before.
+    /// On timeout, or if `up` exits first.
     #[track_caller]
     pub fn wait_until_said(&mut self, words: &str) {
         let deadline = Instant::now() + READY;
@@ -109,13 +109,13 @@ impl Cluster {
     /// Waits for `Ready`.
     ///
     /// # Panics
-    /// When that takes too long, or `up` ends before.
+    /// On timeout, or if `up` exits first.
     #[track_caller]
     pub fn wait_until_ready(&mut self) -> Status {
         self.wait_for("Ready", |_, status| status.is_ready())
     }
 
-    /// Waits until `holds` of the status.
+    /// Waits until the status satisfies `holds`.
     ///
     /// # Panics
     /// As [`Self::wait_until_ready`].
@@ -137,21 +137,21 @@ impl Cluster {
         }
     }
 
-    /// The leader's name.
+    /// Returns the leader's name.
     #[track_caller]
     pub fn leader(&mut self) -> String {
         let status = self.wait_for("led", |_, status| status.leader().is_some());
         status.leader().unwrap_or_default().to_owned()
     }
 
-    /// The name of a server that does not lead.
+    /// Returns the name of a standby.
     #[track_caller]
     pub fn standby(&mut self) -> String {
         let leader = self.leader();
         SERVERS.iter().find(|name| **name != leader).map(|name| (*name).to_owned()).unwrap()
     }
 
-    /// The data of a server that runs: the folder of that name below the one it works in.
+    /// Returns the `data` directory below a running server's working directory.
     #[must_use]
     #[track_caller]
     pub fn data_of(&self, server: &str) -> PathBuf {
@@ -161,7 +161,7 @@ impl Cluster {
     /// Sends a signal to a server.
     ///
     /// # Panics
-    /// When it does not run.
+    /// If the server is not running.
     #[track_caller]
     pub fn signal(&self, server: &str, signal: Signal) {
         let processes = self.home.processes();
@@ -169,7 +169,7 @@ impl Cluster {
         processes.signal(id, signal);
     }
 
-    /// `kill -9` to these servers, all at once; gives back when they are gone.
+    /// Kills these servers at once with `SIGKILL` and waits until they have exited.
     #[track_caller]
     pub fn kill(&self, servers: &[&str]) {
         let processes = self.home.processes();
@@ -180,13 +180,12 @@ impl Cluster {
         });
     }
 
-    /// Does `harm` to servers and waits until `up` tells of each that it has ended, and that all is
-    /// `Ready` again: a status from before the harm does not count.
+    /// Applies `harm`, then waits until `up` reports a new exit for each server and the cluster is `Ready` again.
     #[track_caller]
     pub fn recovers_from(&mut self, servers: &[&str], harm: impl FnOnce(&Self)) -> Status {
         let status = self.status();
         let end = |status: &Status, name: &str| status.last_end(name).cloned();
-        // A server that does not run yet comes to no harm.
+        // A server that is not running yet is unaffected.
         let runs = |name: &&&str| self.home.processes().server(name).is_some();
         let before: Vec<_> = servers
             .iter()
@@ -203,16 +202,16 @@ impl Cluster {
         })
     }
 
-    /// What Ctrl-C does: everything stops in order and stays as it is on disk.
+    /// Stops the cluster gracefully, like Ctrl-C, and keeps its state.
     ///
     /// # Panics
-    /// When it does not end, ends with another code than 0, or leaves a server behind.
+    /// If `up` does not exit with code 0, or leaves a server running.
     #[track_caller]
     pub fn stop(self) -> Home {
         self.interrupt(0)
     }
 
-    /// The same to an `up` that never was ready, whose code is 130.
+    /// Like [`Self::stop`], for an `up` that was never ready and exits with 130.
     ///
     /// # Panics
     /// As [`Self::stop`].
@@ -231,10 +230,10 @@ impl Cluster {
         self.home
     }
 
-    /// What a second Ctrl-C does.
+    /// Stops the cluster immediately, like a second Ctrl-C.
     ///
     /// # Panics
-    /// When it does not end at once, ends with another code than 130, or leaves a server behind.
+    /// If `up` does not exit immediately with code 130, or leaves a server running.
     #[track_caller]
     pub fn stop_at_once(mut self) -> Home {
         self.up.interrupt();
@@ -244,21 +243,21 @@ impl Cluster {
         self.home
     }
 
-    /// `kill -9` to Vaultyard; what that leaves.
+    /// Kills Vaultyard with `SIGKILL` and returns its home.
     #[must_use]
     pub fn crash(mut self) -> Home {
         self.up.kill();
         self.home
     }
 
-    /// Stops it in order and brings it up again.
+    /// Stops the cluster gracefully and starts it again.
     #[must_use]
     #[track_caller]
     pub fn restart(self) -> Self {
         Self::of(self.stop(), &[])
     }
 
-    /// The administrator's way in, as a program gets it.
+    /// Returns administrator access, obtained as a script would.
     #[track_caller]
     pub fn access(&self) -> Access {
         let line = "eval \"$(vaultyard env)\"; printf '%s\\n' \"$BAO_ADDR\" \"$BAO_CACERT\"; \
@@ -274,14 +273,14 @@ impl Cluster {
         journal::start(&self.access(), Pace { writers: 4, every: Duration::from_millis(100) })
     }
 
-    /// What became of the writes of this journal, asked once the cluster is `Ready`.
+    /// Returns the journal's violations. Call it once the cluster is `Ready`.
     #[must_use]
     #[track_caller]
     pub fn faults_of(&self, journal: &Journal) -> Vec<Fault> {
         journal.verdict(&journal::read_back(&self.access(), journal))
     }
 
-    /// The stored keys decrypt, and every share of them is what was recorded.
+    /// Asserts that the stored keys decrypt and every share matches its record.
     #[track_caller]
     pub fn keys_verify(&self) {
         let _ = self.home.run(&["keys", "verify"]).done();

@@ -1,10 +1,10 @@
-//! What lies in a folder, to see that nothing was changed.
+//! Reading a directory tree, to check that nothing was changed.
 
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// Every file below a folder with its content.
+/// Returns every file below a directory with its content.
 #[must_use]
 pub fn contents(folder: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     let mut found = BTreeMap::new();

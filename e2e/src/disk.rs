@@ -6,14 +6,14 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
-/// A file system in memory, mounted for one test. Its home unmounts it.
+/// A tmpfs mounted for one test. Its home unmounts it.
 #[derive(Debug, Clone)]
 pub struct Disk {
     at: PathBuf,
 }
 
 impl Disk {
-    /// Mounts one at `folder` with what was in the folder before.
+    /// Mounts a tmpfs over a directory, preserving its contents.
     #[track_caller]
     pub(crate) fn mount_over(folder: &Path, mebibytes: u32) -> Self {
         assert!(
@@ -40,13 +40,13 @@ impl Disk {
         Self { at: folder.to_owned() }
     }
 
-    /// Gives it another size.
+    /// Resizes the file system.
     #[track_caller]
     pub fn resize(&self, mebibytes: u32) {
         run("mount", &["-o", &format!("remount,{}", size(mebibytes))], &self.at);
     }
 
-    /// Takes all the room that is left.
+    /// Fills all free space.
     #[track_caller]
     pub fn fill(&self) {
         let mut file = File::create(self.filling()).unwrap();
@@ -54,7 +54,7 @@ impl Disk {
         while file.write_all(&block).is_ok() {}
     }
 
-    /// Gives it back.
+    /// Frees the space used by [`Self::fill`].
     #[track_caller]
     pub fn empty(&self) {
         fs::remove_file(self.filling()).unwrap();
@@ -64,8 +64,7 @@ impl Disk {
         self.at.join("filling")
     }
 
-    /// Unmounts it once nobody uses it any more: the kernel lets go of a killed process's files
-    /// a moment after it.
+    /// Unmounts the file system, retrying because the kernel releases a killed process's files with a delay.
     pub(crate) fn unmount(&self) {
         for _ in 0..50 {
             let done = Command::new("umount").arg(&self.at).output();

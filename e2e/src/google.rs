@@ -1,4 +1,4 @@
-//! Google's services as an emulator and a fake.
+//! A Google Cloud Storage emulator and a fake Cloud KMS.
 
 use std::net::IpAddr;
 
@@ -9,17 +9,17 @@ use vaultyard_emulators::google_kms::{FakeKms, KEY};
 use crate::journal::runtime;
 use crate::plain::ask;
 
-/// A bucket and a key. They go when this is dropped.
+/// A bucket and a KMS key, removed on drop.
 pub struct Google {
     storage: Storage,
     kms: FakeKms,
 }
 
 impl Google {
-    /// Starts them at this address of the machine.
+    /// Starts both services on this local address.
     ///
     /// # Panics
-    /// When that cannot be done.
+    /// If they cannot be started.
     #[must_use]
     #[track_caller]
     pub fn start(ip: IpAddr) -> Self {
@@ -29,7 +29,7 @@ impl Google {
         })
     }
 
-    /// The `spec.keys` that means them.
+    /// Returns a `spec.keys` that uses the bucket and the key.
     #[must_use]
     pub fn keys(&self) -> String {
         format!(
@@ -38,13 +38,13 @@ impl Google {
         )
     }
 
-    /// The `spec.snapshots.store` that means the bucket.
+    /// Returns a `spec.snapshots.store` that uses the bucket.
     #[must_use]
     pub fn snapshots(&self) -> String {
         format!("{{googleStorage: {{bucket: {BUCKET}}}}}")
     }
 
-    /// The `spec.kubernetes` that lets pods reach them: Google itself needs none, as it answers on port 443.
+    /// Returns a `spec.kubernetes` that lets pods reach the services. The real ones use port 443 and need no rule.
     #[must_use]
     pub fn egress(&self) -> String {
         let [storage, kms] = [self.storage(), self.kms.url()]
@@ -52,7 +52,7 @@ impl Google {
         format!("{{egress: [{{ports: [{{port: {storage}}}, {{port: {kms}}}]}}]}}")
     }
 
-    /// What `spec.servers` says where they keep their data in a bucket.
+    /// Returns the `spec.servers` fields that store the servers' data in a bucket.
     #[must_use]
     pub fn shared_by_servers(&self) -> String {
         format!(
@@ -62,14 +62,14 @@ impl Google {
         )
     }
 
-    /// Removes all that such servers have written.
+    /// Deletes all objects in the data bucket.
     ///
     /// # Panics
-    /// When it is refused.
+    /// If a request fails.
     #[track_caller]
     pub fn empty(&self) {
         let objects = format!("/storage/v1/b/{DATA_BUCKET}/o");
-        // In the later version a long list would come in pieces.
+        // With HTTP/1.1, a long list would be chunked.
         let (_, all) = ask(self.storage(), &format!("GET {objects} HTTP/1.0\r\n"), b"");
         let all: Value = serde_json::from_str(&all).unwrap();
         for object in all["items"].as_array().into_iter().flatten() {
@@ -78,7 +78,7 @@ impl Google {
         }
     }
 
-    /// What programs are told that are to ask an emulator in Google's place.
+    /// Returns the environment variables that point clients at the emulators.
     #[must_use]
     pub fn environment(&self) -> Vec<(String, String)> {
         let said = |name: &str, value: &str| (name.to_owned(), value.to_owned());
@@ -88,10 +88,10 @@ impl Google {
         ]
     }
 
-    /// What is in the bucket under this name, in the folder of a cluster.
+    /// Returns the object with this name under a cluster's prefix.
     ///
     /// # Panics
-    /// When it is not there.
+    /// If the object does not exist.
     #[must_use]
     #[track_caller]
     pub fn object(&self, cluster: &str, name: &str) -> String {
@@ -99,10 +99,10 @@ impl Google {
         ask(self.storage(), &format!("GET {path} HTTP/1.1\r\n"), b"").1
     }
 
-    /// Leaves this as vault-init would: base64 of what the key has encrypted, at the top of the bucket.
+    /// Stores `text` as vault-init would: KMS-encrypted and base64-encoded, at the top level of the bucket.
     ///
     /// # Panics
-    /// When it is refused.
+    /// If the request fails.
     #[track_caller]
     pub fn leave(&self, name: &str, text: &str) {
         let encrypted = runtime().block_on(self.kms.encrypted(text));

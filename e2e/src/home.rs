@@ -1,4 +1,4 @@
-//! Where one cluster lives, and the commands that are given there.
+//! The isolated environment of one cluster, and the commands run in it.
 
 use std::cell::RefCell;
 use std::fs::{self, File};
@@ -14,12 +14,12 @@ use tempfile::TempDir;
 use crate::disk::Disk;
 use crate::{Processes, addresses};
 
-/// The file that says by how many seconds the clock is wrong.
+/// The file that contains the clock offset in seconds.
 const CLOCK: &str = "clock";
-/// Between two looks whether a program has ended.
+/// The interval between checks for process exit.
 const PAUSE: Duration = Duration::from_millis(50);
 
-/// A state folder and a block of addresses of its own. Dropped, it ends what is left in it.
+/// A private state directory and address block. Dropping it kills the processes left in it.
 #[derive(Debug)]
 pub struct Home {
     folder: TempDir,
@@ -29,28 +29,28 @@ pub struct Home {
     environment: Vec<(String, String)>,
 }
 
-/// Where Vaultyard is told to die as by `kill -9`.
+/// A fault point at which Vaultyard dies as if by `kill -9`.
 #[derive(Debug, Clone)]
 pub struct Faults {
     /// The name of a step and `/before` or `/after`.
     pub point: String,
-    /// Whether the servers live on, as after a crash of Vaultyard alone.
+    /// Whether the servers keep running, as when only Vaultyard crashes.
     pub servers_live: bool,
 }
 
-/// What a finished command said.
+/// The result of a finished command.
 #[derive(Debug)]
 pub struct Said {
     /// The exit code; `None` after a signal.
     pub code: Option<i32>,
-    /// Data.
+    /// Standard output.
     pub stdout: String,
-    /// Talk.
+    /// Standard error.
     pub stderr: String,
 }
 
 impl Home {
-    /// An empty one.
+    /// Creates an empty home.
     #[must_use]
     pub fn new() -> Self {
         let folder = tempfile::Builder::new().prefix("vaultyard-e2e-").tempdir().unwrap();
@@ -58,22 +58,21 @@ impl Home {
         Self { folder, address, logs, disks: RefCell::default(), environment: Vec::new() }
     }
 
-    /// One whose commands find this in their environment too.
+    /// Adds these variables to the environment of its commands.
     #[must_use]
     pub fn with_environment(mut self, environment: Vec<(String, String)>) -> Self {
         self.environment = environment;
         self
     }
 
-    /// The same at other addresses, which nobody else may have.
+    /// Uses another address block, which must be unused.
     #[must_use]
     pub fn at(mut self, address: Ipv4Addr) -> Self {
         self.address = address;
         self
     }
 
-    /// Puts this program where the home's own is: from now on it is run here, and a `restart` finds it in the place of the
-    /// one before.
+    /// Installs this binary as the home's `vaultyard`, for later commands and for `restart`.
     ///
     /// # Panics
     /// When it cannot be copied.
@@ -81,7 +80,7 @@ impl Home {
     pub fn has_program(&self, program: &Path) {
         let own = self.own_program();
         fs::create_dir_all(own.parent().unwrap()).unwrap();
-        // Moved into place, as package managers do: the one of before may run.
+        // Rename it into place, as package managers do, because the old binary may be running.
         let new = own.with_extension("new");
         fs::copy(program, &new).unwrap();
         fs::rename(new, own).unwrap();
@@ -96,50 +95,50 @@ impl Home {
         if own.exists() { own } else { binary() }
     }
 
-    /// The folder that commands are given in; the state lies below it.
+    /// Returns the working directory of commands, which contains the state directory.
     #[must_use]
     pub fn folder(&self) -> &Path {
         self.folder.path()
     }
 
-    /// Where Vaultyard keeps everything.
+    /// Returns the state directory.
     #[must_use]
     pub fn state(&self) -> PathBuf {
         self.folder().join("state")
     }
 
-    /// The proxy's address.
+    /// Returns the proxy's address.
     #[must_use]
     pub fn address(&self) -> Ipv4Addr {
         self.address
     }
 
-    /// What runs here.
+    /// Returns the processes running in this home.
     #[must_use]
     pub fn processes(&self) -> Processes {
         Processes::of(self.folder())
     }
 
-    /// A file for a test to hand in; gives its path.
+    /// Writes an input file and returns its path.
     pub fn write(&self, name: &str, content: &str) -> PathBuf {
         let path = self.folder().join(name);
         fs::write(&path, content).unwrap();
         path
     }
 
-    /// Puts the OpenBao of this version where fetched ones are.
+    /// Installs this OpenBao version as if it had been fetched.
     ///
     /// # Panics
-    /// When it is missing among the parts of the tests.
+    /// If it is missing from the test parts.
     #[track_caller]
     pub fn has_fetched(&self, version: &str) {
         self.has_binary(version, &openbao_of(version).join("bao"));
     }
 
-    /// The same with a HashiCorp Vault.
+    /// Installs this HashiCorp Vault version as if it had been fetched.
     ///
     /// # Panics
-    /// When it is missing among the parts of the tests.
+    /// If it is missing from the test parts.
     #[track_caller]
     pub fn has_vault(&self, version: &str) {
         let program = target().join(format!("test-parts/vault-{version}/vault"));
@@ -154,17 +153,17 @@ impl Home {
         std::os::unix::fs::symlink(program, folder.join(name)).unwrap();
     }
 
-    /// Makes Vaultyard's clock wrong by so many seconds. The servers' clock stays right.
+    /// Offsets Vaultyard's clock by this many seconds. The servers' clock is unaffected.
     pub fn set_clock(&self, wrong_by: i64) {
-        // Moved into place, so that nobody reads half a number.
+        // Rename it into place, so that readers never see a partial number.
         let new = self.write("clock.new", &wrong_by.to_string());
         fs::rename(new, self.folder().join(CLOCK)).unwrap();
     }
 
-    /// Gives a folder of this home, with what is in it, a disk of its own, `mebibytes` in size.
+    /// Moves a directory of this home to its own file system of `mebibytes`.
     ///
     /// # Panics
-    /// When nothing can be mounted: that takes root.
+    /// If mounting fails. It requires root.
     #[track_caller]
     pub fn put_on_a_disk(&self, folder: &Path, mebibytes: u32) -> Disk {
         let disk = Disk::mount_over(folder, mebibytes);
@@ -172,27 +171,26 @@ impl Home {
         disk
     }
 
-    /// Runs `vaultyard` with these words to its end.
+    /// Runs `vaultyard` with these arguments to completion.
     pub fn run(&self, words: &[&str]) -> Said {
         Said::of(self.vaultyard().args(words))
     }
 
-    /// Runs a line of shell as the person in the other terminal would, who has `vaultyard` on his
-    /// PATH.
+    /// Runs a shell line as a user would in another terminal, with `vaultyard` on the `PATH`.
     pub fn shell(&self, line: &str) -> Said {
         let mut shell = Command::new("sh");
         self.settle(&mut shell);
         Said::of(shell.args(["-e", "-c", line]))
     }
 
-    /// The same in a terminal that knows nothing of this home but its path.
+    /// Like [`Self::shell`], without `VAULTYARD_STATE`.
     pub fn new_terminal(&self, line: &str) -> Said {
         let mut shell = Command::new("sh");
         self.settle(&mut shell);
         Said::of(shell.env_remove("VAULTYARD_STATE").args(["-e", "-c", line]))
     }
 
-    /// Starts `vaultyard up` in the foreground with these further words.
+    /// Starts `vaultyard up` in the foreground with these extra arguments.
     pub fn up(&self, words: &[&str]) -> Up {
         self.start(words, None)
     }
@@ -222,7 +220,7 @@ impl Home {
         command
     }
 
-    /// A working folder, a clean environment, and a PATH with the programs under test in front.
+    /// Sets the working directory, a clean environment, and a `PATH` with the binaries under test first.
     fn settle(&self, command: &mut Command) {
         let program_folder = self.program().parent().unwrap().to_path_buf();
         let machine = std::env::var_os("PATH").unwrap_or_default();
@@ -231,7 +229,7 @@ impl Home {
         command.env_clear().env("PATH", std::env::join_paths(folders).unwrap());
         command.env("HOME", self.folder()).env("VAULTYARD_STATE", self.state());
         command.env("VAULTYARD_FAULT_CLOCK", self.folder().join(CLOCK));
-        // How sparing servers are with processors is for who runs the tests to say.
+        // Pass through the Go runtime settings that limit the servers' CPU usage.
         let of_go = ["GOMAXPROCS", "GOGC"];
         command.envs(of_go.iter().filter_map(|name| Some((name, std::env::var_os(name)?))));
         command.envs(self.environment.iter().cloned()).current_dir(self.folder());
@@ -247,7 +245,7 @@ impl Default for Home {
 impl Drop for Home {
     fn drop(&mut self) {
         self.processes().sweep();
-        // One may lie within one that was mounted before.
+        // Mounts may be nested, so unmount in reverse order.
         self.disks.borrow().iter().rev().for_each(Disk::unmount);
         if std::thread::panicking() && std::env::var_os("VAULTYARD_E2E_KEEP").is_some() {
             self.folder.disable_cleanup(true);
@@ -257,7 +255,7 @@ impl Drop for Home {
 }
 
 impl Said {
-    /// Runs a command to its end.
+    /// Runs a command to completion.
     pub fn of(command: &mut Command) -> Self {
         let done = command.stdin(Stdio::null()).output().unwrap();
         Self {
@@ -267,10 +265,10 @@ impl Said {
         }
     }
 
-    /// The data of a command that must have succeeded.
+    /// Returns the standard output of a successful command.
     ///
     /// # Panics
-    /// When it did not.
+    /// If the command failed.
     #[must_use]
     #[track_caller]
     pub fn done(self) -> String {
@@ -279,7 +277,7 @@ impl Said {
     }
 }
 
-/// A `vaultyard up` in the foreground. Dropped, it is killed, and its servers go with it.
+/// A foreground `vaultyard up`. Dropping it kills it and its servers.
 #[derive(Debug)]
 pub struct Up {
     child: Child,
@@ -287,38 +285,38 @@ pub struct Up {
 }
 
 impl Up {
-    /// Its process id.
+    /// Returns the process ID.
     #[must_use]
     pub fn id(&self) -> u32 {
         self.child.id()
     }
 
-    /// Everything it has said so far.
+    /// Returns all output so far.
     #[must_use]
     pub fn said(&self) -> String {
         fs::read_to_string(&self.log).unwrap_or_default()
     }
 
-    /// How it ended, when it has.
+    /// Returns the exit status, if the process has exited.
     pub fn ended(&mut self) -> Option<ExitStatus> {
         self.child.try_wait().unwrap()
     }
 
-    /// What Ctrl-C does.
+    /// Sends `SIGINT`, like Ctrl-C.
     pub fn interrupt(&self) {
         self.signal(Signal::INT);
     }
 
-    /// `kill -9` to Vaultyard alone.
+    /// Sends `SIGKILL` to Vaultyard only.
     pub fn kill(&mut self) -> ExitStatus {
         self.signal(Signal::KILL);
         self.child.wait().unwrap()
     }
 
-    /// Waits until it has ended by itself.
+    /// Waits for the process to exit.
     ///
     /// # Panics
-    /// When it has not in this time.
+    /// On timeout.
     #[track_caller]
     pub fn wait(&mut self, within: Duration) -> ExitStatus {
         let deadline = Instant::now() + within;
@@ -326,14 +324,14 @@ impl Up {
             if let Some(status) = self.ended() {
                 return status;
             }
-            assert!(Instant::now() < deadline, "it goes on after {within:?}:\n{}", self.said());
+            assert!(Instant::now() < deadline, "still running after {within:?}:\n{}", self.said());
             std::thread::sleep(PAUSE);
         }
     }
 
     fn signal(&self, signal: Signal) {
         let id = i32::try_from(self.id()).ok().and_then(Pid::from_raw).unwrap();
-        // That it has ended already is seen by whoever waits for it.
+        // If the process has already exited, waiting for it reports that.
         let _ = kill_process(id, signal);
     }
 }
@@ -346,7 +344,7 @@ impl Drop for Up {
     }
 }
 
-/// The program under test.
+/// Returns the path of the binary under test.
 ///
 /// # Panics
 /// When it is missing.
@@ -358,7 +356,7 @@ pub fn binary() -> PathBuf {
     binary.canonicalize().unwrap_or_else(|_| missing())
 }
 
-/// The folder of the OpenBao that the tests run on.
+/// Returns the directory of the OpenBao binary that the tests use.
 ///
 /// # Panics
 /// When it is not there.
@@ -367,7 +365,7 @@ pub fn openbao() -> PathBuf {
     openbao_of("2.7.2")
 }
 
-/// The only package with this ending, of those that are installed.
+/// Returns the installation package with this suffix.
 ///
 /// # Panics
 /// When there is none.

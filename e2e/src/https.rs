@@ -1,5 +1,5 @@
-//! A small HTTPS client that tells apart what a journal must: an answer, a request that was never
-//! sent, and a request whose fate is unknown.
+//! A small HTTPS client that distinguishes a response, a request that was never sent, and a request with an unknown
+//! outcome.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -20,15 +20,15 @@ use tokio::time::timeout;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 
-/// The longest wait for a connection.
+/// The connect timeout.
 const CONNECT: Duration = Duration::from_secs(5);
-/// The longest wait for an answer: longer than any proxy of the tests holds a request.
+/// The response timeout, which is longer than any test proxy holds a request.
 const ANSWER: Duration = Duration::from_secs(300);
 
 /// A connection over TLS.
 pub type Tls = TlsStream<TcpStream>;
 
-/// The way in: address, trust and token. Has no `Debug`: it holds a token.
+/// An address, trusted roots and a token. Does not implement `Debug`, because of the token.
 #[derive(Clone)]
 pub struct Access {
     address: SocketAddr,
@@ -37,31 +37,31 @@ pub struct Access {
     token: String,
 }
 
-/// An answer.
+/// An HTTP response.
 #[derive(Debug)]
 pub struct Answer {
     /// The HTTP status.
     pub status: u16,
-    /// Whether it says when to try again.
+    /// Whether it has a `Retry-After` header.
     pub retry_after: bool,
     /// The body; `Null` when it is not JSON.
     pub body: Value,
 }
 
-/// Why there is none.
+/// Why no response was received.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum NoAnswer {
     /// Nothing was sent: there was no connection.
     NotSent(String),
-    /// It was sent, perhaps; whether it was carried out is unknown.
+    /// The request may have been sent and executed.
     Unknown(String),
 }
 
 impl Access {
-    /// From the three lines: URL, path of the CA's PEM file, token.
+    /// Parses three lines: the URL, the path of the CA's PEM file, and the token.
     ///
     /// # Panics
-    /// When they are something else.
+    /// If the lines are invalid.
     #[must_use]
     #[track_caller]
     pub fn new(lines: &[&str]) -> Self {
@@ -74,17 +74,17 @@ impl Access {
         Self::with(address, ServerName::from(address.ip()), &ca, token)
     }
 
-    /// To an address whose certificate is for a name, believed by this CA (PEM).
+    /// Creates access to an address whose certificate is issued for `name` by this CA (PEM).
     ///
     /// # Panics
-    /// When name or CA are none.
+    /// If the name or the CA is invalid.
     #[must_use]
     #[track_caller]
     pub fn named(address: SocketAddr, name: &str, ca: &[u8], token: &str) -> Self {
         Self::with(address, ServerName::try_from(name.to_owned()).unwrap(), ca, token)
     }
 
-    /// The same with another token.
+    /// Returns a copy with another token.
     #[must_use]
     pub fn with_token(&self, token: &str) -> Self {
         Self { token: token.to_owned(), ..self.clone() }
@@ -105,10 +105,10 @@ impl Access {
         Self { address, name, tls, token: token.to_owned() }
     }
 
-    /// A connection on which this protocol (ALPN) is spoken, by a client who shows a certificate of his own if he has one.
+    /// Opens a connection with this ALPN protocol and an optional client certificate.
     ///
     /// # Panics
-    /// When there is none.
+    /// If the connection fails.
     pub async fn tls(&self, protocol: &str, own: Option<Arc<CertifiedKey>>) -> Tls {
         let mut config = ClientConfig::clone(self.tls.config());
         config.alpn_protocols = vec![protocol.as_bytes().to_vec()];
@@ -120,19 +120,19 @@ impl Access {
         TlsConnector::from(Arc::new(config)).connect(self.name.clone(), tcp).await.unwrap()
     }
 
-    /// The same way in at another address of this cluster.
+    /// Returns a copy for another address of the same cluster.
     #[must_use]
     pub fn at(&self, address: SocketAddr) -> Self {
         Self { address, name: ServerName::from(address.ip()), ..self.clone() }
     }
 
-    /// Where requests go.
+    /// Returns the address that requests are sent to.
     #[must_use]
     pub fn address(&self) -> SocketAddr {
         self.address
     }
 
-    /// Whom requests are for: what shares an address with others tells them apart by it.
+    /// Returns the `Host` header, by which a shared front end routes requests.
     fn host(&self) -> String {
         match &self.name {
             ServerName::DnsName(name) => name.as_ref().to_owned(),
@@ -140,30 +140,30 @@ impl Access {
         }
     }
 
-    /// What requests carry, for programs that take it another way than this client.
+    /// Returns the token, for use by other clients.
     #[must_use]
     pub fn token(&self) -> &str {
         &self.token
     }
 }
 
-/// One connection, made anew when it is gone.
+/// A client with one connection, which it reopens when closed.
 pub struct Client {
     access: Access,
     open: Option<SendRequest<Full<Bytes>>>,
 }
 
 impl Client {
-    /// Connects with the first request.
+    /// Creates a client that connects on its first request.
     #[must_use]
     pub fn new(access: &Access) -> Self {
         Self { access: access.clone(), open: None }
     }
 
-    /// Sends `body` to `/v1/PATH` and waits for the answer.
+    /// Sends `body` to `/v1/PATH` and waits for the response.
     ///
     /// # Errors
-    /// [`NoAnswer`]; the connection is given up then.
+    /// Returns [`NoAnswer`] and drops the connection.
     pub async fn send(
         &mut self,
         method: Method,
@@ -205,7 +205,7 @@ impl Client {
         let tls = opened.await.map_err(|error| error.to_string())?.map_err(|e| e.to_string())?;
         let (sender, connection) =
             handshake(TokioIo::new(tls)).await.map_err(|error| error.to_string())?;
-        // Ends with the sender; what goes wrong in it is seen by the request under way.
+        // The task exits with the sender, and its errors surface in the current request.
         tokio::spawn(connection);
         Ok(sender)
     }

@@ -1,5 +1,5 @@
-//! Vaultyard, syft, grype, Trivy and govulncheck on the same images and the same advisories. Each works in a given folder, keeps its database
-//! there and uses no network. An image is named by its folder in there.
+//! Runs Vaultyard, syft, grype, Trivy and govulncheck on the same images and advisories. Each works offline in a given
+//! directory, which holds its database. An image is named by its subdirectory.
 
 pub mod answers;
 pub mod sample;
@@ -9,10 +9,10 @@ use std::process::Command;
 
 use crate::home::binary;
 
-/// The folder of OSV advisories that all databases are made of.
+/// The directory of OSV advisories from which all databases are built.
 pub const ADVISORIES: &str = "advisories";
 
-/// `vaultyard images` with these words.
+/// Returns a `vaultyard images` command with these arguments.
 pub fn vaultyard(folder: &Path, words: &[&str]) -> Command {
     let mut command = Command::new(binary());
     command.current_dir(folder).arg("images").args(words);
@@ -20,7 +20,7 @@ pub fn vaultyard(folder: &Path, words: &[&str]) -> Command {
     command
 }
 
-/// Gives the advisories to Vaultyard and to these others: `grype`, `trivy`.
+/// Imports the advisories into Vaultyard and into `others` (`grype`, `trivy`).
 pub fn import(folder: &Path, others: &[&str]) {
     succeed(&mut vaultyard(folder, &["advisories", "import", ADVISORIES]));
     for name in others {
@@ -29,7 +29,7 @@ pub fn import(folder: &Path, others: &[&str]) {
     }
 }
 
-/// Prints the packages as JSON.
+/// Returns a syft command that prints the packages as JSON.
 pub fn syft(folder: &Path, image: &str) -> Command {
     let mut syft = scanner(folder, "syft");
     syft.args(["scan", &format!("oci-dir:{image}"), "--output", "json"]);
@@ -37,7 +37,7 @@ pub fn syft(folder: &Path, image: &str) -> Command {
     syft
 }
 
-/// Prints the findings as JSON.
+/// Returns a grype command that prints the findings as JSON.
 pub fn grype(folder: &Path, image: &str) -> Command {
     let mut grype = scanner(folder, "grype");
     grype.args([&format!("oci-dir:{image}"), "--output", "json"]);
@@ -48,7 +48,7 @@ pub fn grype(folder: &Path, image: &str) -> Command {
     grype
 }
 
-/// Prints packages and findings as JSON.
+/// Returns a Trivy command that prints packages and findings as JSON.
 pub fn trivy(folder: &Path, image: &str) -> Command {
     let mut trivy = scanner(folder, "trivy");
     trivy.args(["image", "--input", image, "--format", "json", "--list-all-pkgs"]);
@@ -58,10 +58,10 @@ pub fn trivy(folder: &Path, image: &str) -> Command {
     trivy
 }
 
-/// Prints the findings in one program as a row of JSON objects.
+/// Returns a govulncheck command that prints the findings for one binary as a JSON stream.
 pub fn govulncheck(folder: &Path, program: &Path) -> Command {
     let mut command = alone(folder, "govulncheck/govulncheck");
-    // Behind a link it finds no advisories, and does not say so.
+    // Through a symlink, govulncheck silently finds no advisories.
     command.arg(format!("-db=file://{}", part("go-advisories").canonicalize().unwrap().display()));
     command.args(["-mode=binary", "-format=json"]).arg(program);
     command
@@ -71,14 +71,14 @@ fn scanner(folder: &Path, name: &str) -> Command {
     alone(folder, &format!("scanners/bin/{name}"))
 }
 
-/// Without the settings of whoever runs the test.
+/// Returns a command that does not inherit the user's settings.
 fn alone(folder: &Path, program: &str) -> Command {
     let mut command = Command::new(part(program));
     command.current_dir(folder).env_clear().env("HOME", folder).env("TMPDIR", folder);
     command
 }
 
-/// A file or folder among the parts of the tests.
+/// Returns the path of a test part.
 ///
 /// # Panics
 /// When it is not there.
@@ -88,7 +88,7 @@ pub fn part(name: &str) -> PathBuf {
     path
 }
 
-/// What the command prints.
+/// Runs the command and returns its standard output.
 ///
 /// # Panics
 /// When it fails.

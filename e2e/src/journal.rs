@@ -1,4 +1,4 @@
-//! Clients that write through the proxy, and their own notes of what they were told.
+//! Clients that write through the proxy and record the outcome of each write.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -15,29 +15,29 @@ use tokio::time::{Instant as TokioInstant, sleep_until};
 use crate::verdict::{self, Entry, Fault, Found, Outcome};
 use crate::{Access, Answer, Client, NoAnswer};
 
-/// The longest that clients may be without success: more than an election, less than for ever.
+/// How long clients may go without success. Longer than an election.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// How much is written.
+/// The write load.
 #[derive(Debug, Clone, Copy)]
 pub struct Pace {
-    /// How many clients, each with a connection of its own and one request at a time.
+    /// The number of clients, each with its own connection and one request at a time.
     pub writers: usize,
-    /// From the start of one write of a client to the start of its next.
+    /// The interval between the starts of a client's writes.
     pub every: Duration,
 }
 
-/// What clients wrote and were told.
+/// The clients' writes and their outcomes.
 #[derive(Debug)]
 pub struct Journal {
     entries: Vec<Entry>,
-    /// The longest time between two acknowledgements, of whichever client.
+    /// The longest time between two acknowledgements, across all clients.
     pub longest_gap: Duration,
-    /// When the first write failed, by the wall clock: to be found in logs.
+    /// The wall-clock time of the first failed write, for searching logs.
     pub first_failure: Option<Timestamp>,
 }
 
-/// Clients at work. Dropped, they stop after the request under way.
+/// Running clients. When dropped, they stop after their current request.
 pub struct Writing {
     shared: Arc<Shared>,
     clients: Vec<JoinHandle<Vec<(Entry, Instant)>>>,
@@ -48,23 +48,23 @@ pub struct Writing {
 struct Shared {
     stop: AtomicBool,
     acknowledged: AtomicUsize,
-    /// How many clients wait for an answer now.
+    /// The number of clients waiting for a response.
     in_flight: AtomicUsize,
-    /// What the last write that was not acknowledged was told; for messages.
+    /// The outcome of the last unacknowledged write, for failure messages.
     trouble: Mutex<Option<Outcome>>,
 }
 
-/// Makes the store that the clients write to, where a cluster has none of itself.
+/// Mounts the KV engine that the clients write to, unless it exists.
 ///
 /// # Panics
-/// When it cannot be made.
+/// If it cannot be mounted.
 #[track_caller]
 pub fn provide(access: &Access) {
     let kind = json!({"type": "kv", "options": {"version": "2"}});
     let answer = once(access, Method::POST, "sys/mounts/secret", &kind);
     let there = answer.body.to_string().contains("path is already in use");
     assert!(answer.status == 204 || there, "{} {}", answer.status, answer.body);
-    // A new store of version 2 refuses until it has set itself up.
+    // A new KV version 2 mount rejects requests until it has finished its setup.
     let configured = || {
         let answer = once(access, Method::GET, "secret/config", &Value::Null);
         (answer.status == 200).then_some(())
@@ -72,7 +72,7 @@ pub fn provide(access: &Access) {
     crate::wait("the new store answers", Duration::from_secs(20), configured);
 }
 
-/// Starts clients that write until they are told to stop.
+/// Starts clients that write until they are stopped.
 #[must_use]
 pub fn start(access: &Access, pace: Pace) -> Writing {
     static RUNS: AtomicUsize = AtomicUsize::new(0);
@@ -105,7 +105,7 @@ impl Writing {
         }
     }
 
-    /// Waits until every client waits for an answer: after the server has stopped to give any.
+    /// Waits until every client is waiting for a response, as after the server has frozen.
     #[track_caller]
     pub fn wait_for_all_in_flight(&self) {
         crate::wait("all clients wait for an answer", PATIENCE, || {
@@ -114,13 +114,13 @@ impl Writing {
         });
     }
 
-    /// Whether a write was not acknowledged so far.
+    /// Returns whether any write has gone unacknowledged.
     #[must_use]
     pub fn has_failed(&self) -> bool {
         self.shared.trouble.lock().unwrap().is_some()
     }
 
-    /// Stops the clients and gives their notes.
+    /// Stops the clients and returns their journal.
     ///
     /// # Panics
     /// When a client has panicked.
@@ -147,13 +147,13 @@ impl Drop for Writing {
 }
 
 impl Journal {
-    /// How many writes were acknowledged.
+    /// Returns the number of acknowledged writes.
     #[must_use]
     pub fn acknowledged(&self) -> usize {
         self.entries.iter().filter(|entry| entry.outcome == Outcome::Acknowledged).count()
     }
 
-    /// The writes that were not.
+    /// Returns the unacknowledged writes.
     pub fn failed(&self) -> impl Iterator<Item = &Entry> {
         self.entries.iter().filter(|entry| entry.outcome != Outcome::Acknowledged)
     }
@@ -166,20 +166,20 @@ impl Journal {
         assert!(failed.is_empty(), "{} of {}: {failed:#?}", failed.len(), self.entries.len());
     }
 
-    /// Every write.
+    /// Returns every write.
     #[must_use]
     pub fn entries(&self) -> &[Entry] {
         &self.entries
     }
 
-    /// What was promised and not kept.
+    /// Returns the violations found by comparing the journal with the store.
     #[must_use]
     pub fn verdict(&self, found: &BTreeMap<String, Found>) -> Vec<Fault> {
         verdict::faults(&self.entries, found)
     }
 }
 
-/// What the store holds of a journal's keys.
+/// Reads a journal's keys from the store.
 ///
 /// # Panics
 /// When a key cannot be read.
@@ -203,7 +203,7 @@ pub fn read_back(access: &Access, journal: &Journal) -> BTreeMap<String, Found> 
     })
 }
 
-/// Writes one key, outside of every journal: for tests of the checker itself.
+/// Writes one key outside any journal, to test the checker itself.
 ///
 /// # Panics
 /// When it fails.
@@ -213,7 +213,7 @@ pub fn write_once(access: &Access, key: &str, value: &str) {
     assert_eq!(answer.status, 200, "{}", answer.body);
 }
 
-/// Removes one key with all its versions, outside of every journal.
+/// Removes one key with all its versions, outside any journal.
 ///
 /// # Panics
 /// When it fails.
@@ -224,10 +224,10 @@ pub fn remove(access: &Access, key: &str) {
     assert_eq!(answer.status, 204, "{}", answer.body);
 }
 
-/// How much the server that leads writes to its log.
+/// Returns the leader's log level.
 ///
 /// # Panics
-/// When it does not tell.
+/// If the server does not report it.
 #[must_use]
 #[track_caller]
 pub fn log_level(access: &Access) -> String {
@@ -236,10 +236,10 @@ pub fn log_level(access: &Access) -> String {
     level.unwrap_or_else(|| panic!("{} {}", answer.status, answer.body)).to_owned()
 }
 
-/// The policies of the token that it is asked with.
+/// Returns the policies of the access token.
 ///
 /// # Panics
-/// When it is none.
+/// If the request gets no response.
 #[must_use]
 #[track_caller]
 pub fn policies(access: &Access) -> Value {
@@ -247,10 +247,10 @@ pub fn policies(access: &Access) -> Value {
     answer.body["data"]["policies"].clone()
 }
 
-/// Ends that token.
+/// Revokes the access token.
 ///
 /// # Panics
-/// When it does not end.
+/// If the revocation fails.
 #[track_caller]
 pub fn revoke(access: &Access) {
     let answer = once(access, Method::POST, "auth/token/revoke-self", &Value::Null);
@@ -262,7 +262,7 @@ fn once(access: &Access, method: Method, place: &str, body: &Value) -> Answer {
     runtime().block_on(Client::new(access).send(method, place, body)).unwrap()
 }
 
-/// One client: one write after the other, each under a new key, at its pace.
+/// Runs one client, which writes a new key at every interval.
 async fn write(
     mut client: Client,
     name: String,
@@ -291,7 +291,7 @@ async fn write(
     notes
 }
 
-/// What an answer means for a write. "Not now, try again later" is a promise that nothing was done.
+/// Classifies a response. `Retry-After` guarantees that the write was not applied.
 fn outcome(answer: &Result<Answer, NoAnswer>) -> Outcome {
     match answer {
         Ok(answer) if answer.status == 200 => Outcome::Acknowledged,
@@ -326,7 +326,7 @@ fn value_of(answer: &Answer) -> Found {
     }
 }
 
-/// One for all journals of a process: the tests themselves are plain threads.
+/// Returns the runtime shared by all journals. The tests themselves are plain threads.
 pub(crate) fn runtime() -> &'static Runtime {
     static RUNTIME: OnceLock<Runtime> = OnceLock::new();
     RUNTIME.get_or_init(|| {

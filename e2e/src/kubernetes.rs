@@ -1,7 +1,7 @@
-//! A cluster on the test cluster's Kubernetes, in namespaces of its own.
+//! A cluster in its own namespaces on the Kubernetes test cluster.
 //!
-//! The tests run where the API server, pods and Services are reached (`cargo xtask cluster exec`), with
-//! `KUBECONFIG` and the images' names in the environment.
+//! The tests run where the API server, pods and Services are reachable (`cargo xtask cluster exec`), with `KUBECONFIG`
+//! and the image names in the environment.
 
 mod account;
 mod authority;
@@ -41,51 +41,48 @@ pub use pod::Container;
 pub use registry::{More, another_digest, image, own_image, server_image, with};
 pub use undo::Undo;
 
-/// Where pods reach what runs beside the tests: the bridge of the test cluster's network.
+/// The bridge address of the test cluster's network, at which pods reach services that tests start.
 pub const BRIDGE: Ipv4Addr = Ipv4Addr::new(10, 99, 0, 1);
-/// In the `spec` of a cluster of which a test expects that no request fails. This machine runs other
-/// clusters beside it, and by default a leader that gets no processor for half a second steps down.
+/// The `spec` for tests in which no request may fail. Other clusters share this machine, and by default a leader that
+/// gets no CPU time for half a second steps down.
 pub const PATIENT: &str = "  servers: {storage: {raft: {performanceMultiplier: 5}}}\n";
-/// In the `spec` of a cluster with which something is shown that is no other with three servers, which take twice
-/// the time of the processors.
+/// The `spec` for tests that do not need three servers, which use twice the CPU time.
 pub const SINGLE: &str = "  servers: {replicas: 1}\n";
-/// From one write of a client to its next. Every write goes through a proxy to three disks and is read back in
-/// the end, and four processes of three clusters beside each other do so on two processors: what a test shows is
-/// that none is lost while servers go, not how many there can be.
+/// The interval between a client's writes. Each write passes a proxy, reaches three disks and is read back, while three
+/// clusters share two cores. The tests check that no write is lost, not throughput.
 const PACE: Duration = Duration::from_millis(300);
-/// The longest that a cluster may take to be `Ready` on a busy machine.
+/// Timeout for a cluster to become `Ready` on a busy machine.
 const READY: Duration = Duration::from_secs(180);
-/// The longest that logins may be refused: kube-proxy asks an API server that was away again only after
-/// half a minute.
+/// Timeout for logins to work. After an API server outage, kube-proxy reconnects only after half a minute.
 const LOGIN: Duration = Duration::from_secs(90);
-/// The longest that news may take to be an event.
+/// Timeout for an event to appear.
 const EVENT: Duration = Duration::from_secs(10);
 
-/// A cluster of its own. Dropped, it goes with its data.
+/// A test's own cluster. Dropping it deletes it and its data.
 #[derive(Debug)]
 pub struct Kube {
     name: String,
     folder: TempDir,
-    /// What `vaultyard` finds in its environment.
+    /// Extra environment variables for `vaultyard`.
     environment: Vec<(String, String)>,
 }
 
 impl Kube {
-    /// The built-in cluster of three servers under another name, `Ready`.
+    /// Starts the built-in three-server cluster under a unique name and waits for `Ready`.
     #[must_use]
     #[track_caller]
     pub fn new() -> Self {
         Self::declared_up("")
     }
 
-    /// One like it, of which a test expects that no request fails.
+    /// Like [`Self::new`], for tests in which no request may fail.
     #[must_use]
     #[track_caller]
     pub fn patient() -> Self {
         Self::declared_up(PATIENT)
     }
 
-    /// A cluster with this `spec` (YAML, two spaces deep), brought up.
+    /// Starts a cluster with this `spec` (YAML, indented by two spaces).
     ///
     /// # Panics
     /// When it does not come up.
@@ -98,7 +95,7 @@ impl Kube {
         cluster
     }
 
-    /// A document with this `spec` (YAML, two spaces deep); nothing stands yet.
+    /// Writes a document with this `spec` (YAML, indented by two spaces) without starting the cluster.
     #[must_use]
     pub fn declared(spec: &str) -> Self {
         static CLUSTERS: AtomicU16 = AtomicU16::new(0);
@@ -110,14 +107,14 @@ impl Kube {
         cluster
     }
 
-    /// Whoever runs `vaultyard` has this in the environment too.
+    /// Adds these variables to the environment of `vaultyard`.
     #[must_use]
     pub fn with_environment(mut self, environment: Vec<(String, String)>) -> Self {
         self.environment = environment;
         self
     }
 
-    /// Writes the document anew.
+    /// Rewrites the document with this `spec`.
     pub fn declare(&self, spec: &str) {
         let spec = if spec.is_empty() { String::new() } else { format!("spec:\n{spec}") };
         let document = format!(
@@ -127,92 +124,92 @@ impl Kube {
         std::fs::write(self.folder.path().join("cluster.yaml"), document).unwrap();
     }
 
-    /// The cluster's name, which its namespace has too.
+    /// Returns the name of the cluster and its namespace.
     #[must_use]
     pub fn name(&self) -> &str {
         &self.name
     }
 
-    /// The namespace of its operations.
+    /// Returns the operations namespace.
     #[must_use]
     pub fn operations(&self) -> String {
         format!("{}-operations", self.name)
     }
 
-    /// The name of a server.
+    /// Returns the name of a server.
     #[must_use]
     pub fn server(&self, ordinal: u8) -> String {
         format!("{}-{ordinal}", self.name)
     }
 
-    /// `vaultyard up` with these further words, to its end.
+    /// Runs `vaultyard up` with these extra arguments.
     pub fn up(&self, words: &[&str]) -> Said {
         self.up_within("170s", words)
     }
 
-    /// The same with less patience.
+    /// Like [`Self::up`], with this timeout.
     pub fn up_within(&self, time: &str, words: &[&str]) -> Said {
         let file = self.document();
         self.vaultyard(&[&["up", "-f", &file, "--timeout", time], words].concat())
     }
 
-    /// `vaultyard check` of the document, to its end.
+    /// Runs `vaultyard check` on the document.
     pub fn check(&self, words: &[&str]) -> Said {
         self.vaultyard(&[&["check", "-f", &self.document()], words].concat())
     }
 
-    /// `vaultyard plan` of the document, to its end.
+    /// Runs `vaultyard plan` on the document.
     pub fn plan(&self, words: &[&str]) -> Said {
         self.vaultyard(&[&["plan", "-f", &self.document()], words].concat())
     }
 
-    /// `vaultyard apply` of the document, to its end.
+    /// Runs `vaultyard apply` on the document.
     pub fn apply(&self, words: &[&str]) -> Said {
         self.apply_within("170s", words)
     }
 
-    /// The same with less patience.
+    /// Like [`Self::apply`], with this timeout.
     pub fn apply_within(&self, time: &str, words: &[&str]) -> Said {
         let file = self.document();
         self.vaultyard(&[&["apply", "-f", &file, "--timeout", time], words].concat())
     }
 
-    /// `vaultyard upgrade` of the document, to its end.
+    /// Runs `vaultyard upgrade` on the document.
     pub fn upgrade(&self, words: &[&str]) -> Said {
         let file = self.document();
         self.vaultyard(&[&["upgrade", "-f", &file, "--timeout", "170s"], words].concat())
     }
 
-    /// `vaultyard render` of the document: every object as YAML.
+    /// Returns the YAML that `vaultyard render` prints for the document.
     #[track_caller]
     pub fn render(&self) -> String {
         self.vaultyard(&["render", "-f", &self.document()]).done()
     }
 
-    /// What defines the kind `VaultCluster`.
+    /// Returns the `VaultCluster` CRD.
     #[track_caller]
     pub fn definition(&self) -> String {
         self.vaultyard(&["render", "--definition"]).done()
     }
 
-    /// The path of the document.
+    /// Returns the path of the document.
     pub fn document(&self) -> String {
         self.folder.path().join("cluster.yaml").display().to_string()
     }
 
-    /// A file for a test to hand in; gives its path.
+    /// Writes an input file and returns its path.
     pub fn write(&self, name: &str, content: &str) -> String {
         let path = self.folder.path().join(name);
         std::fs::write(&path, content).unwrap();
         path.display().to_string()
     }
 
-    /// Runs `vaultyard` with these words to its end.
+    /// Runs `vaultyard` with these arguments to completion.
     pub fn vaultyard(&self, words: &[&str]) -> Said {
         self.run_by(&binary(), words)
     }
 
-    /// The same with another program than that under test.
+    /// Like [`Self::vaultyard`], with another binary.
     pub fn run_by(&self, program: &Path, words: &[&str]) -> Said {
         let mut command = Command::new(program);
         command.env("VAULTYARD_TARGET", "kubernetes").env("HOME", self.folder.path());
@@ -223,7 +220,7 @@ impl Kube {
         Said::of(command.args(words))
     }
 
-    /// Runs a line of a shell as a person who has a terminal for this cluster: a session of its own.
+    /// Runs a shell line in its own session, like a user's terminal for this cluster.
     pub fn shell(&self, line: &str) -> Said {
         let program_folder = binary().parent().map(Path::to_path_buf);
         let machine = std::env::var_os("PATH").unwrap_or_default();
@@ -235,7 +232,7 @@ impl Kube {
         Said::of(shell.env("HOME", self.folder.path()))
     }
 
-    /// Runs `kubectl` in the cluster's namespace; what it printed.
+    /// Runs `kubectl` in the cluster's namespace and returns its output.
     ///
     /// # Panics
     /// When it fails.
@@ -244,12 +241,12 @@ impl Kube {
         self.kubectl_in(&self.name, words)
     }
 
-    /// The same, whatever comes of it.
+    /// Like [`Self::kubectl`], without asserting success.
     pub fn try_kubectl(&self, words: &[&str]) -> Said {
         kubectl(&self.name, words)
     }
 
-    /// Runs `kubectl` in another namespace; what it printed.
+    /// Runs `kubectl` in another namespace and returns its output.
     ///
     /// # Panics
     /// When it fails.
@@ -260,11 +257,10 @@ impl Kube {
         said.stdout
     }
 
-    /// Defines every kind that Vaultyard can be asked for and Kubernetes does not have: as the projects
-    /// publish them, and for Google's, which are nowhere to be had, by our own.
+    /// Installs the CRDs for all optional objects: the upstream ones, and our own for Google's, which are not published.
     ///
     /// # Panics
-    /// When they are missing, or refused.
+    /// If they are missing or rejected.
     #[track_caller]
     pub fn define_all_kinds(&self) {
         let checkout = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
@@ -277,29 +273,29 @@ impl Kube {
         }
     }
 
-    /// An object as JSON; `None` when there is none.
+    /// Returns an object as JSON, or `None` if it does not exist.
     #[must_use]
     pub fn object(&self, words: &[&str]) -> Option<Value> {
         self.object_in(&self.name, words)
     }
 
-    /// The same in another namespace.
+    /// Like [`Self::object`], in another namespace.
     #[must_use]
     pub fn object_in(&self, namespace: &str, words: &[&str]) -> Option<Value> {
         let words = [&["get", "-o", "json"], words].concat();
         serde_json::from_str(&kubectl(namespace, &words).stdout).ok()
     }
 
-    /// `vaultyard status`, or what was said instead of one.
+    /// Returns the parsed `vaultyard status`, or the raw result if it cannot be parsed.
     fn status(&self) -> Result<Status, Said> {
         let said = self.vaultyard(&["status", "--output", "json"]);
         serde_json::from_str(&said.stdout).map_err(|_| said)
     }
 
-    /// Waits until `holds` of the status.
+    /// Waits until the status satisfies `holds`.
     ///
     /// # Panics
-    /// When that takes too long.
+    /// On timeout.
     #[track_caller]
     pub fn wait_for(&self, what: &str, holds: impl Fn(&Status) -> bool) -> Status {
         let deadline = Instant::now() + READY;
@@ -323,24 +319,24 @@ impl Kube {
         self.wait_for("Ready", Status::is_ready)
     }
 
-    /// The leader's name.
+    /// Returns the leader's name.
     #[track_caller]
     pub fn leader(&self) -> String {
         let status = self.wait_for("led", |status| status.leader().is_some());
         status.leader().unwrap_or_default().to_owned()
     }
 
-    /// The name of a server that does not lead.
+    /// Returns the name of a standby.
     #[track_caller]
     pub fn standby(&self) -> String {
         let status = self.wait_for("led", |status| status.named("standby").next().is_some());
         status.named("standby").next().unwrap_or_default().to_owned()
     }
 
-    /// The administrator's way in, by the Service of the proxies.
+    /// Returns administrator access through the proxies' Service.
     ///
     /// # Panics
-    /// When there is none.
+    /// If the Service is missing or the login fails.
     #[track_caller]
     pub fn access(&self) -> Access {
         let service = self.object(&["service", &self.name]).expect("the Service is there");
@@ -350,7 +346,7 @@ impl Kube {
         Access::named(address, &format!("{0}.{0}.svc", self.name), ca.as_bytes(), &token)
     }
 
-    /// The way to one server itself, without a token.
+    /// Returns direct access to one server, without a token.
     ///
     /// # Panics
     /// When its pod has no address.
@@ -373,11 +369,11 @@ impl Kube {
         journal::start(&access, Pace { writers: 4, every: PACE })
     }
 
-    /// Does `harm` under load, waits until all is ready again and writes go on, and holds what was
-    /// acknowledged against the store.
+    /// Applies `harm` under load, waits until the cluster is ready and writes resume, and checks the journal against the
+    /// store.
     ///
     /// # Panics
-    /// When anything of that does not hold.
+    /// If any of these steps fails.
     #[track_caller]
     pub fn survives(&self, harm: impl FnOnce(&Self)) {
         let writing = self.start_writing();
@@ -389,7 +385,7 @@ impl Kube {
         assert_eq!(self.faults_of(&journal), [], "{:#?}", journal.failed().collect::<Vec<_>>());
     }
 
-    /// What the latest event of this reason tells about the `VaultCluster`.
+    /// Returns the message of the latest `VaultCluster` event with this reason.
     #[must_use]
     #[track_caller]
     pub fn event(&self, reason: &str) -> String {
@@ -402,14 +398,14 @@ impl Kube {
         })
     }
 
-    /// What became of the writes of this journal, asked once the cluster is `Ready`.
+    /// Returns the journal's violations. Call it once the cluster is `Ready`.
     #[must_use]
     #[track_caller]
     pub fn faults_of(&self, journal: &Journal) -> Vec<Fault> {
         journal.verdict(&journal::read_back(&self.access(), journal))
     }
 
-    /// What a person would look at, for the message of a test that failed.
+    /// Returns the pods and events of both namespaces, for failure messages.
     #[must_use]
     pub fn all_there_is(&self) -> String {
         let mut text = String::new();
@@ -422,9 +418,8 @@ impl Kube {
         text
     }
 
-    /// The cluster's root, as everybody may read it, and a token as `vaultyard login` gets it. Right
-    /// after the API server was away, a server's node may not know yet that it is back, and the login
-    /// is refused: it is tried again, as a person would.
+    /// Returns the root certificate and a token from `vaultyard login`. Retries, because logins fail after an API server
+    /// outage until the server's node has reconnected.
     fn login(&self) -> (String, String) {
         let token = wait("a login works", LOGIN, || {
             let said = self.vaultyard(&["login", "--print"]);
@@ -436,7 +431,7 @@ impl Kube {
         (self.root(), token.trim().to_owned())
     }
 
-    /// The root that the cluster's certificates are known by, as everybody may read it.
+    /// Returns the cluster's root certificate from its public ConfigMap.
     fn root(&self) -> String {
         let trust = format!("configmap/{}-ca", self.name);
         self.kubectl(&["get", &trust, "-o", "jsonpath={.data.ca\\.crt}"])
@@ -454,7 +449,7 @@ impl Drop for Kube {
         if std::env::var_os("VAULTYARD_E2E_KEEP").is_some() {
             return;
         }
-        // Nobody waits for it: what `destroy` does in order has a test of its own.
+        // Do not wait for the deletion. `destroy` has its own test.
         for namespace in [self.operations(), self.name.clone()] {
             let words = ["delete", "namespace", &namespace, "--ignore-not-found", "--wait=false"];
             let _ = self.try_kubectl(&words);
@@ -475,7 +470,7 @@ fn kubectl(namespace: &str, words: &[&str]) -> Said {
     Said::of(Command::new("kubectl").args(["--namespace", namespace]).args(words))
 }
 
-/// Whether Kubernetes counts a pod as ready.
+/// Returns whether a pod is ready and not terminating.
 fn is_ready(pod: &Value) -> bool {
     let conditions = pod["status"]["conditions"].as_array().into_iter().flatten();
     let gone = pod["metadata"]["deletionTimestamp"].is_string();

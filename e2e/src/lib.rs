@@ -1,12 +1,11 @@
-//! The harness of the end-to-end tests: it runs the built `vaultyard` on real OpenBao servers, as a
-//! person would, and knows nothing of its inside.
+//! The end-to-end test harness. It runs the built `vaultyard` with real OpenBao servers, as a user would, and does not
+//! depend on its internals.
 //!
-//! - [`Home`] is where one cluster lives: a folder and a block of loopback addresses of its own.
-//! - [`Cluster`] is a `vaultyard up` in that home, brought to `Ready`.
-//! - [`journal`] writes through the proxy and notes what was acknowledged; [`verdict`] compares the
-//!   notes with what is in the store.
+//! - [`Home`] is one cluster's private directory and block of loopback addresses.
+//! - [`Cluster`] is a `vaultyard up` in that home that has become `Ready`.
+//! - [`journal`] writes through the proxy and records acknowledgements; [`verdict`] compares them with the store.
 //!
-//! A test fails by a panic that says what was waited for and what Vaultyard said.
+//! A test fails with a panic that shows what it waited for and what Vaultyard printed.
 #![allow(
     clippy::unwrap_used,
     reason = "this package is tests as a whole; a panic is how a test fails"

@@ -1,11 +1,11 @@
-//! A service beyond the cluster, which counts who comes.
+//! A service outside the cluster that counts incoming connections.
 
 use std::net::{IpAddr, SocketAddr, TcpListener};
 use std::sync::mpsc::{Receiver, channel};
 
 use serde_json::{Value, json};
 
-/// It closes every connection at once.
+/// A listener that closes every connection immediately.
 #[derive(Debug)]
 pub struct Outside {
     address: SocketAddr,
@@ -13,7 +13,7 @@ pub struct Outside {
 }
 
 impl Outside {
-    /// Listens there; port 0 is a free one.
+    /// Listens on this address. Port 0 picks a free port.
     ///
     /// # Panics
     /// When the machine does not have this address.
@@ -25,21 +25,21 @@ impl Outside {
         Self { address, came }
     }
 
-    /// Its port.
+    /// Returns the port.
     #[must_use]
     pub fn port(&self) -> u16 {
         self.address.port()
     }
 
-    /// The request of a check that has a server connect to it: `jwks_url` is tried when it is written (OpenBao, `pathConfigWrite` of the
-    /// auth method `jwt`).
+    /// Returns a check request that makes a server connect here: `jwks_url` is fetched when it is written (OpenBao,
+    /// `pathConfigWrite` of the `jwt` auth method).
     #[must_use]
     pub fn request(&self) -> Value {
         let body = json!({"jwks_url": format!("https://{}", self.address)});
         json!({"method": "PUT", "path": "auth/jwt/config", "body": body, "expect": {"status": 400}})
     }
 
-    /// The same without HTTP, which no proxy stops: a database is connected to when it is configured (`verify_connection`).
+    /// Like [`Self::request`], but bypasses HTTP proxies: configuring a database connects to it (`verify_connection`).
     #[must_use]
     pub fn request_without_http(&self) -> Value {
         let url =
@@ -48,7 +48,7 @@ impl Outside {
         json!({"method": "PUT", "path": "database/config/outside", "body": body, "expect": {"status": 400}})
     }
 
-    /// Whether anybody has come since this was last asked.
+    /// Returns whether a client has connected since the last call.
     #[must_use]
     pub fn was_reached(&self) -> bool {
         self.came.try_iter().count() > 0

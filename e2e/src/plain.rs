@@ -1,4 +1,4 @@
-//! Plain HTTP, one request a connection, to services that tests start.
+//! Plain HTTP, with one request per connection, to services that tests start.
 
 use std::io::{Read, Write};
 use std::net::TcpStream;
@@ -6,7 +6,7 @@ use std::time::Duration;
 
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// Head and body of an answer that is a success; `head` is the first line and what belongs to it.
+/// Sends a request and returns the head and body of its successful response. `head` is the request line and headers.
 #[track_caller]
 pub(crate) fn ask(host: &str, head: &str, body: &[u8]) -> (String, String) {
     let mut stream = TcpStream::connect(host).expect("it listens");

@@ -1,4 +1,4 @@
-//! The plugins of the tests (xtask/plugins), a registry with them, and a client that logs in.
+//! The test plugins (xtask/plugins), a registry that serves them, and a client that logs in.
 
 use std::io::{BufRead, BufReader};
 use std::net::IpAddr;
@@ -15,13 +15,13 @@ use vaultyard_emulators::registry::{PASSWORD, Registry, USER};
 use crate::home::target;
 use crate::{Access, Client, Said, wait};
 
-/// Where the login method is mounted: not in the first namespace.
+/// The mount path of the auth method, outside the root namespace.
 pub const MOUNT: &str = "team/auth/corp";
-/// Who answers logins before any plugin does.
+/// The name reported for logins that the built-in auth method handles.
 pub const BUILT_IN: &str = "built in";
 
-/// Rollouts of one version after the other, from v1.0.0 on: after which step each is killed, its version, how that fails, and which
-/// version answers in the end.
+/// Successive rollouts after v1.0.0: the fault point, the version, how that version fails, and the version that serves
+/// logins afterwards.
 pub const KILLED: [[&str; 4]; 5] = [
     ["plugins/trial/after", "v1.1.0", "", "v1.1.0"],
     ["plugins/register/after", "v1.2.0", "", "v1.2.0"],
@@ -42,19 +42,19 @@ while True:
     server.sendto(head + hashlib.md5(head + request[4:20] + b'shared').digest(), client)
 ";
 
-/// `backend` or `seal`.
+/// Returns the path of the plugin binary `backend` or `seal`.
 #[must_use]
 pub fn program(name: &str) -> PathBuf {
     target().join("test-parts/plugins").join(name)
 }
 
-/// The checksum of that program.
+/// Returns the checksum of a plugin binary.
 #[must_use]
 pub fn checksum(name: &str) -> String {
     Said::of(Command::new("sha256sum").arg(program(name))).done()[..64].to_owned()
 }
 
-/// A registry that wants a password, and has an image of each program under its name, as `v1.0.0`.
+/// Starts a password-protected registry with an image of each plugin, tagged `v1.0.0`.
 ///
 /// # Panics
 /// Without docker-registry or skopeo.
@@ -75,17 +75,17 @@ pub fn registry(ip: IpAddr) -> Registry {
     registry
 }
 
-/// The login there, as docker keeps it.
+/// Returns the registry's credentials in Docker's configuration format.
 #[must_use]
 pub fn login_at(registry: &Registry) -> String {
     json!({"auths": {registry.address.to_string(): {"username": USER, "password": PASSWORD}}})
         .to_string()
 }
 
-/// The entry that a refusal asks for, filled in for this program; `more` are further fields.
+/// Returns the plugin entry that an error suggests, filled in for this plugin and extended by the fields in `more`.
 ///
 /// # Panics
-/// When it asks for none.
+/// If the error suggests none.
 #[must_use]
 #[track_caller]
 pub fn asked_for(refusal: &Said, registry: &Registry, program: &str, more: &str) -> String {
@@ -97,17 +97,17 @@ pub fn asked_for(refusal: &Said, registry: &Registry, program: &str, more: &str)
     format!("{{{entry}, plainHttp: true, {more}}}")
 }
 
-/// A RADIUS server for the built-in login method. Dropped, it ends.
+/// A RADIUS server for the built-in auth method, killed on drop.
 #[derive(Debug)]
 pub struct Radius {
-    /// Its port, of UDP.
+    /// The UDP port.
     pub port: u16,
     ip: IpAddr,
     server: Child,
 }
 
 impl Radius {
-    /// Starts it.
+    /// Starts the server.
     ///
     /// # Panics
     /// Without Python.
@@ -120,7 +120,7 @@ impl Radius {
         Self { port: port.parse().unwrap(), ip, server }
     }
 
-    /// Mounts the login method at [`MOUNT`].
+    /// Mounts the auth method at [`MOUNT`].
     pub fn mount(&self, access: &Access) {
         let _ = ask(access, Method::POST, "sys/namespaces/team", &json!({}));
         let _ = ask(access, Method::POST, "team/sys/auth/corp", &json!({"type": "radius"}));
@@ -136,7 +136,7 @@ impl Drop for Radius {
     }
 }
 
-/// The answer to one request.
+/// Sends one request and returns the response body.
 ///
 /// # Panics
 /// When it fails.
@@ -148,10 +148,10 @@ pub fn ask(access: &Access, method: Method, path: &str, body: &Value) -> Value {
     answer.body
 }
 
-/// Waits until this version answers logins, and neither another one nor a trial is left.
+/// Waits until this version serves logins and no other version or trial mount is left.
 ///
 /// # Panics
-/// When that does not come.
+/// On timeout, or if the final state differs.
 #[track_caller]
 pub fn settles_at(access: &Access, version: &str) {
     wait(&format!("{version} alone is in the catalog"), Duration::from_secs(120), || {
@@ -166,11 +166,11 @@ pub fn settles_at(access: &Access, version: &str) {
     assert!(!ask(access, Method::GET, "sys/auth", &Value::Null).to_string().contains("trial"));
 }
 
-/// Logs in at [`MOUNT`] before `work`, up to 50 times a second meanwhile, and after it. Gives who has answered, in order and without
-/// repetitions: [`BUILT_IN`], the version of a plugin, or how a login has failed.
+/// Logs in at [`MOUNT`] before, during (up to 50 times a second) and after `work`. Returns the results in order, with
+/// consecutive duplicates removed: [`BUILT_IN`], a plugin version, or a login error.
 ///
 /// # Panics
-/// When `work` does.
+/// If `work` panics.
 pub fn logging_in<T>(access: &Access, work: impl FnOnce() -> T) -> (T, Vec<String>) {
     let (runtime, mut client) = (runtime(), Client::new(&access.with_token("")));
     let (path, user) = (format!("{MOUNT}/login"), json!({"username": "a", "password": "b"}));

@@ -1,5 +1,4 @@
-//! The processes of one home, found by the folder they work in, so that a test ends only what it
-//! started.
+//! The processes of one home, found by working directory so that a test kills only what it started.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -9,20 +8,20 @@ use rustix::process::{Pid, Signal, kill_process};
 
 use crate::wait;
 
-/// Processes that work in or below one folder.
+/// The processes whose working directory is in or below one directory.
 #[derive(Debug, Clone)]
 pub struct Processes {
     folder: PathBuf,
 }
 
 impl Processes {
-    /// Those in `folder`.
+    /// Selects the processes in this directory.
     #[must_use]
     pub fn of(folder: &Path) -> Self {
         Self { folder: folder.canonicalize().unwrap_or_else(|_| folder.to_path_buf()) }
     }
 
-    /// Process ids of every `bao` in the folder, by nothing in particular.
+    /// Returns the IDs of all `bao` processes, in no particular order.
     #[must_use]
     pub fn servers(&self) -> Vec<u32> {
         self.all()
@@ -32,16 +31,16 @@ impl Processes {
             .collect()
     }
 
-    /// The process id of the server with this name.
+    /// Returns the process ID of the named server.
     #[must_use]
     pub fn server(&self, name: &str) -> Option<u32> {
         self.named(name).map(|(id, _)| id)
     }
 
-    /// The folder that the server with this name works in.
+    /// Returns the working directory of the named server.
     ///
     /// # Panics
-    /// When it does not run.
+    /// If it is not running.
     #[must_use]
     #[track_caller]
     pub fn folder_of(&self, name: &str) -> PathBuf {
@@ -55,13 +54,13 @@ impl Processes {
         all.find(|(_, process)| process.is_server() && works_there(process))
     }
 
-    /// Whether this process still lives and is one of ours.
+    /// Returns whether this process is running and belongs to this home.
     #[must_use]
     pub fn lives(&self, id: u32) -> bool {
         self.all().iter().any(|(other, _)| *other == id)
     }
 
-    /// Sends a signal to a process of this folder; one that has gone is no fault.
+    /// Sends a signal to one of these processes, unless it has exited.
     pub fn signal(&self, id: u32, signal: Signal) {
         if self.lives(id) {
             send(id, signal);
@@ -75,7 +74,7 @@ impl Processes {
         }
     }
 
-    /// `kill -9`, and waits until it is gone.
+    /// Kills a process with `SIGKILL` and waits until it has exited.
     pub fn kill(&self, id: u32) {
         self.signal(id, Signal::KILL);
         wait(&format!("process {id} ends"), Duration::from_secs(10), || {
@@ -83,11 +82,10 @@ impl Processes {
         });
     }
 
-    /// Waits until no server runs any more. The kernel kills the servers of a Vaultyard that was
-    /// killed; it takes them a moment to end.
+    /// Waits until no server is running. The kernel kills the servers of a killed Vaultyard, which takes a moment.
     ///
     /// # Panics
-    /// When one runs on.
+    /// If a server keeps running.
     #[track_caller]
     pub fn wait_until_no_server_runs(&self) {
         wait("the servers go with Vaultyard", Duration::from_secs(5), || {
@@ -95,7 +93,7 @@ impl Processes {
         });
     }
 
-    /// Ends everything that is left, so that a failed test leaves nothing behind.
+    /// Kills all remaining processes, so that a failed test leaves nothing behind.
     pub(crate) fn sweep(&self) {
         for _ in 0..20 {
             let left = self.all();
@@ -109,7 +107,7 @@ impl Processes {
         }
     }
 
-    /// Living processes in the folder, by id; a zombie has no folder any more.
+    /// Returns the running processes with their IDs. Zombies have no working directory and are excluded.
     fn all(&self) -> Vec<(u32, Process)> {
         let Ok(entries) = fs::read_dir("/proc") else {
             return Vec::new();
@@ -121,7 +119,7 @@ impl Processes {
     }
 }
 
-/// What `/proc` says of a process.
+/// A process as described in `/proc`.
 struct Process {
     works_in: PathBuf,
     program: PathBuf,
@@ -132,7 +130,7 @@ impl Process {
         let place = Path::new("/proc").join(id.to_string());
         let works_in = fs::read_link(place.join("cwd")).ok()?;
         Some(Self {
-            // That the folder is gone does not make the process another one.
+            // A process still belongs to its working directory after that is deleted.
             works_in: works_in.to_str()?.trim_end_matches(" (deleted)").into(),
             program: fs::read_link(place.join("exe")).ok()?,
         })
@@ -145,7 +143,7 @@ impl Process {
 
 fn send(id: u32, signal: Signal) {
     let id = i32::try_from(id).ok().and_then(Pid::from_raw);
-    // That it has ended in the meantime is what was wanted.
+    // It is fine if the process has already exited.
     let _ = id.map(|id| kill_process(id, signal));
 }
 

@@ -1,4 +1,4 @@
-//! State directories that released versions of Vaultyard have made.
+//! State directories created by released versions of Vaultyard.
 
 use std::process::Command;
 
@@ -6,12 +6,12 @@ use serde_json::Value;
 
 use crate::{Home, Said};
 
-/// Unpacks the first argument into the second. Python is there wherever OpenBao is fetched, and reads xz by itself.
+/// Unpacks the first argument into the second. Fetching OpenBao already requires Python, which reads xz natively.
 const UNPACK: &str =
     "import sys, tarfile; tarfile.open(sys.argv[1], 'r:xz').extractall(sys.argv[2], filter='data')";
 
 impl Home {
-    /// A home with the state directory that this commit's program left, at the addresses that it had.
+    /// Creates a home with the state directory and addresses left by this commit's binary.
     ///
     /// # Panics
     /// When it cannot be unpacked.

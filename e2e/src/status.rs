@@ -1,42 +1,42 @@
-//! The answer of `vaultyard status --output json`, as the README promises it.
+//! The output of `vaultyard status --output json`, as documented in the README.
 
 use serde::Deserialize;
 
-/// How a cluster is.
+/// The status of a cluster.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Status {
     /// `metadata.name`.
     pub name: String,
-    /// `local` here.
+    /// `local` or `kubernetes`.
     pub target: String,
     /// `Pending`, `Initialising`, `Ready`, `Degraded`, `Upgrading` or `Failed`.
     pub phase: String,
-    /// Why, in a sentence.
+    /// The reason for the phase.
     pub reason: String,
-    /// Where clients go.
+    /// The address for clients.
     pub address: String,
-    /// By ordinal.
+    /// The servers, by ordinal.
     pub servers: Vec<Server>,
-    /// What works for them.
+    /// The controllers.
     pub controllers: Vec<Controller>,
-    /// What holds and what does not.
+    /// The conditions.
     pub conditions: Vec<Condition>,
 }
 
-/// A loop that works for the cluster.
+/// The status of a controller.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Controller {
     /// `unsealer` and so on.
     pub name: String,
-    /// Whether its last round succeeded.
+    /// Whether its last reconcile succeeded.
     pub ready: bool,
-    /// What it last failed with, when that is later than its last success.
+    /// Its last error, if more recent than its last success.
     pub last_error: Option<String>,
 }
 
-/// Something that holds or does not.
+/// A status condition.
 #[derive(Debug, Clone, Deserialize)]
 pub struct Condition {
     /// `KeyBesideData` and so on.
@@ -44,13 +44,13 @@ pub struct Condition {
     pub kind: String,
     /// `True` or `False`.
     pub status: String,
-    /// In a word.
+    /// The reason code.
     pub reason: String,
-    /// In a sentence.
+    /// The human-readable message.
     pub message: String,
 }
 
-/// How a server is.
+/// The status of a server.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Server {
@@ -58,9 +58,9 @@ pub struct Server {
     pub name: String,
     /// Its failure domain, once it has one.
     pub zone: Option<String>,
-    /// Its API.
+    /// Its API address.
     pub address: String,
-    /// As it says itself.
+    /// The version that it reports.
     pub version: Option<String>,
     /// Whether it was initialised.
     pub initialized: Option<bool>,
@@ -68,64 +68,64 @@ pub struct Server {
     pub sealed: Option<bool>,
     /// `leader`, `standby` or `none`.
     pub role: String,
-    /// Whether it votes.
+    /// Whether it is a Raft voter.
     pub voter: Option<bool>,
     /// The highest raft index it has applied.
     pub applied_index: Option<u64>,
     /// `serial` and `notAfter` of the certificate it serves.
     pub certificate: Option<Certificate>,
-    /// How its process last ended.
+    /// The last exit of its process.
     pub last_end: Option<LastEnd>,
-    /// Why it is not as it should be.
+    /// The reasons why it is unhealthy.
     pub why: Vec<String>,
 }
 
-/// How a server's process last ended.
+/// The last exit of a server's process.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub struct LastEnd {
-    /// RFC 3339.
+    /// The time, in RFC 3339 format.
     pub at: String,
-    /// In words.
+    /// The human-readable reason.
     pub reason: String,
 }
 
-/// A certificate that is served.
+/// A served certificate.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Certificate {
-    /// Hexadecimal.
+    /// The serial number, in hexadecimal.
     pub serial: String,
-    /// RFC 3339.
+    /// The expiry, in RFC 3339 format.
     pub not_after: String,
 }
 
 impl Status {
-    /// Every server is an unsealed voter and one of them leads.
+    /// Returns whether every server is an unsealed voter and one is the leader.
     #[must_use]
     pub fn is_ready(&self) -> bool {
         self.phase == "Ready"
     }
 
-    /// Whether the condition of this type holds; `None` when there is none.
+    /// Returns whether the condition of this type is true, or `None` if it is absent.
     #[must_use]
     pub fn holds(&self, kind: &str) -> Option<bool> {
         let condition = self.conditions.iter().find(|condition| condition.kind == kind);
         condition.map(|condition| condition.status == "True")
     }
 
-    /// How a server's process last ended.
+    /// Returns the last exit of a server's process.
     #[must_use]
     pub fn last_end(&self, server: &str) -> Option<&LastEnd> {
         self.servers.iter().find(|it| it.name == server)?.last_end.as_ref()
     }
 
-    /// The name of the leader.
+    /// Returns the leader's name.
     #[must_use]
     pub fn leader(&self) -> Option<&str> {
         self.named("leader").next()
     }
 
-    /// The names of the servers with this role.
+    /// Returns the names of the servers with this role.
     pub fn named<'a>(&'a self, role: &'a str) -> impl Iterator<Item = &'a str> {
         self.servers.iter().filter(move |s| s.role == role).map(|s| s.name.as_str())
     }

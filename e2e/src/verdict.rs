@@ -1,31 +1,31 @@
-//! Pure: what was written, against what is there. Each write has a key of its own and was sent
-//! once, so its key has exactly one version when it was applied once.
+//! Compares the journal with the store, without I/O. Each write has its own key and is sent once, so a write that was
+//! applied once has exactly one version.
 
 use std::collections::BTreeMap;
 
-/// What a client knows of a write.
+/// The outcome of a write as the client sees it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Outcome {
-    /// Answered with success: it must be there, once.
+    /// The write succeeded, so it must be stored exactly once.
     Acknowledged,
-    /// Answered with "not now", or never sent: it must not be there.
+    /// The write was refused or never sent, so it must not be stored.
     Refused(String),
-    /// Nobody can say: it may be there, once.
+    /// The outcome is unknown, so the write may be stored at most once.
     Unknown(String),
 }
 
 /// One write.
 #[derive(Debug, Clone)]
 pub struct Entry {
-    /// Used by this write alone.
+    /// The key, unique to this write.
     pub key: String,
-    /// What was written.
+    /// The written value.
     pub value: String,
-    /// What came of it.
+    /// The outcome.
     pub outcome: Outcome,
 }
 
-/// What the store holds under a key.
+/// The stored state of a key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Found {
     /// How often the key was written.
@@ -34,10 +34,10 @@ pub struct Found {
     pub value: String,
 }
 
-/// A broken promise.
+/// A violated guarantee.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Fault {
-    /// Acknowledged, and not there.
+    /// An acknowledged write is missing.
     Lost(String),
     /// Sent once, applied several times.
     Repeated {
@@ -46,13 +46,13 @@ pub enum Fault {
         /// How often it was applied.
         times: u64,
     },
-    /// There, with a value that nobody wrote under this key.
+    /// The stored value differs from the written one.
     Altered(String),
-    /// The client was told that it was not done, and it was.
+    /// A refused write was applied.
     DoneAlthoughRefused(String),
 }
 
-/// Every broken promise, in the order of the writes.
+/// Returns every violation, in the order of the writes.
 #[must_use]
 pub fn faults(written: &[Entry], found: &BTreeMap<String, Found>) -> Vec<Fault> {
     written.iter().filter_map(|entry| fault(entry, found.get(&entry.key))).collect()

@@ -3,14 +3,13 @@
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-/// Between two looks, at least.
+/// The minimum poll interval.
 const PAUSE: Duration = Duration::from_millis(50);
 
-/// Looks until `look` sees it. Looks that take long, since they start a program, are taken less often:
-/// the machine has what is waited for to do.
+/// Polls `look` until it returns a value. Slow polls run less often, to leave CPU time for the awaited work.
 ///
 /// # Panics
-/// When `within` has passed; `what` says what was waited for.
+/// If `within` elapses. `what` describes the awaited condition.
 #[track_caller]
 pub fn wait<T>(what: &str, within: Duration, mut look: impl FnMut() -> Option<T>) -> T {
     let deadline = Instant::now() + within;
@@ -20,7 +19,7 @@ pub fn wait<T>(what: &str, within: Duration, mut look: impl FnMut() -> Option<T>
             return seen;
         }
         let took = began.elapsed();
-        assert!(Instant::now() < deadline, "waited {within:?} in vain: {what}");
+        assert!(Instant::now() < deadline, "timed out after {within:?} waiting until {what}");
         sleep(PAUSE.max(2 * took));
     }
 }

@@ -1,4 +1,4 @@
-//! What the scanners print, brought into one form.
+//! Normalises the output of the scanners.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::process::Command;
@@ -7,26 +7,26 @@ use serde_json::{Deserializer, Value};
 
 use super::succeed;
 
-/// A package, in the file that says that it is there.
+/// A package and the file it was found in.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Package {
-    /// The program that it is a module of; empty for a package of the distribution.
+    /// The binary that contains the module, or empty for a distribution package.
     pub program: String,
-    /// As its ecosystem calls it.
+    /// The name in its ecosystem.
     pub name: String,
-    /// Without the `v` or `go` that some write before it.
+    /// The version, without a `v` or `go` prefix.
     pub version: String,
 }
 
-/// For each package and advisory, the versions that are said to fix it.
+/// The reported fixed versions for each package and advisory.
 pub type Findings = BTreeMap<(Package, String), Vec<String>>;
 
-/// What the command prints.
+/// Runs the command and parses its output as JSON.
 pub fn of(mut command: Command) -> Value {
     serde_json::from_slice(&succeed(&mut command)).unwrap()
 }
 
-/// Of `vaultyard images list`.
+/// Parses the output of `vaultyard images list`.
 pub fn our_packages(said: &Value) -> BTreeSet<Package> {
     let libraries = each(&said["components"]).filter(|it| it["type"] == "library");
     libraries
@@ -34,12 +34,12 @@ pub fn our_packages(said: &Value) -> BTreeSet<Package> {
         .collect()
 }
 
-/// Of syft.
+/// Parses syft's packages.
 pub fn packages_of_syft(said: &Value) -> BTreeSet<Package> {
     each(&said["artifacts"]).map(artifact).collect()
 }
 
-/// Of Trivy, which takes the versions of distributions apart.
+/// Parses Trivy's packages, whose distribution versions are split into parts.
 pub fn packages_of_trivy(said: &Value) -> BTreeSet<Package> {
     let mut packages = BTreeSet::new();
     for result in each(&said["Results"]) {
@@ -53,7 +53,7 @@ pub fn packages_of_trivy(said: &Value) -> BTreeSet<Package> {
     packages
 }
 
-/// The names of the packages that Trivy takes for those of others than the distribution.
+/// Returns the names of the packages that Trivy classifies as third-party.
 pub fn third_parties_of_trivy(said: &Value) -> BTreeSet<&str> {
     let packages = each(&said["Results"]).flat_map(|result| each(&result["Packages"]));
     packages
@@ -62,22 +62,22 @@ pub fn third_parties_of_trivy(said: &Value) -> BTreeSet<&str> {
         .collect()
 }
 
-/// How closely a Go program is looked at.
+/// How precisely a Go binary is analysed.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub enum Depth {
-    /// It has a vulnerable module. grype and Trivy look no further.
+    /// The binary contains a vulnerable module. grype and Trivy check only this.
     Module,
-    /// It may have a vulnerable function of that.
+    /// The binary may contain a vulnerable function of that module.
     Function,
 }
 
-/// Of govulncheck, which reports each once for the module, and again for each function (its `internal/govulncheck`, `Finding`).
+/// Parses govulncheck's findings: one for the module and one for each function (its `internal/govulncheck`, `Finding`).
 pub fn findings_of_govulncheck(said: &[u8], path: &str, depth: Depth) -> Findings {
     let messages = Deserializer::from_slice(said).into_iter::<Value>();
     let all: Vec<_> =
         messages.map(|it| it.unwrap()["finding"].take()).filter(Value::is_object).collect();
     let place = |it: &Value, field: &str| text(&it["trace"][0][field]).to_owned();
-    // With a function it names any module whose path its package begins with, by chance (`PackageGraph.findModule`).
+    // For a function, it names an arbitrary module whose path is a prefix of the package (`PackageGraph.findModule`).
     let has_function = |of: &Value| {
         let mut functions =
             all.iter().filter(|it| it["osv"] == of["osv"] && !place(it, "function").is_empty());
@@ -94,7 +94,7 @@ pub fn findings_of_govulncheck(said: &[u8], path: &str, depth: Depth) -> Finding
     modules.filter(|it| depth == Depth::Module || has_function(it)).map(finding).collect()
 }
 
-/// Of `vaultyard images scan`, with those that refuse nothing.
+/// Parses the findings of `vaultyard images scan`, including those that the policy allows.
 pub fn our_findings(said: &Value, depth: Depth) -> Findings {
     let mut findings = Findings::new();
     let reasons = each(&said["refusals"]).chain(each(&said["passed"]));
@@ -111,7 +111,7 @@ pub fn our_findings(said: &Value, depth: Depth) -> Findings {
     findings
 }
 
-/// Of grype.
+/// Parses grype's findings.
 pub fn findings_of_grype(said: &Value) -> Findings {
     let mut findings = Findings::new();
     for it in each(&said["matches"]) {
@@ -122,7 +122,7 @@ pub fn findings_of_grype(said: &Value) -> Findings {
     findings
 }
 
-/// Of Trivy.
+/// Parses Trivy's findings.
 pub fn findings_of_trivy(said: &Value) -> Findings {
     let mut findings = Findings::new();
     for result in each(&said["Results"]) {
@@ -137,7 +137,7 @@ pub fn findings_of_trivy(said: &Value) -> Findings {
     findings
 }
 
-/// Go's own names where it has any, since one advisory may have several CVEs or none.
+/// Returns the Go IDs if there are any, since one advisory may have several CVEs or none.
 fn advisories(id: &Value, aliases: &Value) -> Vec<String> {
     let names = each(aliases).chain([id]).map(text);
     let of_go: Vec<_> = names.filter(|it| it.starts_with("GO-")).map(str::to_owned).collect();

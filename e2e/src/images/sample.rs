@@ -1,4 +1,4 @@
-//! Images as folders in OCI's layout, and made-up advisories for them.
+//! Sample images in the OCI layout, and fictitious advisories for them.
 
 use std::fmt::Write as _;
 use std::fs::{self, File};
@@ -11,7 +11,7 @@ use sha2::{Digest, Sha256};
 use super::succeed;
 use crate::home::openbao;
 
-/// What Debian's own images have of this, and as much beside it as makes the layer as large as theirs.
+/// The package metadata of a Debian image, plus enough files to match the size of its layer.
 const OF_DEBIAN: [&str; 5] = [
     "etc/debian_version",
     "etc/os-release",
@@ -20,7 +20,7 @@ const OF_DEBIAN: [&str; 5] = [
     "usr/share/locale",
 ];
 
-/// An image with this machine's list of packages and with OpenBao. Says how many bytes its layers have.
+/// Builds an image with this machine's package list and OpenBao. Returns the size of its layers in bytes.
 pub fn debian_with_openbao(image: &Path) -> u64 {
     let mut debian = Command::new("tar");
     debian.args(["--directory", "/", "--create", "--file"]).arg(image.with_extension("1"));
@@ -31,7 +31,7 @@ pub fn debian_with_openbao(image: &Path) -> u64 {
     write(image, &["1", "2"])
 }
 
-/// An image of one layer with these files.
+/// Builds a single-layer image with these files.
 pub fn of_files(image: &Path, files: &[(&str, &[u8])]) {
     let mut layer = tar::Builder::new(File::create(image.with_extension("1")).unwrap());
     for (path, content) in files {
@@ -44,7 +44,7 @@ pub fn of_files(image: &Path, files: &[(&str, &[u8])]) {
     write(image, &["1"]);
 }
 
-/// A folder of OSV advisories.
+/// A directory of OSV advisories.
 #[derive(Debug)]
 pub struct Advisories {
     folder: PathBuf,
@@ -52,16 +52,16 @@ pub struct Advisories {
 }
 
 impl Advisories {
-    /// Makes the folder.
+    /// Creates the directory.
     pub fn new(folder: PathBuf) -> Self {
         fs::create_dir(&folder).unwrap();
         Self { folder, count: 0 }
     }
 
-    /// Makes up a vulnerability of all versions before `fixed`, in a release such as `Debian:12`.
+    /// Adds a vulnerability that affects all versions before `fixed`, in a release such as `Debian:12`.
     pub fn add(&mut self, release: &str, package: &str, fixed: Option<&str>) {
         self.count += 1;
-        // No real one is of this year, so none is taken for one of Go's.
+        // No real CVE has this year, so it cannot collide with a Go advisory.
         let cve = format!("CVE-2099-{}", 10_000 + self.count);
         let id = format!("{}-{cve}", release.split_once(':').unwrap().0.to_uppercase());
         let mut events = vec![json!({"introduced": "0"})];
@@ -81,7 +81,7 @@ impl Advisories {
     }
 }
 
-/// Makes the image of the archives beside it, which have these endings. Says how many bytes its layers have.
+/// Builds the image from the adjacent archives with these extensions. Returns the size of its layers in bytes.
 fn write(image: &Path, layers: &[&str]) -> u64 {
     fs::create_dir_all(image.join("blobs/sha256")).unwrap();
     let (mut named, mut plain, mut size) = (Vec::new(), Vec::new(), 0);

@@ -1,4 +1,4 @@
-//! Service accounts: calls that are made as one of them, with a real token.
+//! API calls made as a ServiceAccount, with a real token.
 
 use std::path::PathBuf;
 
@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use super::Kube;
 use crate::journal::runtime;
 
-/// An account with a token of its own.
+/// A ServiceAccount with its own token.
 #[derive(Debug)]
 pub struct Account {
     kubeconfig: String,
@@ -19,10 +19,10 @@ pub struct Account {
 }
 
 impl Kube {
-    /// An account of the cluster.
+    /// Creates a token for a ServiceAccount.
     ///
     /// # Panics
-    /// When there is none of that name.
+    /// If the account does not exist.
     #[must_use]
     #[track_caller]
     pub fn account(&self, namespace: &str, name: &str) -> Account {
@@ -32,7 +32,7 @@ impl Kube {
         Account { kubeconfig, client: Caller::with(token.trim()) }
     }
 
-    /// A kubeconfig for the same API server with these credentials.
+    /// Returns a kubeconfig for the same API server with these credentials.
     #[must_use]
     #[track_caller]
     pub fn kubeconfig(&self, user: &Value) -> String {
@@ -44,11 +44,10 @@ impl Kube {
 }
 
 impl Kube {
-    /// The files of a client certificate that the API server's own authority has signed, and whose
-    /// time is over; and of its key.
+    /// Returns the paths of an expired client certificate, signed by the API server's CA, and of its key.
     ///
     /// # Panics
-    /// When the authority does not lie beside the kubeconfig, as the test cluster has it.
+    /// If the CA is not next to the kubeconfig, as it is in the test cluster.
     #[must_use]
     #[track_caller]
     pub fn expired_certificate(&self) -> (String, String) {
@@ -70,14 +69,14 @@ impl Kube {
     }
 }
 
-/// Both namespaces of a cluster, made beforehand, and no pod may run in them until it is dropped.
+/// A quota that forbids pods in both namespaces of a cluster until it is dropped.
 #[derive(Debug)]
 pub struct NoPods<'a> {
     cluster: &'a Kube,
 }
 
 impl Kube {
-    /// Makes the namespaces as `up` would.
+    /// Creates the namespaces as `up` would.
     #[track_caller]
     pub fn make_namespaces(&self) {
         for namespace in [self.name().to_owned(), self.operations()] {
@@ -88,7 +87,7 @@ impl Kube {
         }
     }
 
-    /// Makes the namespaces, in which no pod may run.
+    /// Creates the namespaces with a quota of zero pods.
     #[must_use]
     #[track_caller]
     pub fn allow_no_pods(&self) -> NoPods<'_> {
@@ -103,7 +102,7 @@ impl Kube {
 impl Drop for NoPods<'_> {
     fn drop(&mut self) {
         for namespace in [self.cluster.name().to_owned(), self.cluster.operations()] {
-            // Kubernetes tries more and more seldom to make a pod; a new ReplicaSet is tried at once.
+            // Kubernetes backs off from creating pods, but a new ReplicaSet tries immediately.
             for words in [["delete", "quota", "none"], ["delete", "replicasets", "--all"]] {
                 let words = [&words[..], &["-n", &namespace]].concat();
                 let said = self.cluster.try_kubectl(&words);
@@ -116,24 +115,24 @@ impl Drop for NoPods<'_> {
 }
 
 impl Account {
-    /// The kubeconfig with its token.
+    /// Returns the path of a kubeconfig with the account's token.
     #[must_use]
     pub fn kubeconfig(&self) -> &str {
         &self.kubeconfig
     }
 
-    /// One call without a body.
+    /// Makes one call without a body.
     ///
     /// # Errors
-    /// What the API server says when it refuses.
+    /// Returns the API server's error message.
     pub fn call(&self, method: &str, path: &str) -> Result<(), String> {
         self.client.call(http::Request::builder().method(method).uri(path), Vec::new())
     }
 
-    /// Applies the object, server-side, where `path` says.
+    /// Applies the object at `path` with server-side apply.
     ///
     /// # Errors
-    /// What the API server says when it refuses.
+    /// Returns the API server's error message.
     pub fn apply(&self, path: &str, object: &Value) -> Result<(), String> {
         let path = format!("{path}?fieldManager=test&force=true");
         let request =

@@ -1,11 +1,11 @@
-//! Certificates of what runs beside the tests and is asked by pods.
+//! Certificates for services that tests start and pods connect to.
 
 use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair, KeyUsagePurpose};
 use tempfile::TempDir;
 
 use super::BRIDGE;
 
-/// Writes `ca.pem`, `tls.crt` and `tls.key`, for the address at which pods reach it.
+/// Writes `ca.pem`, and `tls.crt` and `tls.key` for the bridge address.
 pub(super) fn certify(folder: &TempDir) {
     let write = |name: &str, text: &str| std::fs::write(folder.path().join(name), text).unwrap();
     let key = KeyPair::generate().unwrap();

@@ -1,5 +1,5 @@
-//! The services of AWS as moto speaks them, where pods reach them: with TLS, without which Vaultyard
-//! shows its credentials to nobody on another machine.
+//! AWS services emulated by moto and reachable from pods. They use TLS, because Vaultyard does not send credentials to
+//! another machine without it.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -21,10 +21,10 @@ use super::registry::More;
 use crate::journal::runtime;
 use crate::plain::ask;
 
-/// Where our image has the authorities that it trusts.
+/// The path of the CA bundle in Vaultyard's image.
 const AUTHORITIES: &str = "etc/ssl/certs/ca-certificates.crt";
 
-/// A bucket and a key. They go when this is dropped.
+/// A bucket and a KMS key, removed on drop.
 pub struct Aws {
     moto: Moto,
     key: String,
@@ -34,10 +34,10 @@ pub struct Aws {
 }
 
 impl Aws {
-    /// Starts them.
+    /// Starts moto and creates the bucket and the key.
     ///
     /// # Panics
-    /// When that cannot be done.
+    /// If any step fails.
     #[must_use]
     #[track_caller]
     pub fn start() -> Self {
@@ -58,7 +58,7 @@ impl Aws {
         Self { moto, key, endpoint, folder, door }
     }
 
-    /// The `spec.keys` that means them.
+    /// Returns a `spec.keys` that uses the bucket and the key.
     #[must_use]
     pub fn keys(&self) -> String {
         let Self { key, endpoint, .. } = self;
@@ -69,19 +69,19 @@ impl Aws {
         )
     }
 
-    /// The `spec.snapshots.store` that means the bucket.
+    /// Returns a `spec.snapshots.store` that uses the bucket.
     #[must_use]
     pub fn snapshots(&self) -> String {
         format!("{{s3: {{bucket: {BUCKET}, region: {REGION}, endpoint: '{}'}}}}", self.endpoint)
     }
 
-    /// The key's name.
+    /// Returns the key's ARN.
     #[must_use]
     pub fn key(&self) -> &str {
         &self.key
     }
 
-    /// What programs on this machine are told.
+    /// Returns the environment variables for local commands.
     #[must_use]
     pub fn environment(&self) -> Vec<(String, String)> {
         let authority = self.authority().display().to_string();
@@ -89,20 +89,20 @@ impl Aws {
         Self::credentials().into_iter().chain([trust]).collect()
     }
 
-    /// What an image of ours is given.
+    /// Returns the credentials and CA to add to Vaultyard's image.
     ///
     /// # Panics
-    /// When the authority's file is gone.
+    /// If the CA file is missing.
     #[must_use]
     pub fn more(&self) -> More {
         let authority = std::fs::read_to_string(self.authority()).unwrap();
         More { environment: Self::credentials(), files: vec![(AUTHORITIES.to_owned(), authority)] }
     }
 
-    /// What is in the bucket under this name, in the folder of a cluster.
+    /// Returns the object with this name under a cluster's prefix.
     ///
     /// # Panics
-    /// When it is not there.
+    /// If the object does not exist.
     #[must_use]
     #[track_caller]
     pub fn object(&self, cluster: &str, name: &str) -> String {
@@ -134,7 +134,7 @@ fn signature(service: &str) -> String {
     format!("authorization: {}\r\n", moto::signature(service))
 }
 
-/// Lets in with TLS who wants to go `inside`; gives the address.
+/// Starts a TLS proxy to `inside` and returns its address and task.
 async fn open(folder: &TempDir, inside: String) -> (String, JoinHandle<()>) {
     let file = |name: &str| folder.path().join(name);
     let chain = vec![CertificateDer::from_pem_file(file("tls.crt")).unwrap()];

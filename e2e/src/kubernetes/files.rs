@@ -1,4 +1,4 @@
-//! A folder that pods can read over HTTPS.
+//! A directory that pods can read over HTTPS.
 
 use std::io::{BufRead, BufReader};
 use std::process::{Child, Command, Stdio};
@@ -8,7 +8,7 @@ use tempfile::TempDir;
 use super::BRIDGE;
 use crate::Said;
 
-/// Python's own server, which prints its port.
+/// Python's built-in HTTP server, which prints its port.
 const SERVER: &str = "
 import http.server, ssl, sys
 server = http.server.HTTPServer((sys.argv[1], 0), http.server.SimpleHTTPRequestHandler, False)
@@ -21,17 +21,17 @@ print(server.socket.getsockname()[1], flush=True)
 server.serve_forever()
 ";
 
-/// Served until it is dropped. Its `ca.crt` is what clients must trust.
+/// A directory that is served until dropped. Clients must trust its `ca.crt`.
 #[derive(Debug)]
 pub struct Files {
-    /// Without a slash at the end.
+    /// The base URL, without a trailing slash.
     pub url: String,
     folder: TempDir,
     server: Child,
 }
 
 impl Files {
-    /// An empty one.
+    /// Serves a new directory.
     ///
     /// # Panics
     /// Without openssl or Python.
@@ -51,7 +51,7 @@ impl Files {
         Self { url: format!("https://{BRIDGE}:{}", port.unwrap().unwrap()), folder, server }
     }
 
-    /// Where the file of this name lies.
+    /// Returns the local path of a file.
     #[must_use]
     pub fn path(&self, name: &str) -> String {
         self.folder.path().join(name).display().to_string()

@@ -1,6 +1,6 @@
-//! A stand-in for an ingress controller: Debian's nginx in a pod, told what to do by the objects in the
-//! cluster alone, as a controller is. It shows that what they say is enough, and right; not that a
-//! certain controller, or Google's load balancer, reads them so.
+//! A stand-in for an ingress controller: Debian's nginx in a pod, configured only from the objects in the cluster. It
+//! shows that they are sufficient and correct, but not that a particular controller or Google's load balancer
+//! interprets them the same way.
 
 mod configuration;
 mod of_google;
@@ -18,14 +18,14 @@ use crate::{Access, wait};
 pub use configuration::PATIENCE_OF_NGINX;
 use configuration::{Ports, Route};
 
-/// Where it answers.
+/// The ports that nginx listens on.
 const PORTS: Ports = Ports { https: 443, http: 80, health: 8081 };
-/// Who it is where it runs.
+/// The user that nginx runs as.
 const USER: u32 = 65532;
-/// How long image and pod may take.
+/// Timeout for the image and the pod.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// It runs in a namespace of its own, as controllers do. Dropped, it goes.
+/// An nginx pod in its own namespace, like a real controller. Dropping it deletes the namespace.
 #[derive(Debug)]
 pub struct Front {
     namespace: String,
@@ -34,10 +34,10 @@ pub struct Front {
 }
 
 impl Kube {
-    /// Puts it before the cluster, as its Ingress asks for it: one of nginx or of GKE.
+    /// Starts nginx in front of the cluster, configured from its nginx or GKE Ingress.
     ///
     /// # Panics
-    /// When there is no Ingress, when it says what is not understood, or when nginx does not take it.
+    /// If the Ingress is missing or has unsupported settings, or nginx rejects the configuration.
     #[must_use]
     #[track_caller]
     pub fn front(&self) -> Front {
@@ -84,32 +84,32 @@ impl Kube {
 }
 
 impl Front {
-    /// The way in through it for who believes this root and has this token.
+    /// Returns access through nginx with this root certificate and token.
     #[must_use]
     pub fn access(&self, root: &str, token: &str) -> Access {
         Access::named(self.address, &self.host, root.as_bytes(), token)
     }
 
-    /// Where it answers.
+    /// Returns the address of the nginx pod.
     #[must_use]
     pub fn ip(&self) -> IpAddr {
         self.address.ip()
     }
 
-    /// The name that it answers for.
+    /// Returns the host name that nginx serves.
     #[must_use]
     pub fn host(&self) -> &str {
         &self.host
     }
 
-    /// What it answers to a request for `path` that is not encrypted, head and body.
+    /// Returns the full response to a plain HTTP request for `path`.
     #[must_use]
     #[track_caller]
     pub fn unencrypted(&self, path: &str) -> String {
         self.ask(PORTS.http, path)
     }
 
-    /// What a backend answers to a health check, head and body.
+    /// Returns a backend's full response to a health check.
     #[must_use]
     #[track_caller]
     pub fn check_health(&self) -> String {

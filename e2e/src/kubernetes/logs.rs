@@ -1,5 +1,4 @@
-//! What all pods of a cluster write, kept while a test does something to them: a pod that goes takes its
-//! log along.
+//! Captures the logs of a cluster's pods during a test, because a deleted pod's log is lost.
 
 use std::collections::BTreeSet;
 use std::process::{Child, Command, Stdio};
@@ -10,11 +9,11 @@ use tempfile::NamedTempFile;
 
 use super::Kube;
 
-/// What is shown around a moment.
+/// The window of lines shown around a moment.
 const BEFORE: Duration = Duration::from_secs(4);
 const AFTER: Duration = Duration::from_secs(2);
 
-/// The logs of a cluster's pods, from the moments on when they were followed.
+/// The captured logs of a cluster's pods.
 #[derive(Debug)]
 pub struct Logs<'a> {
     cluster: &'a Kube,
@@ -22,7 +21,7 @@ pub struct Logs<'a> {
     followers: Vec<Follower>,
 }
 
-/// A `kubectl logs --follow` of one pod; dropped, it ends.
+/// A `kubectl logs --follow` for one pod, killed on drop.
 #[derive(Debug)]
 struct Follower {
     pod: String,
@@ -31,7 +30,7 @@ struct Follower {
 }
 
 impl<'a> Logs<'a> {
-    /// Of the pods that there are.
+    /// Follows the existing pods.
     #[must_use]
     pub fn follow(cluster: &'a Kube) -> Self {
         let mut logs = Self { cluster, followed: BTreeSet::new(), followers: Vec::new() };
@@ -39,7 +38,7 @@ impl<'a> Logs<'a> {
         logs
     }
 
-    /// Follows the pods too that have come since.
+    /// Also follows the pods created since the last call.
     ///
     /// # Panics
     /// When `kubectl` cannot be started.
@@ -56,7 +55,7 @@ impl<'a> Logs<'a> {
         }
     }
 
-    /// Every line around this moment, of all pods, in the order of time.
+    /// Returns the lines of all pods around this moment, in chronological order.
     #[must_use]
     pub fn around(&self, moment: Timestamp) -> String {
         let (from, until) = (moment - BEFORE, moment + AFTER);

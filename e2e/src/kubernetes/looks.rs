@@ -1,5 +1,4 @@
-//! What tests look at again and again, asked of the API server itself: a `kubectl` for each look takes
-//! more of the processors than what is looked at.
+//! Polls the API server directly, because a `kubectl` process for each poll would use more CPU than the cluster does.
 
 use std::sync::OnceLock;
 use std::time::{Duration, Instant};
@@ -11,16 +10,15 @@ use super::Kube;
 use crate::Status;
 use crate::journal::runtime;
 
-/// The longest that one look may take: the API server may be away.
+/// Timeout for one request. The API server may be down.
 const PATIENCE: Duration = Duration::from_secs(10);
-/// Between two looks at what the controller has written.
+/// The interval between polls of the status that the controller writes.
 const PAUSE: Duration = Duration::from_millis(200);
-/// How long what it has written may not be what a test waits for until `vaultyard status` is asked again: only
-/// that tells of a controller that is silent.
+/// How long to poll before running `vaultyard status` again, which alone detects a controller that has stopped.
 const SILENCE: Duration = Duration::from_secs(3);
 
 impl Kube {
-    /// Waits until the controller has written a status of which this holds, but only for [`SILENCE`].
+    /// Waits up to [`SILENCE`] for the controller to write a status that satisfies `holds`.
     pub(super) fn wait_until_written(&self, holds: impl Fn(&Status) -> bool) {
         let name = self.name();
         let path = format!("/apis/vaultyard.dev/v1alpha1/namespaces/{name}/vaultclusters/{name}");
@@ -34,26 +32,26 @@ impl Kube {
         }
     }
 
-    /// A pod of any namespace; `None` when there is none, or nobody who knows.
+    /// Returns a pod, or `None` if it does not exist or the request fails.
     #[must_use]
     pub fn pod_in(&self, namespace: &str, name: &str) -> Option<Value> {
         get(&format!("/api/v1/namespaces/{namespace}/pods/{name}"))
     }
 
-    /// A pod of the cluster's namespace.
+    /// Returns a pod in the cluster's namespace.
     #[must_use]
     pub fn pod(&self, name: &str) -> Option<Value> {
         self.pod_in(self.name(), name)
     }
 
-    /// All pods of the cluster's namespace.
+    /// Returns all pods in the cluster's namespace.
     #[must_use]
     pub fn pods(&self) -> Option<Vec<Value>> {
         let list = get(&format!("/api/v1/namespaces/{}/pods", self.name()))?;
         list["items"].as_array().cloned()
     }
 
-    /// The names of the pods of a part of the cluster.
+    /// Returns the names of a component's pods.
     #[must_use]
     pub fn pods_of(&self, namespace: &str, part: &str) -> Vec<String> {
         let label = format!("app.kubernetes.io/component%3D{part}");
@@ -62,7 +60,7 @@ impl Kube {
         pods.filter_map(|pod| pod["metadata"]["name"].as_str().map(str::to_owned)).collect()
     }
 
-    /// The pod of a controller that leads.
+    /// Returns the pod that holds a controller's Lease.
     #[must_use]
     pub fn leading(&self, controller: &str) -> Option<String> {
         let (namespace, lease) = (self.operations(), format!("{}-{controller}", self.name()));
@@ -74,7 +72,7 @@ impl Kube {
 }
 
 impl Kube {
-    /// What every container of the cluster's pods has written within the last `within`, line by line.
+    /// Returns the lines that the cluster's containers logged within the last `within`.
     #[must_use]
     pub fn lines_of_all(&self, within: Duration) -> Vec<String> {
         let label = format!("app.kubernetes.io/instance%3D{}", self.name());
@@ -90,7 +88,7 @@ impl Kube {
                 let containers = containers.iter().filter_map(|all| all.as_array()).flatten();
                 for container in containers.filter_map(|container| container["name"].as_str()) {
                     let log = format!("{pods}/{name}/log?container={container}");
-                    // One that has not begun yet has written nothing.
+                    // A container that has not started has no log.
                     let said = text(&format!("{log}&sinceSeconds={seconds}")).unwrap_or_default();
                     lines.extend(said.lines().map(str::to_owned));
                 }
@@ -113,7 +111,7 @@ fn get(path: &str) -> Option<Value> {
     serde_json::from_str(&text(path)?).ok()
 }
 
-/// One for all tests of a process: as `$KUBECONFIG` says.
+/// Returns the client shared by all tests, configured from `$KUBECONFIG`.
 fn client() -> &'static Client {
     static CLIENT: OnceLock<Client> = OnceLock::new();
     CLIENT.get_or_init(|| {

@@ -1,5 +1,4 @@
-//! What tests do to the machines under a cluster. Everybody's clusters run on them, so a test that
-//! does something to them has them for itself.
+//! Disruptions of the nodes. All test clusters share them, so a test that disrupts them needs exclusive use.
 
 use std::process::Command;
 use std::sync::{Mutex, MutexGuard, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
@@ -12,30 +11,30 @@ use super::undo::Undo;
 use crate::home::Said;
 use crate::wait;
 
-/// The longest that Kubernetes may take to do again what it is told.
+/// Timeout for Kubernetes to resume reconciling.
 const AT_WORK: Duration = Duration::from_secs(120);
 
 static MACHINES: RwLock<()> = RwLock::new(());
-/// How many tests share them now.
+/// The number of tests that share the nodes.
 static SHARED_BY: Mutex<usize> = Mutex::new(0);
 static LOOKING: Mutex<()> = Mutex::new(());
-/// So many always run beside each other, more only while the processors rest for this part of their time: on
-/// a machine that has too much to do probes fail, and what is started again has even more done.
+/// This many tests always run concurrently, and more only while the CPUs are idle for `REST` of the time. On an
+/// overloaded machine probes fail, and the restarts add more load.
 const BESIDE: usize = 2;
 const REST: f64 = 0.25;
-/// For how long the processors are looked at.
+/// How long CPU usage is sampled.
 const LOOK: Duration = Duration::from_secs(2);
 
-/// The machines, shared with others or not.
+/// Shared or exclusive use of the nodes.
 #[derive(Debug)]
 pub enum Machines<'a> {
-    /// Others use them too: nothing may be done to them.
+    /// Shared use: the nodes must not be disrupted.
     Shared(Share, RwLockReadGuard<'a, ()>),
-    /// Nobody else does.
+    /// Exclusive use.
     Own(RwLockWriteGuard<'a, ()>),
 }
 
-/// A part of Kubernetes that can be stopped.
+/// A Kubernetes component that can be stopped.
 #[derive(Debug, Clone)]
 pub enum Part {
     /// The API server.
@@ -53,7 +52,7 @@ impl Part {
     }
 }
 
-/// What one of several tests does at once.
+/// A slot for one concurrently running test.
 #[derive(Debug)]
 pub struct Share(());
 
@@ -67,7 +66,7 @@ impl Share {
             if let Some(share) = Self::below(BESIDE) {
                 return share;
             }
-            // One looks at a time: a second one would see the same rest.
+            // Sample one at a time, or two tests would claim the same idle capacity.
             let _looking = LOOKING.lock().unwrap_or_else(PoisonError::into_inner);
             if processors_rest() > REST {
                 *Self::count() += 1;
@@ -90,14 +89,14 @@ impl Drop for Share {
     }
 }
 
-/// For which part of their time the processors have nothing to do (`/proc/stat`, proc(5)).
+/// Returns the fraction of time that the CPUs are idle (`/proc/stat`, proc(5)).
 fn processors_rest() -> f64 {
     let look = || {
         let text = std::fs::read_to_string("/proc/stat").unwrap_or_default();
         let first = text.lines().next().unwrap_or_default();
         let ticks = first.split_whitespace().skip(1).filter_map(|word| word.parse::<f64>().ok());
         let ticks: Vec<f64> = ticks.collect();
-        // Resting also means to wait for a disk.
+        // I/O wait counts as idle.
         (ticks.iter().skip(3).take(2).sum::<f64>(), ticks.iter().sum::<f64>())
     };
     let (rest, all) = look();
@@ -107,20 +106,20 @@ fn processors_rest() -> f64 {
 }
 
 impl Machines<'static> {
-    /// For a test that leaves them alone.
+    /// Acquires shared use, for a test that does not disrupt the nodes.
     #[must_use]
     pub fn shared() -> Self {
         let share = Share::take();
         Self::Shared(share, MACHINES.read().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// For a test that does something to them.
+    /// Acquires exclusive use, for a test that disrupts the nodes.
     #[must_use]
     pub fn own() -> Self {
         Self::Own(MACHINES.write().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// NetworkPolicies are enforced, by kube-network-policies, until that is taken back.
+    /// Enforces NetworkPolicies with kube-network-policies until the guard is dropped.
     #[must_use]
     #[track_caller]
     pub fn enforce_policies(&self) -> Undo<'_> {
@@ -129,11 +128,11 @@ impl Machines<'static> {
         undo
     }
 
-    /// Waits until a new Deployment gets its pods. After the API server was away each controller of
-    /// Kubernetes looks for it anew only after up to half a minute.
+    /// Waits until a new Deployment gets its pods. After an API server outage, Kubernetes controllers take up to half a
+    /// minute to reconnect.
     ///
     /// # Panics
-    /// When that takes too long, or others use the machines.
+    /// On timeout, or without exclusive use.
     #[track_caller]
     pub fn wait_until_at_work(&self) {
         let words = ["create", "deployment", "at-work", "--namespace=default", "--replicas=3"];
@@ -153,44 +152,44 @@ impl Machines<'static> {
 }
 
 impl Machines<'_> {
-    /// Stops a part.
+    /// Stops a component.
     #[track_caller]
     pub fn stop(&self, part: &Part) {
         self.tool(&["stop", &part.name()]);
     }
 
-    /// Starts it again.
+    /// Starts a stopped component.
     #[track_caller]
     pub fn start(&self, part: &Part) {
         self.tool(&["start", &part.name()]);
     }
 
-    /// Pulls a node's network cable.
+    /// Disconnects a node from the network.
     #[track_caller]
     pub fn cut(&self, node: &str) {
         self.tool(&["cut", node]);
     }
 
-    /// Puts it back.
+    /// Reconnects a node.
     #[track_caller]
     pub fn join(&self, node: &str) {
         self.tool(&["join", node]);
     }
 
-    /// `kubectl drain`: every pod of the node goes in order, and none comes until it is uncordoned.
+    /// Drains a node, which stays cordoned afterwards.
     #[track_caller]
     pub fn drain(&self, node: &str) {
         let words = ["drain", node, "--ignore-daemonsets", "--delete-emptydir-data"];
         self.kubectl(&[&words[..], &["--timeout=170s"]].concat());
     }
 
-    /// No pod comes to the node any more.
+    /// Marks a node unschedulable.
     #[track_caller]
     pub fn cordon(&self, node: &str) {
         self.kubectl(&["cordon", node]);
     }
 
-    /// Lets pods come to the node again.
+    /// Marks a node schedulable.
     #[track_caller]
     pub fn uncordon(&self, node: &str) {
         self.kubectl(&["uncordon", node]);
@@ -211,13 +210,13 @@ impl Machines<'_> {
     }
 }
 
-/// `cargo xtask`, as it is built already.
+/// Returns a command for the prebuilt `cargo xtask`.
 pub(super) fn xtask() -> Command {
     let built = std::env::var_os("VAULTYARD_CLUSTER_TOOL");
     Command::new(built.expect("VAULTYARD_CLUSTER_TOOL is set: run `cargo xtask test`"))
 }
 
-/// `cargo xtask cluster` with these words.
+/// Returns a `cargo xtask cluster` command with these arguments.
 fn tool(words: &[&str]) -> Command {
     let mut tool = xtask();
     tool.arg("cluster").args(words);

@@ -1,4 +1,4 @@
-//! Another OpenBao, outside Kubernetes, whose transit engine opens keys.
+//! An OpenBao server outside Kubernetes whose transit engine encrypts the keys.
 
 use std::fs::File;
 use std::net::Ipv4Addr;
@@ -15,10 +15,10 @@ use super::{BRIDGE, Kube};
 use crate::home::{Said, openbao};
 use crate::wait;
 
-/// Its root token. Nothing but a test's own data is behind it.
+/// The root token. It protects only test data.
 const ROOT: &str = "root-of-the-test";
 
-/// A server in memory with the transit key `unseal`. It ends when this is dropped.
+/// An in-memory server with the transit key `unseal`, killed on drop.
 #[derive(Debug)]
 pub struct OtherCluster {
     folder: TempDir,
@@ -27,10 +27,10 @@ pub struct OtherCluster {
 }
 
 impl OtherCluster {
-    /// Starts it, with a certificate for the address at which pods reach it.
+    /// Starts the server with a certificate for the bridge address.
     ///
     /// # Panics
-    /// When it does not answer.
+    /// If it does not respond.
     #[must_use]
     #[track_caller]
     pub fn start() -> Self {
@@ -65,22 +65,22 @@ impl OtherCluster {
         other
     }
 
-    /// Where it answers.
+    /// Returns the server's URL.
     #[must_use]
     pub fn address(&self) -> &str {
         &self.address
     }
 
-    /// The file with the certificate of its authority.
+    /// Returns the path of the CA certificate.
     #[must_use]
     pub fn authority(&self) -> PathBuf {
         self.folder.path().join("ca.pem")
     }
 
-    /// A file with a token that may use the transit key and nothing else.
+    /// Returns the path of a token that may use only the transit key.
     ///
     /// # Panics
-    /// When it is refused.
+    /// If a request fails.
     #[must_use]
     #[track_caller]
     pub fn token(&self) -> PathBuf {
@@ -89,11 +89,11 @@ impl OtherCluster {
         self.write("token", &self.bao(&words).done())
     }
 
-    /// Lets the servers' account of a cluster log in as the role `unseal`, which may use the transit
-    /// key and nothing else: by the Kubernetes auth method, with an account that reviews tokens.
+    /// Lets a cluster's server ServiceAccount log in with the Kubernetes auth method as the role `unseal`, which may use
+    /// only the transit key. Creates an account for token reviews.
     ///
     /// # Panics
-    /// When it is refused.
+    /// If a request fails.
     #[track_caller]
     pub fn admit(&self, cluster: &Kube) {
         self.allow();
@@ -103,7 +103,7 @@ impl OtherCluster {
         let account = format!("--serviceaccount={name}:{reviewer}");
         let role = "--clusterrole=system:auth-delegator";
         let _ = cluster.kubectl(&["create", "clusterrolebinding", &binding, role, &account]);
-        // It goes when the cluster goes.
+        // The label gets the binding deleted with the cluster.
         let label = format!("app.kubernetes.io/instance={name}");
         let _ = cluster.kubectl(&["label", "clusterrolebinding", &binding, &label]);
         let token = cluster.kubectl(&["create", "token", reviewer, "--duration=1h"]);
@@ -133,7 +133,7 @@ impl OtherCluster {
             .done();
     }
 
-    /// Makes the policy `unseal`.
+    /// Creates the policy `unseal`.
     #[track_caller]
     fn allow(&self) {
         let policy = r#"path "transit/+/unseal" { capabilities = ["update"] }"#;

@@ -1,4 +1,4 @@
-//! The processes of a pod, as the machine sees them: all nodes are on it.
+//! The processes of a pod, accessed from the host, on which all nodes run.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -14,9 +14,9 @@ use crate::wait;
 pub enum Container {
     /// The server.
     Server,
-    /// Its sidecar.
+    /// The unsealer sidecar.
     Unsealer,
-    /// What proves snapshots beside it.
+    /// The sidecar that runs restore tests.
     Prover,
 }
 
@@ -34,7 +34,7 @@ impl Kube {
     /// Sends a signal to the process of a container.
     ///
     /// # Panics
-    /// When it does not run.
+    /// If the container is not running.
     #[track_caller]
     pub fn signal(&self, pod: &str, container: Container, signal: Signal) {
         let id = self.process(pod, container.name());
@@ -48,7 +48,7 @@ impl Kube {
         move |time| crate::processes::slow_down(id.as_raw_nonzero().get().unsigned_abs(), time)
     }
 
-    /// `kill -9` to the servers in these pods, all at once.
+    /// Kills the servers in these pods at once with `SIGKILL`.
     #[track_caller]
     pub fn kill(&self, servers: &[&str]) {
         let ids: Vec<Pid> =
@@ -57,28 +57,27 @@ impl Kube {
         ids.iter().for_each(|id| kill_process(*id, Signal::KILL).unwrap());
     }
 
-    /// How often a container of a pod was started again.
+    /// Returns a container's restart count.
     #[must_use]
     pub fn restarts(&self, pod: &str, container: Container) -> Option<u64> {
         self.restarts_in(self.name(), pod, container.name())
     }
 
-    /// The same of any pod.
+    /// Like [`Self::restarts`], for a pod in any namespace.
     #[must_use]
     pub fn restarts_in(&self, namespace: &str, pod: &str, container: &str) -> Option<u64> {
         let pod = self.pod_in(namespace, pod)?;
         state_of(&pod, container)?["restartCount"].as_u64()
     }
 
-    /// Does `harm` to the servers in these pods and waits until kubelet has started each anew, and
-    /// until all is `Ready` again.
+    /// Applies `harm`, then waits until kubelet has restarted each server and the cluster is `Ready` again.
     #[track_caller]
     pub fn recovers_from(&self, servers: &[&str], harm: impl FnOnce(&Self)) {
         let before: Vec<_> =
             servers.iter().map(|pod| self.restarts(pod, Container::Server)).collect();
         harm(self);
         for (pod, before) in servers.iter().zip(before) {
-            wait(&format!("{pod} is started anew"), Duration::from_secs(120), || {
+            wait(&format!("{pod} is restarted"), Duration::from_secs(120), || {
                 let now = self.restarts(pod, Container::Server);
                 (now.is_some() && now != before).then_some(())
             });
@@ -86,21 +85,21 @@ impl Kube {
         let _ = self.wait_until_ready();
     }
 
-    /// Deletes pods at once and waits until others have taken their places.
+    /// Deletes pods at once and waits until they are replaced.
     #[track_caller]
     pub fn delete_pods(&self, pods: &[&str]) {
         let uid = |pod: &str| Some(self.pod(pod)?["metadata"]["uid"].clone());
         let before: Vec<_> = pods.iter().map(|pod| uid(pod)).collect();
         let _ = self.kubectl(&[&["delete", "pod", "--wait=false"], pods].concat());
         for (pod, before) in pods.iter().zip(before) {
-            wait(&format!("{pod} is another one"), Duration::from_secs(120), || {
+            wait(&format!("{pod} is replaced"), Duration::from_secs(120), || {
                 let now = uid(pod);
                 (now.is_some() && now != before).then_some(())
             });
         }
     }
 
-    /// The node that a pod is on.
+    /// Returns the node that a pod runs on.
     ///
     /// # Panics
     /// When there is no such pod.
@@ -111,25 +110,25 @@ impl Kube {
         pod["spec"]["nodeName"].as_str().expect("it is on a node").to_owned()
     }
 
-    /// `kill -9` to a container of any pod.
+    /// Kills a container of any pod with `SIGKILL`.
     ///
     /// # Panics
-    /// When it does not run.
+    /// If the container is not running.
     #[track_caller]
     pub fn kill_pod(&self, namespace: &str, pod: &str, container: &str) {
         assert!(self.try_kill_pod(namespace, pod, container), "{container} of {pod} does not run");
     }
 
-    /// The same, when it runs; whether it did.
+    /// Kills the container if it is running, and returns whether it was.
     pub fn try_kill_pod(&self, namespace: &str, pod: &str, container: &str) -> bool {
         let id = self.process_in(namespace, pod, container);
         id.is_some_and(|id| kill_process(id, Signal::KILL).is_ok())
     }
 
-    /// Where the machine sees the files of a container.
+    /// Returns the host path of a container's root file system.
     ///
     /// # Panics
-    /// When it does not run.
+    /// If the container is not running.
     #[must_use]
     #[track_caller]
     pub fn files_of(&self, pod: &str, container: Container) -> PathBuf {
@@ -138,12 +137,12 @@ impl Kube {
         PathBuf::from(format!("/proc/{}/root", id.as_raw_nonzero()))
     }
 
-    /// The process that a container was started with.
+    /// Returns a container's main process.
     fn process(&self, pod: &str, container: &str) -> Option<Pid> {
         self.process_in(self.name(), pod, container)
     }
 
-    /// The process that a container of any pod was started with.
+    /// Returns the main process of a container in any namespace.
     #[must_use]
     pub fn process_in(&self, namespace: &str, pod: &str, container: &str) -> Option<Pid> {
         let pod = self.pod_in(namespace, pod)?;

@@ -1,4 +1,4 @@
-//! The registry of the test cluster, as far as tests need it: plain HTTP on an address.
+//! A minimal plain-HTTP client for the test cluster's registry.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
@@ -10,35 +10,34 @@ use super::nodes::xtask;
 use crate::home::Said;
 use crate::plain::ask;
 
-/// Two at once would write the same file.
+/// The images built so far. The lock keeps two builds from writing the same file.
 static MADE: Mutex<BTreeMap<String, String>> = Mutex::new(BTreeMap::new());
 const LAYER: &str = "application/vnd.oci.image.layer.v1.tar";
 const MANIFEST: &str = "application/vnd.oci.image.manifest.v1+json";
 
-/// What an image of ours is given for a test.
+/// Additions to Vaultyard's image for a test.
 #[derive(Debug, Default)]
 pub struct More {
-    /// What every container has in its environment.
+    /// Environment variables for every container.
     pub environment: Vec<(String, String)>,
-    /// Files: path without a slash at the beginning, and content.
+    /// Files, as a path without a leading slash and the content.
     pub files: Vec<(String, String)>,
 }
 
-/// The image of Vaultyard that the clusters of the tests run, by digest.
+/// Returns the Vaultyard image under test, by digest.
 ///
 /// # Panics
-/// When the environment does not name it.
+/// If `VAULTYARD_IMAGE` is not set.
 #[must_use]
 #[track_caller]
 pub fn own_image() -> String {
     std::env::var("VAULTYARD_IMAGE").expect("VAULTYARD_IMAGE is set by `cargo xtask test`")
 }
 
-/// An image that `cargo xtask image` makes under this name, in the registry of the test cluster; made
-/// once for all tests.
+/// Builds an image with `cargo xtask image`, once for all tests, and returns its reference in the test registry.
 ///
 /// # Panics
-/// When it cannot be made.
+/// If it cannot be built.
 #[must_use]
 #[track_caller]
 pub fn image(kind: &str) -> String {
@@ -46,10 +45,10 @@ pub fn image(kind: &str) -> String {
     made.entry(kind.to_owned()).or_insert_with(|| load(kind)).clone()
 }
 
-/// The image of the servers' software in this version. That of the present one is there from the beginning.
+/// Returns the server image for this software and version. The default version is preloaded.
 ///
 /// # Panics
-/// When it cannot be made.
+/// If it cannot be built.
 #[must_use]
 #[track_caller]
 pub fn server_image(software: &str, version: &str) -> String {
@@ -64,17 +63,17 @@ pub fn server_image(software: &str, version: &str) -> String {
 fn load(kind: &str) -> String {
     let made = Said::of(xtask().args(["image", kind])).done();
     let archive = made.lines().next().unwrap_or_default();
-    // Of a software whose version is said, that is the tag.
+    // If the name includes a version, that is the tag.
     let (name, tag) = kind.split_once('-').unwrap_or((kind, "tests"));
     let name = format!("{name}:{tag}");
     let loaded = Said::of(xtask().args(["cluster", "load", archive, &name]));
     loaded.done().trim().to_owned()
 }
 
-/// The same image under another digest, as a later release has: its manifest has one more annotation.
+/// Returns the same image under another digest, to simulate a later release. Only a manifest annotation differs.
 ///
 /// # Panics
-/// When the registry does not have it, or does not take the other one.
+/// If the registry lacks the image or rejects the new one.
 #[must_use]
 #[track_caller]
 pub fn another_digest(reference: &str) -> String {
@@ -84,10 +83,10 @@ pub fn another_digest(reference: &str) -> String {
     image.put(&manifest)
 }
 
-/// The same image with more in it.
+/// Returns a copy of the image with `more` added.
 ///
 /// # Panics
-/// When the registry does not have it, or does not take the other one.
+/// If the registry lacks the image or rejects the new one.
 #[must_use]
 #[track_caller]
 pub fn with(reference: &str, more: &More) -> String {
@@ -150,7 +149,7 @@ impl<'a> Stored<'a> {
         serde_json::from_str(&body).expect("JSON")
     }
 
-    /// Gives the digest.
+    /// Uploads a blob and returns its digest.
     #[track_caller]
     fn upload(&self, blob: &[u8]) -> String {
         let digest = format!("sha256:{}", hex(&Sha256::digest(blob)));
@@ -164,7 +163,7 @@ impl<'a> Stored<'a> {
         digest
     }
 
-    /// Gives the reference, by digest.
+    /// Uploads a manifest and returns its reference by digest.
     #[track_caller]
     fn put(&self, manifest: &Value) -> String {
         let text = manifest.to_string();

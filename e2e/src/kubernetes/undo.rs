@@ -1,11 +1,11 @@
-//! Changes to what all clusters share, which are taken back whatever becomes of the test.
+//! Reverts changes to shared resources, even if the test fails.
 
 use std::process::Command;
 
 use super::Machines;
 use crate::home::Said;
 
-/// Takes back what was done to the machines, when it is dropped.
+/// A guard that reverts a change to the nodes when dropped.
 #[derive(Debug)]
 pub struct Undo<'a> {
     command: Command,
@@ -13,10 +13,10 @@ pub struct Undo<'a> {
 }
 
 impl<'a> Undo<'a> {
-    /// By these words to `kubectl`.
+    /// Creates a guard that runs `kubectl` with these arguments.
     ///
     /// # Panics
-    /// When others use the machines.
+    /// Without exclusive use of the nodes.
     #[must_use]
     #[track_caller]
     pub fn of(machines: &'a Machines<'static>, words: &[impl AsRef<str>]) -> Self {

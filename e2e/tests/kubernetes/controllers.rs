@@ -50,7 +50,7 @@ fn hand_over_and_come_back(cluster: &Kube) {
         let _ = cluster.kubectl_in(&cluster.operations(), &words);
     };
     scale("0");
-    let status = cluster.wait_for("kept true by nobody", |status| status.phase == "Unknown");
+    let status = cluster.wait_for("reported as stale", |status| status.phase == "Unknown");
     assert!(status.reason.contains("no cluster controller"), "{}", status.reason);
     assert_eq!(status.holds("Ready"), Some(false));
     scale("2");

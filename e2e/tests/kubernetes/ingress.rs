@@ -127,7 +127,7 @@ fn without_servers_for_longer_than_nginx_waits(cluster: &Kube, access: &Access) 
     scale(name, &format!("statefulset/{name}"), "0");
     gone(name, "server");
     let (writing, began) = (journal::start(access, PACE), Instant::now());
-    wait("nginx would have given up by itself", PATIENCE_OF_NGINX * 2, || {
+    wait("the default timeout of nginx has passed", PATIENCE_OF_NGINX * 2, || {
         (began.elapsed() > PATIENCE_OF_NGINX).then_some(())
     });
     scale(&operations, &controller, "2");

@@ -55,7 +55,7 @@ fn unsealers_alone(cluster: &Kube) {
     for pod in &servers {
         cluster.signal(pod, Container::Unsealer, Signal::KILL);
     }
-    wait("all unsealers are started anew", Duration::from_secs(60), || {
+    wait("all unsealers have restarted", Duration::from_secs(60), || {
         let now = restarts(Container::Unsealer);
         now.iter().zip(&before.1).all(|(now, before)| now > before).then_some(())
     });

@@ -1,10 +1,10 @@
-//! An Ingress as configuration of nginx.
+//! Translates an Ingress into nginx configuration.
 
 use std::time::Duration;
 
 use serde_json::Value;
 
-/// What every controller reads in an Ingress alike.
+/// The parts of an Ingress that all controllers interpret alike.
 #[derive(Debug)]
 pub(super) struct Route {
     pub(super) host: String,
@@ -16,36 +16,35 @@ pub(super) struct Route {
     pub(super) certificate: String,
 }
 
-/// What a certain controller reads beside that.
+/// The controller-specific settings.
 #[derive(Debug, Default)]
 pub(super) struct Treatment {
-    /// Where requests go, as host and port.
+    /// The backends, as `host:port`.
     pub(super) backends: Vec<String>,
     pub(super) encrypted_behind: bool,
-    /// Directives of nginx for requests.
+    /// The nginx directives for requests.
     pub(super) directives: Vec<String>,
-    /// The status that sends clients from http to https.
+    /// The status code of the redirect from HTTP to HTTPS.
     pub(super) redirect: Option<u16>,
-    /// The Secret with the authority that vouches for the backend.
+    /// The Secret with the CA of the backends.
     pub(super) authority: Option<String>,
-    /// The path by which backends are asked whether they are well.
+    /// The path of the backends' health check.
     pub(super) health: Option<String>,
 }
 
-/// nginx waits for an answer no longer than this when nobody tells it otherwise. By itself it waits for a
-/// minute, which a test would have to outlast.
+/// nginx's read timeout unless the Ingress sets one. The default is a minute, which a test would have to outlast.
 pub const PATIENCE_OF_NGINX: Duration = Duration::from_secs(20);
 
-/// Where nginx answers.
+/// The ports that nginx listens on.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Ports {
     pub(super) https: u16,
     pub(super) http: u16,
-    /// What comes in here is a health check.
+    /// The port that forwards health checks.
     pub(super) health: u16,
 }
 
-/// Where the files of a Secret are found.
+/// Returns the mount path of a Secret.
 pub(super) fn folder(secret: &str) -> String {
     format!("/etc/secrets/{secret}")
 }
@@ -57,7 +56,7 @@ pub(super) fn text(value: &Value) -> String {
 
 impl Route {
     /// # Panics
-    /// When it has more than one rule, path or certificate: ours has not.
+    /// If the Ingress has more than one rule, path or certificate.
     #[track_caller]
     pub(super) fn of(ingress: &Value) -> Self {
         let spec = &ingress["spec"];
@@ -78,7 +77,7 @@ impl Route {
         }
     }
 
-    /// The port of the Service that it means.
+    /// Returns the number of the Service port that the route refers to.
     #[track_caller]
     pub(super) fn port_of(&self, service: &Value) -> u64 {
         let mut ports = service["spec"]["ports"].as_array().into_iter().flatten();
@@ -87,7 +86,7 @@ impl Route {
         port.unwrap_or_else(|| panic!("{} has no port {}", self.service, self.port))
     }
 
-    /// The Secrets whose files nginx needs, each once.
+    /// Returns the Secrets that nginx mounts, without duplicates.
     pub(super) fn secrets(&self, treatment: &Treatment) -> Vec<String> {
         let certificate = [self.certificate.clone()].into_iter();
         let mut all: Vec<String> = certificate.chain(treatment.authority.clone()).collect();
@@ -95,7 +94,7 @@ impl Route {
         all
     }
 
-    /// The whole configuration.
+    /// Returns the complete configuration.
     pub(super) fn configuration(&self, treatment: &Treatment, ports: Ports) -> String {
         let Self { host, path, .. } = self;
         let Ports { https, http, health } = ports;

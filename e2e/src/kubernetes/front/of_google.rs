@@ -1,5 +1,5 @@
-//! An Ingress of GKE with what it names, as Google documents it: straight to the pods, whose certificates
-//! nobody verifies.
+//! A GKE Ingress and its related objects, as Google documents them: traffic goes directly to the pods, whose
+//! certificates are not verified.
 
 use serde_json::{Value, json};
 
@@ -8,7 +8,7 @@ use crate::kubernetes::Kube;
 
 const FRONTEND_CONFIG: &str = "networking.gke.io/v1beta1.FrontendConfig";
 
-/// What the load balancer does with requests.
+/// Returns how the load balancer handles requests.
 #[track_caller]
 pub(super) fn treatment(
     cluster: &Kube,
@@ -46,7 +46,7 @@ pub(super) fn treatment(
     Treatment {
         backends,
         encrypted_behind: protocol == "HTTPS",
-        // It has no limit of its own for bodies.
+        // The load balancer does not limit the body size.
         directives: vec![
             format!("proxy_read_timeout {}s", backend["timeoutSec"]),
             "client_max_body_size 0".to_owned(),

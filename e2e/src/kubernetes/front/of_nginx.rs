@@ -1,16 +1,16 @@
-//! An Ingress as ingress-nginx reads it by its documentation.
+//! An Ingress as ingress-nginx interprets it, according to its documentation.
 
 use serde_json::Value;
 
 use super::configuration::{Route, Treatment, folder, text};
 
-/// The annotations that it reads begin with this.
+/// The annotation prefix of ingress-nginx.
 const PREFIX: &str = "nginx.ingress.kubernetes.io/";
-/// Those of the other controller that is built on nginx.
+/// The annotation prefix of the other nginx-based controller.
 const VENDOR: &str = "nginx.org/";
 
-/// What it does with requests to a Service in this namespace. What is not known here is refused, so
-/// that nothing of what is rendered goes untried.
+/// Returns how ingress-nginx handles requests to a Service in this namespace. Panics on unknown annotations, so that
+/// everything rendered is tested.
 #[track_caller]
 pub(super) fn treatment(
     route: &Route,

@@ -35,7 +35,7 @@ fn a_change_is_shown_then_approved_then_made_or_refused() {
     assert!(kinds(&first, "create").contains(&"StatefulSet"), "{first:#}");
     assert_eq!(kinds(&first, "update"), Vec::<&str>::new());
     let said = cluster.apply(&[]);
-    assert_eq!(said.code, REFUSED, "nobody can be asked: {said:#?}");
+    assert_eq!(said.code, REFUSED, "cannot prompt for approval: {said:#?}");
     let namespace = cluster.try_kubectl(&["get", "namespace", cluster.name()]);
     assert_ne!(namespace.code, Some(0), "something was written: {namespace:#?}");
 

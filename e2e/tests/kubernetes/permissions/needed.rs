@@ -270,7 +270,7 @@ fn asks_for_each_right(cluster: &Kube, taken: fn(&Rule) -> bool) {
         assert!(unknown.is_empty(), "asked for what no Role has: {unknown:#?}");
         assert!(
             Instant::now() < deadline,
-            "nobody needs {:#?}\nasked for: {asked:#?}\n{}",
+            "unused permissions: {:#?}\nasked for: {asked:#?}\n{}",
             left(&roles),
             cluster.all_there_is()
         );
@@ -300,7 +300,7 @@ fn asks_whose_a_token_is(cluster: &Kube) {
         status.holds("ServiceAccountLogins") == Some(false)
             && status.reason.contains("tokenreviews")
     };
-    let status = cluster.wait_for("known to let nobody in", told);
+    let status = cluster.wait_for("reporting failed logins", told);
     assert!(!status.is_ready(), "{status:#?}");
     write(&rules);
     becomes("a login works again", true);
