@@ -257,7 +257,7 @@ impl Kube {
         said.stdout
     }
 
-    /// Installs the CRDs for all optional objects: the upstream ones, and our own for Google's, which are not published.
+    /// Installs the CRDs for all optional objects: the upstream ones, and our own for Google's unpublished ones.
     ///
     /// # Panics
     /// If they are missing or rejected.
@@ -369,7 +369,7 @@ impl Kube {
         journal::start(&access, Pace { writers: 4, every: PACE })
     }
 
-    /// Applies `harm` under load, waits until the cluster is ready and writes resume, and checks the journal against the
+    /// Applies `harm` under load, waits for readiness and resumed writes, and checks the journal against the
     /// store.
     ///
     /// # Panics
@@ -418,7 +418,7 @@ impl Kube {
         text
     }
 
-    /// Returns the root certificate and a token from `vaultyard login`. Retries, because logins fail after an API server
+    /// Returns the root certificate and a token from `vaultyard login`. Retries, as logins fail after an API server
     /// outage until the server's node has reconnected.
     fn login(&self) -> (String, String) {
         let token = wait("a login works", LOGIN, || {

@@ -19,7 +19,7 @@ pub fn wait<T>(what: &str, within: Duration, mut look: impl FnMut() -> Option<T>
             return seen;
         }
         let took = began.elapsed();
-        assert!(Instant::now() < deadline, "timed out after {within:?} waiting until {what}");
+        assert!(Instant::now() < deadline, "timed out after {within:?}: {what}");
         sleep(PAUSE.max(2 * took));
     }
 }

@@ -89,7 +89,7 @@ impl OtherCluster {
         self.write("token", &self.bao(&words).done())
     }
 
-    /// Lets a cluster's server ServiceAccount log in with the Kubernetes auth method as the role `unseal`, which may use
+    /// Lets the servers' ServiceAccount log in with the Kubernetes auth method as the role `unseal`, which may use
     /// only the transit key. Creates an account for token reviews.
     ///
     /// # Panics

@@ -26,7 +26,7 @@ fn hand_over_and_come_back(cluster: &Kube) {
     let first = leading(cluster).expect("a controller leads");
     let began = Instant::now();
     cluster.kill_pod(&cluster.operations(), &first, "controller");
-    // The killed container restarts under the same pod name. Force-delete the pod, so that the other replica takes over.
+    // The killed container restarts under the same pod name. Force-delete it, so that the other replica takes over.
     let words = ["delete", "pod", &first, "--force", "--grace-period=0"];
     let _ = cluster.kubectl_in(&cluster.operations(), &words);
     let second = other_than(&first, AFTER_A_KILL);

@@ -1,4 +1,4 @@
-//! Other workloads in the same Kubernetes cluster or namespace are unaffected, and standard tools work with our clusters.
+//! Other workloads in the same cluster or namespace are unaffected, and standard tools work with our clusters.
 
 use std::process::Command;
 use std::time::Duration;

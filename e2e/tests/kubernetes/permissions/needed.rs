@@ -213,7 +213,7 @@ fn declare(cluster: &Kube, servers: &Value) {
     let _ = cluster.try_kubectl(&[&words[..], &["-n", name]].concat());
 }
 
-/// Includes the optional objects for a GKE Ingress and Google's monitoring. Uses three servers, because a single one has
+/// Includes the optional objects for a GKE Ingress and Google's monitoring. Uses three servers, because one alone has
 /// no PodDisruptionBudget.
 pub(crate) fn a_cluster_without_rights_asks_for_each_that_it_has() {
     let cluster = Kube::declared(

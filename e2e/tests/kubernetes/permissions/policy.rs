@@ -1,4 +1,4 @@
-//! The admission policy rejects what RBAC would allow: the cluster controller may write workloads, but only Vaultyard's.
+//! The admission policy rejects what RBAC would allow: the cluster controller may write only Vaultyard's workloads.
 
 use serde_json::{Value, json};
 use vaultyard_e2e::kubernetes::{Account, Kube};
