@@ -1,9 +1,8 @@
-//! The soak: `vaultyard up` is hurt at random moments, again and again, and each time there must be
-//! a working cluster afterwards, keys that verify, and every acknowledged write, once.
+//! The soak test: kills `vaultyard up` or its servers at random moments. After each kill, the cluster must work, its
+//! keys must verify, and every acknowledged write must have been applied exactly once.
 //!
-//! `--kills N` rounds (50), played in `--lanes N` clusters side by side (3): a cluster mostly waits,
-//! for elections and for its moment. `--seed N` plays a run again with the same rounds in the same
-//! lanes, as far as the machine's timing allows.
+//! `--kills N` rounds (default 50) run on `--lanes N` parallel clusters (default 3), because a cluster spends most of
+//! its time waiting. `--seed N` repeats the same rounds in the same lanes, as far as timing allows.
 
 use std::process::ExitCode;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
@@ -11,11 +10,9 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use vaultyard_e2e::journal::Journal;
 use vaultyard_e2e::{Cluster, Home, SERVERS};
 
-/// The random moment lies within this time from the start of `up`: a first start takes about as
-/// long.
+/// The latest kill time after the start of `up`. A first start takes about this long.
 const LATEST_MOMENT: Duration = Duration::from_secs(8);
-/// Every write of a cluster is read back after each kill; with this many rounds behind it a
-/// cluster gives way to a new one, so that reading back does not grow for ever.
+/// The number of rounds after which a cluster is replaced. This bounds the writes that are read back after each kill.
 const OLDEST: usize = 8;
 
 fn main() -> ExitCode {
@@ -29,7 +26,7 @@ fn main() -> ExitCode {
     let began = Instant::now();
     std::thread::scope(|scope| {
         for lane in 1..=lanes {
-            // The first lanes take what cannot be shared out evenly.
+            // The first lanes get the remainder.
             let share = kills / lanes + u64::from(lane <= kills % lanes);
             scope.spawn(move || run(lane, share, Dice::of(seed, lane)));
         }
@@ -39,7 +36,7 @@ fn main() -> ExitCode {
     ExitCode::SUCCESS
 }
 
-/// Plays the rounds of one lane, one after the other.
+/// Runs the rounds of one lane in sequence.
 fn run(lane: u64, rounds: u64, mut dice: Dice) {
     let mut kept = None;
     for number in 1..=rounds {
@@ -48,7 +45,7 @@ fn run(lane: u64, rounds: u64, mut dice: Dice) {
         let began = Instant::now();
         kept = Some(play(&round, kept));
         let seconds = began.elapsed().as_secs_f64();
-        println!("lane {lane}, {number}/{rounds}: whole after {seconds:.1} s");
+        println!("lane {lane}, {number}/{rounds}: recovered after {seconds:.1} s");
     }
 }
 
@@ -75,28 +72,28 @@ impl Options {
     }
 }
 
-/// Who is killed.
+/// The processes to kill.
 #[derive(Debug, Clone, Copy)]
 enum Victim {
-    /// Vaultyard, and its servers with it.
+    /// Vaultyard, which also stops its servers.
     Vaultyard,
     /// One server.
     Server(&'static str),
     /// All servers.
     Servers,
-    /// All servers, and Vaultyard at once after them.
+    /// All servers, and Vaultyard immediately afterwards.
     Everything,
 }
 
-/// What is done in one round.
+/// The plan of one round.
 #[derive(Debug)]
 struct Round {
-    /// On a cluster that begins from nothing, or on the one of the round before.
+    /// Whether to use a new cluster or that of the previous round.
     new_cluster: bool,
     victim: Victim,
-    /// From the start of `up`.
+    /// The kill time, measured from the start of `up`.
     moment: Duration,
-    /// Whether the round ends by Ctrl-C, or by a crash that the next one begins with.
+    /// Whether the round finishes with Ctrl-C, or with a crash that the next round recovers from.
     ends_in_order: bool,
 }
 
@@ -118,7 +115,7 @@ impl Round {
     }
 }
 
-/// A cluster's home and everything that was written there.
+/// A cluster's home directory and all writes to the cluster.
 struct Kept {
     home: Home,
     journals: Vec<Journal>,
@@ -134,7 +131,7 @@ fn play(round: &Round, kept: Option<Kept>) -> Kept {
     std::thread::sleep(round.moment);
     match round.victim {
         Victim::Vaultyard => cluster = Cluster::starting(cluster.crash(), &[]),
-        // A status from before the kill does not count.
+        // Ignore a status from before the kill.
         Victim::Server(name) => drop(cluster.recovers_from(&[name], |it| it.kill(&[name]))),
         Victim::Servers => drop(cluster.recovers_from(&SERVERS, |it| it.kill(&SERVERS))),
         Victim::Everything => {
@@ -159,7 +156,7 @@ fn play(round: &Round, kept: Option<Kept>) -> Kept {
 struct Dice(u64);
 
 impl Dice {
-    /// The dice of one lane: other throws in each.
+    /// Returns a generator with a distinct sequence for each lane.
     fn of(seed: u64, lane: u64) -> Self {
         Self(seed.wrapping_add(lane.wrapping_mul(0x5851_f42d_4c95_7f2d)))
     }

@@ -1,4 +1,4 @@
-//! Certificates by DNS-01, from the order to the certificate: of Pebble, with proofs on BIND.
+//! Measures DNS-01 issuance from order to certificate, with Pebble as the ACME server and challenges on BIND.
 
 use std::net::{IpAddr, Ipv4Addr};
 use std::process::Command;
@@ -9,7 +9,7 @@ use crate::Effort;
 use crate::report::{Report, Row};
 use crate::samples::Samples;
 
-/// What cert-manager took, measured elsewhere: one at a time, in seconds, and 30 at once by five a minute.
+/// cert-manager's seconds for one order and for 30 at five per minute, measured in a separate setup.
 const ONE: f64 = 62.4;
 const THIRTY: f64 = 360.0;
 const MANY: u32 = 30;
@@ -24,14 +24,15 @@ pub(crate) fn run(effort: Effort) -> Report {
         row.goal(&format!("< {goal:.0} s"), ours.median() < goal)
     };
     Report {
-        against: "cert-manager",
+        against: "cert-manager (not side by side)",
         rows: vec![
             row("one certificate", &one, ONE, 3.0),
-            row(&format!("{MANY} at once, the last of them"), &many, THIRTY, 15.0),
+            row(&format!("the last of {MANY} concurrent orders"), &many, THIRTY, 15.0),
         ],
         notes: vec![format!(
-            "Medians of {} and {} runs, each order with a new account and a name of its own. Pebble refuses nonces now and then, \
-             as it does by itself, and looks for proofs at once. cert-manager was measured elsewhere.",
+            "Medians of {} and {} runs. Each order uses a new account and its own host name. Pebble rejects some \
+             nonces, as it does by default, and validates challenges immediately. cert-manager was measured in a \
+             separate setup.",
             one.count(),
             many.count()
         )],
@@ -42,7 +43,7 @@ fn last(all: &[f64]) -> f64 {
     all.iter().copied().fold(0.0, f64::max)
 }
 
-/// How long each of so many orders took that are made at once.
+/// Returns the duration of each of several concurrent orders.
 fn ordered(authority: &Authority, count: u32) -> Vec<f64> {
     let Authority { bind, pebble } = authority;
     let mut acme = Command::new(std::env::var_os("VAULTYARD_BENCH_ACME").unwrap());

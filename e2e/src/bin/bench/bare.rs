@@ -1,6 +1,5 @@
-//! Three servers without Vaultyard: the floor of what starting and unsealing take, and what the
-//! proxies stand in front of when they are compared. The keys lie in memory, and every wait is a
-//! tight loop.
+//! Three servers without Vaultyard: the baseline for starting and unsealing, and the upstream when proxies are
+//! compared. The keys stay in memory, and every wait is a tight loop.
 
 use std::fs;
 use std::net::Ipv4Addr;
@@ -20,37 +19,36 @@ use crate::runtime;
 
 pub(crate) const COUNT: u8 = 3;
 
-/// Between two looks: about what one look takes, so that looking does not slow down what is
-/// looked at.
+/// The poll interval: about as long as one poll takes, so that polling does not slow the servers.
 pub(crate) const PAUSE: Duration = Duration::from_millis(2);
 
-/// Servers, and the folder and addresses for everything that is put in front of them.
+/// The servers, with a directory and addresses for the proxies in front of them.
 pub(crate) struct Bare {
-    // Dropped in this order: what runs, then where it runs.
+    // Drop order: the processes, then their directory.
     servers: Vec<Option<Owned>>,
     pub(crate) home: Home,
     pub(crate) pki: Pki,
-    /// As many as are needed.
+    /// The unseal keys, up to the threshold.
     keys: Vec<String>,
     token: String,
 }
 
-/// How long bringing up took, from the start of the first process.
+/// Startup times, measured from the start of the first process.
 pub(crate) struct Took {
     pub(crate) initialised: Duration,
     pub(crate) first_write: Duration,
-    /// What is waited for only when a whole cluster is wanted.
+    /// Measured only if a complete cluster is requested.
     pub(crate) whole: Option<Whole>,
 }
 
-/// How long all of the servers took.
+/// Startup times of the complete cluster.
 pub(crate) struct Whole {
     pub(crate) unsealed: Duration,
     pub(crate) voters: Duration,
 }
 
 impl Bare {
-    /// Everything in its place, and nothing started.
+    /// Prepares the files without starting a server.
     pub(crate) fn prepare() -> Self {
         let home = Home::new();
         let pki = Pki::new(home.folder());
@@ -60,14 +58,14 @@ impl Bare {
         bare
     }
 
-    /// Servers that are all voters, with a KV mount `secret/`.
+    /// Starts a cluster of voters with a KV mount at `secret/`.
     pub(crate) fn up() -> Self {
         let mut bare = Self::prepare();
         runtime().block_on(bare.bring_up(true));
         bare
     }
 
-    /// The address at this place of the block: 0 is free, then the servers, then free ones.
+    /// Returns an address of the block: index 0 is free, the servers follow, and the rest is free.
     pub(crate) fn address(&self, place: u8) -> Ipv4Addr {
         let [a, b, c, d] = self.home.address().octets();
         Ipv4Addr::new(a, b, c, d + place)
@@ -77,7 +75,7 @@ impl Bare {
         self.address(1 + ordinal)
     }
 
-    /// The way in with the root token at an address of this cluster.
+    /// Returns root token access through an address of this cluster.
     pub(crate) fn access(&self, address: Ipv4Addr) -> Access {
         let authority = self.pki.authority();
         Access::new(&[&format!("https://{address}:8200"), authority.to_str().unwrap(), &self.token])
@@ -100,7 +98,7 @@ impl Bare {
         let peers = (0..COUNT).filter(|peer| *peer != ordinal).map(|peer| {
             json!({"leader_api_addr": url(peer, 8200), "leader_ca_cert_file": self.pki.authority()})
         });
-        // As Vaultyard writes it, so that the servers are equally fast on both sides.
+        // Matches Vaultyard's configuration, so that the servers are equally fast on both sides.
         let configuration = json!({
             "cluster_name": "vault",
             "api_addr": url(ordinal, 8200),
@@ -133,7 +131,7 @@ impl Bare {
         fs::write(folder.join("server.json"), configuration.to_string()).unwrap();
     }
 
-    /// Starts a server that does not run.
+    /// Starts a stopped server.
     pub(crate) fn start(&mut self, ordinal: u8) {
         let mut command = Command::new(openbao().join("bao"));
         command.env_clear().args(["server", "-config=server.json"]);
@@ -147,14 +145,14 @@ impl Bare {
         self.home.processes().signal(server.id(), signal);
     }
 
-    /// Waits until a server has ended.
+    /// Waits until a server has exited.
     pub(crate) fn ended(&mut self, ordinal: u8) {
         let server = self.servers[usize::from(ordinal)].take();
         server.unwrap().wait();
     }
 
-    /// The unavoidable calls to a cluster of three voters, and nothing else, or only until the first
-    /// write is acknowledged, which waits for nothing that it does not need.
+    /// Makes only the calls required to reach three voters, or to reach the first acknowledged write, which waits for
+    /// nothing else.
     pub(crate) async fn bring_up(&mut self, whole: bool) -> Took {
         let began = Instant::now();
         (0..COUNT).for_each(|ordinal| self.start(ordinal));
@@ -195,7 +193,7 @@ impl Bare {
         made["root_token"].as_str().unwrap().clone_into(&mut self.token);
     }
 
-    /// Hands the keys to a server that can take them.
+    /// Submits the keys to a server that is ready to be unsealed.
     async fn unseal(&self, ordinal: u8) {
         let mut client = self.client(ordinal);
         for key in &self.keys {
@@ -237,7 +235,7 @@ impl Bare {
         .await;
     }
 
-    /// A server that was started again: keys as soon as it takes them, then until it follows.
+    /// Unseals a restarted server as early as possible, and waits until it is a standby.
     pub(crate) async fn unseal_again(&self, ordinal: u8) {
         let mut client = self.client(ordinal);
         until(&mut client, "sys/health", |answer| answer.status == 503).await;
@@ -245,7 +243,7 @@ impl Bare {
         until(&mut client, "sys/health", |answer| matches!(answer.status, 200 | 429)).await;
     }
 
-    /// Returns when the server has applied what the leader has committed by now.
+    /// Waits until the server has applied everything that the leader has committed.
     pub(crate) async fn catches_up(&self, ordinal: u8) {
         let index = |answer: &Answer, which: &str| answer.body[which].as_u64();
         let leader = self.ask_leader(Method::GET, "sys/leader", &Value::Null).await.unwrap();
@@ -256,7 +254,7 @@ impl Bare {
         .await;
     }
 
-    /// As [`Self::unseal_again`], by somebody who looks only now and then, first after `phase`.
+    /// Like [`Self::unseal_again`], but polls at an interval, starting after `phase`.
     pub(crate) async fn unseal_by_polling(&self, ordinal: u8, phase: Duration, every: Duration) {
         sleep(phase).await;
         loop {
@@ -268,12 +266,12 @@ impl Bare {
         }
     }
 
-    /// The server that leads, as soon as one does.
+    /// Waits for a leader and returns it.
     pub(crate) async fn leader(&self) -> u8 {
         self.leader_but(None).await
     }
 
-    /// The same; this one does not count.
+    /// Waits for a leader other than the given server.
     pub(crate) async fn leader_but(&self, former: Option<u8>) -> u8 {
         loop {
             for ordinal in (0..COUNT).filter(|ordinal| Some(*ordinal) != former) {
@@ -286,7 +284,7 @@ impl Bare {
         }
     }
 
-    /// A request to the leader itself.
+    /// Sends a request directly to the leader.
     pub(crate) async fn ask_leader(
         &self,
         method: Method,
@@ -297,7 +295,7 @@ impl Bare {
         self.ask(leader, method, path, body).await
     }
 
-    /// A request to one server itself.
+    /// Sends a request directly to one server.
     pub(crate) async fn ask(
         &self,
         ordinal: u8,
@@ -308,7 +306,7 @@ impl Bare {
         self.client(ordinal).send(method, path, body).await
     }
 
-    /// Returns when raft's own judgement is that everybody votes and keeps up.
+    /// Waits until Raft reports that every server is a caught-up voter.
     pub(crate) async fn is_healthy(&self) {
         let mut client = self.client(self.leader().await);
         until(&mut client, "sys/storage/raft/autopilot/state", |answer| {
@@ -320,7 +318,7 @@ impl Bare {
     }
 }
 
-/// Asks until the answer is as it should be.
+/// Polls until the response is the expected one.
 pub(crate) async fn until(client: &mut Client, path: &str, good: impl Fn(&Answer) -> bool) {
     loop {
         let answer = client.send(Method::GET, path, &Value::Null).await;

@@ -1,4 +1,4 @@
-//! Clients that each send the next request when the last is answered: `wrk`, which costs little.
+//! Closed-loop load from `wrk`: each client sends its next request when it receives a response.
 
 use std::fs;
 use std::io::Write;
@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use vaultyard_e2e::Access;
 
-/// What `wrk` counted.
+/// The results of `wrk`.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Counted {
     pub(crate) requests: f64,
@@ -18,21 +18,21 @@ pub(crate) struct Counted {
     pub(crate) p50: f64,
     /// Seconds.
     pub(crate) p99: f64,
-    /// Answers of another status than 2xx and 3xx, and requests without an answer.
+    /// Responses other than 2xx and 3xx, and requests without a response.
     pub(crate) failed: f64,
 }
 
-/// How many clients, and for how long.
+/// The number of clients and the duration.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Plan {
     pub(crate) connections: u32,
     pub(crate) lasts: Duration,
 }
 
-/// A `wrk` at work.
+/// A running `wrk`.
 pub(crate) struct Reading(Child);
 
-/// Reads `/v1/PATH` until the plan is over.
+/// Reads `/v1/PATH` for the planned duration.
 pub(crate) fn read(access: &Access, path: &str, plan: Plan, folder: &Path) -> Counted {
     start(access, path, plan, folder).finish()
 }
@@ -41,7 +41,7 @@ pub(crate) fn read(access: &Access, path: &str, plan: Plan, folder: &Path) -> Co
 pub(crate) fn start(access: &Access, path: &str, plan: Plan, folder: &Path) -> Reading {
     let script = folder.join("wrk.lua");
     let mut options = fs::OpenOptions::new();
-    // The token is in it, and not in the arguments, which everybody can read.
+    // The token goes in the script, because other users can read the arguments.
     let mut file = options.create(true).write(true).truncate(true).mode(0o600).open(&script);
     file.as_mut().unwrap().write_all(SCRIPT.replace("TOKEN", access.token()).as_bytes()).unwrap();
     let mut wrk = Command::new("wrk");
@@ -54,11 +54,11 @@ pub(crate) fn start(access: &Access, path: &str, plan: Plan, folder: &Path) -> R
 impl Reading {
     pub(crate) fn finish(self) -> Counted {
         let said = String::from_utf8(self.0.wait_with_output().unwrap().stdout).unwrap();
-        counted(&said).unwrap_or_else(|| panic!("wrk did not work: {said}"))
+        counted(&said).unwrap_or_else(|| panic!("wrk failed: {said}"))
     }
 }
 
-/// Has `wrk` end with a line of its figures.
+/// Makes `wrk` print its results on a final line.
 const SCRIPT: &str = r#"wrk.headers["X-Vault-Token"] = "TOKEN"
 done = function(summary, latency, requests)
   local errors = summary.errors

@@ -1,4 +1,4 @@
-//! From nothing to the first acknowledged write.
+//! Measures the time from a cold start to the first acknowledged write.
 
 use std::net::Ipv4Addr;
 use std::thread::sleep;
@@ -13,7 +13,7 @@ use crate::report::{Report, Row};
 use crate::samples::{Samples, median_and_max};
 use crate::{Effort, runtime};
 
-/// When what was there, from the start of the first process.
+/// Milestones, measured from the start of the first process.
 #[derive(Default)]
 struct Times {
     initialised: Samples,
@@ -23,8 +23,7 @@ struct Times {
 }
 
 pub(crate) fn run(effort: Effort) -> Report {
-    // The election within the request takes one second, or two, or something between: many rounds
-    // until medians mean something.
+    // The election during `sys/init` takes one to two seconds at random, so a stable median needs many runs.
     let (rounds, whole_rounds) = (effort.of(31, 1), effort.of(5, 1));
     let (mut ours, mut floor) = (Times::default(), Times::default());
     for round in 0..rounds {
@@ -43,25 +42,22 @@ pub(crate) fn run(effort: Effort) -> Report {
             .ratio(ours.median() / floor.median())
     };
     Report {
-        against: "floor",
+        against: "baseline",
         rows: vec![
             row(
-                "start to the first acknowledged write, Vaultyard's through the proxy",
+                "start to the first acknowledged write (Vaultyard: through the proxy)",
                 &ours.first_write,
                 &floor.first_write,
             )
             .goal("<= 1.2 x", ratio <= 1.2),
-            row("start to three voters; Vaultyard: to `Ready`", &ours.voters, &floor.voters),
+            row("start to three voters (Vaultyard: to `Ready`)", &ours.voters, &floor.voters),
         ],
         notes: vec![format!(
-            "{rounds} times each, of these {whole_rounds} to three voters, in alternating order. \
-             Vaultyard's first write is the \
-             administrator's: `vaultyard login --print` is tried until it succeeds, as a script \
-             would, then a KV write goes through the proxy. The floor starts three servers at \
-             once, initialises, unseals, mounts KV and writes, straight to the leader with the \
-             root token; its certificates are made before, its keys are kept in memory only. Its \
-             own steps: initialised {}, all unsealed {}. `PUT sys/init` alone was measured \
-             elsewhere with about 1.6 s, a joiner's start to 429 with 3.15 s.",
+            "{rounds} runs each in alternating order, of which {whole_rounds} continue to three voters. For \
+             Vaultyard, `vaultyard login --print` is retried until it succeeds, and then a KV write is sent through \
+             the proxy. The baseline starts three servers at once, initialises and unseals them, mounts KV, and \
+             writes directly to the leader with the root token. Its certificates are issued in advance and its keys \
+             stay in memory. Baseline steps: initialised after {}; all unsealed after {}.",
             median_and_max(&floor.initialised),
             median_and_max(&floor.unsealed),
         )],
@@ -94,7 +90,7 @@ fn vaultyard(times: &mut Times, whole: bool) {
     times.voters.push(began.elapsed().as_secs_f64());
 }
 
-/// The administrator's way in, as soon as there is one.
+/// Waits until the administrator can log in.
 fn first_access(home: &Home, address: Ipv4Addr) -> Access {
     let authority = wait_for(|| {
         let line =
@@ -117,7 +113,7 @@ async fn write(access: &Access) {
     }
 }
 
-/// Starting a program costs more than a look at a server, so the pause is longer than elsewhere.
+/// Starting a process costs more than polling a server, so the interval is longer than elsewhere.
 #[track_caller]
 fn wait_for<T>(mut look: impl FnMut() -> Option<T>) -> T {
     let deadline = Instant::now() + Duration::from_secs(120);
@@ -125,7 +121,7 @@ fn wait_for<T>(mut look: impl FnMut() -> Option<T>) -> T {
         if let Some(seen) = look() {
             return seen;
         }
-        assert!(Instant::now() < deadline, "no way in after two minutes");
+        assert!(Instant::now() < deadline, "cannot log in after two minutes");
         sleep(Duration::from_millis(20));
     }
 }

@@ -1,4 +1,4 @@
-//! 128 readers and 4 writers of one key: what kills a server that gets them all at once.
+//! Runs 128 readers and 4 writers on one key, which deadlocks a server without a concurrency limit.
 
 use std::net::Ipv4Addr;
 use std::path::Path;
@@ -18,15 +18,15 @@ use crate::front::{self, Setup, Vaultyard};
 use crate::report::{Report, Row};
 use crate::{Effort, runtime};
 
-/// What the load is.
+/// The load.
 pub(crate) const READERS: u32 = 128;
 const WRITERS: usize = 4;
 pub(crate) const LASTS: Duration = Duration::from_secs(10);
-/// A write that has no answer by then has failed.
+/// The timeout for a write.
 const PATIENCE: Duration = Duration::from_secs(5);
 const KEY: &str = "secret/data/hot";
 
-/// What became of the load.
+/// The result of the load.
 #[derive(Debug, Default, Clone, Copy)]
 pub(crate) struct Outcome {
     pub(crate) reads: f64,
@@ -56,20 +56,20 @@ pub(crate) fn run(effort: Effort) -> Report {
     Report {
         against: "HAProxy without maxconn",
         rows: vec![
-            Row::new("the server after it, and the writes", say(&ours), say(&theirs))
+            Row::new("server state and requests", say(&ours), say(&theirs))
                 .goal("alive, 0 failed writes", met),
         ],
         notes: vec![format!(
-            "{READERS} readers and {WRITERS} writers of one key for {} s, {rounds} times each on a \
-             new cluster. Alive: a write straight to the leader is done within {} s afterwards. A \
-             server that is not alive still answers health with 200.",
+            "{READERS} readers and {WRITERS} writers use one key for {} s; {rounds} runs each, on new clusters. A \
+             server is alive if a direct write to the leader succeeds within {} s afterwards. A deadlocked server \
+             still returns 200 to health checks.",
             LASTS.as_secs(),
             PATIENCE.as_secs()
         )],
     }
 }
 
-/// The load, and whether the server still works after it.
+/// Applies the load and checks whether the server still works.
 fn one(with_vaultyard: bool) -> (Outcome, bool) {
     let bare = Bare::up();
     let servers: Vec<Ipv4Addr> = (0..COUNT).map(|ordinal| bare.server_address(ordinal)).collect();
@@ -80,7 +80,7 @@ fn one(with_vaultyard: bool) -> (Outcome, bool) {
     } else {
         theirs = Some(front::haproxy(&bare, address, &servers, Setup::Guide));
     }
-    // Until it knows who leads; HAProxy takes all for well until three checks have failed.
+    // Wait until the proxy finds the leader. HAProxy treats a server as healthy until three checks fail.
     std::thread::sleep(Duration::from_secs(if with_vaultyard { 1 } else { 17 }));
     let outcome = strain(&bare.access(address), bare.home.folder());
     let content = json!({"data": {"value": "after"}});
@@ -92,7 +92,7 @@ fn one(with_vaultyard: bool) -> (Outcome, bool) {
     (outcome, alive)
 }
 
-/// Readers and writers of one key at this address, for [`LASTS`].
+/// Runs readers and writers on one key at this address for [`LASTS`].
 pub(crate) fn strain(access: &Access, folder: &Path) -> Outcome {
     runtime().block_on(async {
         let first = json!({"data": {"value": "first"}});
@@ -115,7 +115,7 @@ pub(crate) fn strain(access: &Access, folder: &Path) -> Outcome {
     outcome
 }
 
-/// How many writes of one client were acknowledged, and how many were not.
+/// Returns the numbers of acknowledged and failed writes of one client.
 async fn write(access: Access, stop: Arc<AtomicBool>) -> (u32, u32) {
     let (mut written, mut failed) = (0, 0);
     let mut client = Client::new(&access);

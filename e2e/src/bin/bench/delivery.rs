@@ -1,4 +1,4 @@
-//! A change of version through a whole pipeline while production serves, and the check of a long log.
+//! Measures an upgrade through a pipeline while production serves requests, and the verification of a long log.
 
 use std::time::Instant;
 
@@ -25,7 +25,7 @@ spec:
 const DELIVER: &str = "export VAULTYARD_AUTHOR=ann@example.com
     release=$(vaultyard deliver | sed -n 's/^release //p')
     vaultyard approve $release --key key --reason measured; vaultyard deliver";
-/// What nobody can do without, with no release, plan, log or check around it. No document is in that folder.
+/// The baseline: the essential commands, without release, plan, log or checks. Their directory has no document.
 const BY_HAND: &str = "cd state; export VAULTYARD_DELIVERY=1
     mkdir -m 700 copy; ln -s $PWD/binaries copy/binaries
     vaultyard --state copy environment copy $PWD/production
@@ -48,7 +48,7 @@ pub(crate) fn run(effort: Effort) -> Report {
         Row::new("2.7.1 -> 2.7.2 in three environments", whole, median_and_max(&floor))
             .goal("<= 1.5 times", ratio <= 1.5),
         Row::new(
-            "requests to production that failed",
+            "failed requests to production",
             format!("{failures} of {sent}"),
             String::new(),
         )
@@ -56,11 +56,11 @@ pub(crate) fn run(effort: Effort) -> Report {
         Row::new("`history verify`, 10,000 entries", median_and_max(&verified), String::new())
             .goal("< 1 s", verified.max() < 1.0),
     ];
-    let note = "Medians and maxima of three runs in turns, each with new clusters: one server in acceptance, three in production and \
-                in its copy, 200 requests a second to production. `deliver`, `approve` and `deliver` are held against the commands that \
-                they cannot do without: one copy, three upgrades, one destroy. The log has lines of the length of signed ones; its last \
-                signature, which vouches for all, is checked.";
-    Report { against: "the same steps alone", rows, notes: vec![note.to_owned()] }
+    let note = "Medians and maxima of three alternating runs, each with new clusters: one server in acceptance, and \
+        three in production and in its copy. Production receives 200 requests per second. `deliver`, `approve` and \
+        `deliver` are compared with a baseline of the essential commands: one copy, three upgrades and one destroy. \
+        The log entries are as long as signed ones; the last signature, which covers all entries, is verified.";
+    Report { against: "baseline", rows, notes: vec![note.to_owned()] }
 }
 
 fn written() -> Home {
@@ -74,7 +74,7 @@ fn written() -> Home {
     home
 }
 
-/// The seconds that these commands take, and how many of how many requests failed meanwhile.
+/// Returns the duration of these commands in seconds, and the numbers of failed and sent requests.
 fn changed_by(commands: &str) -> (f64, usize, usize) {
     let home = written();
     let declare = |version: &str| {
@@ -101,7 +101,7 @@ fn changed_by(commands: &str) -> (f64, usize, usize) {
 fn verified() -> Samples {
     let (home, mut log, mut previous) = (written(), String::new(), None::<String>);
     for sequence in 1..ENTRIES {
-        // The fields stand in the canonical order.
+        // The fields are in canonical order.
         let line = json!({
             "at": "2026-01-01T00:00:00Z", "environment": "production", "event": {"kind": "began"}, "format": 1,
             "previous": previous, "release": previous, "sequence": sequence, "signature": "A".repeat(310),

@@ -1,4 +1,4 @@
-//! What clients see while the leader changes: 200 requests a second, half of them writes.
+//! Measures the effect of a leader change on clients that send 200 requests per second, half of them writes.
 
 use std::net::Ipv4Addr;
 use std::thread::sleep;
@@ -17,7 +17,7 @@ use crate::process::Owned;
 use crate::report::{Report, Row};
 use crate::{Effort, runtime};
 
-/// What happens to the leader.
+/// The disruption to the leader.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Event {
     SteppedDown,
@@ -27,11 +27,11 @@ enum Event {
 
 const EVENTS: [(Event, &str); 3] = [
     (Event::SteppedDown, "stepped down"),
-    (Event::Terminated, "SIGTERMed (Vaultyard: through the drain)"),
+    (Event::Terminated, "stopped with SIGTERM (Vaultyard: drained first)"),
     (Event::Killed, "killed with `kill -9`"),
 ];
 
-/// What the clients talk to.
+/// The proxy that the clients connect to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Side {
     Vaultyard,
@@ -45,32 +45,31 @@ impl Side {
     fn name(self) -> &'static str {
         match self {
             Self::Vaultyard => "Vaultyard",
-            Self::Tuned => "HAProxy tuned",
-            Self::Guide => "HAProxy as in guides",
+            Self::Tuned => "tuned HAProxy",
+            Self::Guide => "typical HAProxy",
         }
     }
 
-    /// How long the load goes on after the servers are well again: until the front must have
-    /// noticed.
+    /// How long the load continues after the servers recover, so that the proxy detects the recovery.
     fn afterwards(self) -> Duration {
         Duration::from_secs(if self == Self::Guide { 16 } else { 5 })
     }
 }
 
-/// How long a healthy server may take for anything.
+/// The timeout for any operation on a healthy server.
 const PATIENCE: Duration = Duration::from_secs(20);
-/// Until fronts know who leads: HAProxy takes every server for well until three checks failed.
+/// Time for the proxies to find the leader. HAProxy treats a server as healthy until three checks fail.
 const SETTLED: Duration = Duration::from_secs(17);
 
 pub(crate) fn run(effort: Effort) -> Report {
     let mut scene = Scene::new();
     let mut rows = Vec::new();
     let mut notes = vec![format!(
-        "Failed of all requests, and the longest time without a success of reads or of writes; \
-         medians and maxima of {} runs, of {} with HAProxy. All three stand in front of the same \
-         servers, and one at a time gets the load; a server that ended is started and unsealed \
-         again at once. As in guides: `inter 5s`. Tuned: `inter 1s`, `maxconn 40`, `retry-on \
-         conn-failure empty-response 500 503`.",
+        "Each cell shows the failed requests and the gap, which is the longest time without a successful read or \
+         without a successful write. Figures are medians and maxima of {} runs ({} with HAProxy). All three proxies \
+         are in front of the same servers and receive the load in turn. A stopped server is restarted and unsealed \
+         immediately. Typical HAProxy: `inter 5s`, as guides recommend. Tuned HAProxy: `inter 1s`, `maxconn 40`, \
+         `retry-on conn-failure empty-response 500 503`.",
         effort.of(5, 1),
         effort.of(3, 1)
     )];
@@ -84,13 +83,13 @@ pub(crate) fn run(effort: Effort) -> Report {
             event,
             ours,
             Row::new(
-                format!("leader {name}; against HAProxy tuned"),
+                format!("leader {name}; against tuned HAProxy"),
                 figures(ours),
                 figures(tuned),
             ),
         ));
         rows.push(Row::new(
-            format!("leader {name}; against HAProxy as in guides"),
+            format!("leader {name}; against typical HAProxy"),
             figures(ours),
             figures(guide),
         ));
@@ -110,15 +109,15 @@ fn goal(event: Event, ours: &[Outcome], row: Row) -> Row {
         }
         Event::Killed => {
             let met = ours.iter().all(Outcome::only_writes_in_flight_failed);
-            row.goal("only writes in flight, ambiguous; gap = election", met)
+            row.goal("only in-flight writes fail; gap = election", met)
         }
     }
 }
 
-/// Servers with all fronts.
+/// The servers and all proxies.
 struct Scene {
     proxy: front::Vaultyard,
-    /// Ended when it is dropped.
+    /// Stopped on drop.
     _haproxies: [Owned; 2],
     bare: Bare,
 }
@@ -137,7 +136,7 @@ impl Scene {
         Self { proxy, _haproxies: haproxies, bare }
     }
 
-    /// One event in the middle of load.
+    /// Runs one disruption under load.
     fn play(&mut self, event: Event, side: Side, round: u32) -> Outcome {
         let name = format!("{event:?}-{side:?}-{round}");
         let load = open_loop::start(&self.bare.access(address(&self.bare, side)), &name, HALVES);
@@ -169,7 +168,7 @@ impl Scene {
         Outcome { sent, event: began..=over, election, lost }
     }
 
-    /// Has it happen; a server that was killed is gone when this returns.
+    /// Triggers the disruption. A killed server has exited when this returns.
     fn happen(&mut self, event: Event, side: Side, leader: u8) {
         match event {
             Event::SteppedDown => {
@@ -189,8 +188,8 @@ impl Scene {
         }
     }
 
-    /// Waits until the servers are well, and counts acknowledged writes that they do not hold.
-    /// `None` when the leader does not answer any more.
+    /// Waits until the servers are healthy, and counts lost acknowledged writes. Returns `None` if the leader does not
+    /// respond.
     fn settle(&self, sent: &[Sent]) -> Option<usize> {
         runtime().block_on(async {
             timeout(PATIENCE * 2, self.bare.is_healthy()).await.ok()?;

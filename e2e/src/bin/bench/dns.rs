@@ -1,4 +1,4 @@
-//! The embedded DNS server, against BIND with the same zone.
+//! Compares the embedded DNS server with BIND serving the same zone.
 
 use std::fmt::Write as _;
 use std::fs;
@@ -17,7 +17,7 @@ use crate::report::{Report, Row};
 use crate::samples::Samples;
 
 const PORT: u16 = 8053;
-/// Queries a second at which the time to an answer is compared: far from what either can do.
+/// The queries per second at which latency is compared, far below either server's limit.
 const PACE: u32 = 5_000;
 
 /// A server under test.
@@ -26,7 +26,7 @@ struct Side {
     address: SocketAddr,
     per_second: Samples,
     p99: Samples,
-    /// Microseconds of processor time a query.
+    /// CPU microseconds per query.
     cost: Samples,
 }
 
@@ -35,7 +35,7 @@ pub(crate) fn run(effort: Effort) -> Report {
     let folder = cluster.home().folder().to_owned();
     let records = records(&cluster);
     let first = cluster.home().address();
-    // BIND listens only on addresses that an interface has by name; of loopback that is one.
+    // BIND listens only on addresses assigned to an interface, and loopback has just one.
     let bind_address = reserve(Ipv4Addr::LOCALHOST);
     let bind = start_bind(&folder, bind_address, &records);
     let questions = records.iter().fold(String::new(), |mut text, record| {
@@ -64,21 +64,21 @@ fn report(ours: &Side, theirs: &Side) -> Report {
     Report {
         against: "BIND",
         rows: vec![
-            Row::new("queries a second, UDP", per_second(ours), per_second(theirs))
+            Row::new("queries per second, UDP", per_second(ours), per_second(theirs))
                 .ratio(throughput)
                 .goal(">= 0.5", throughput >= 0.5),
             Row::new(
-                format!("p99 of an answer, at {PACE} queries a second"),
+                format!("p99 latency at {PACE} queries per second"),
                 p99(ours),
                 p99(theirs),
             )
             .ratio(ours.p99.over(&theirs.p99).median()),
-            Row::new("processor time a query", cost(ours), cost(theirs))
+            Row::new("CPU time per query", cost(ours), cost(theirs))
                 .ratio(ours.cost.over(&theirs.cost).median()),
         ],
         notes: vec![format!(
-            "Medians of {} pairs in alternating order, asked by `dnsperf` for every record of the \
-             zone in turn. Vaultyard's process also keeps the cluster meanwhile.",
+            "Medians of {} pairs of runs in alternating order. `dnsperf` queries every record of the zone in turn. \
+             Vaultyard's process also manages the cluster during the run.",
             ours.per_second.count()
         )],
     }
@@ -98,7 +98,7 @@ impl Side {
         self.per_second.push(figure(&said, "Queries per second:"));
         self.cost.push(taken.as_secs_f64() * 1e6 / completed);
 
-        // Each answer is printed, which is why this is not the run that counts them.
+        // Printing each answer is slow, so throughput is measured in a separate run.
         let said = self.dnsperf(folder, seconds.min(2), &["-v", "-Q", &PACE.to_string()]);
         let times = said.lines().filter(|line| line.starts_with("> NOERROR"));
         let times =
@@ -117,13 +117,13 @@ impl Side {
     }
 }
 
-/// The number behind a heading of `dnsperf`.
+/// Parses the number after a heading in the output of `dnsperf`.
 fn figure(said: &str, heading: &str) -> f64 {
     let rest = said.lines().find_map(|line| line.trim_start().strip_prefix(heading)).unwrap();
     rest.split_whitespace().next().unwrap().parse().unwrap()
 }
 
-/// What `vaultyard dns` lists.
+/// The output of `vaultyard dns`.
 #[derive(Deserialize)]
 struct Record {
     name: String,

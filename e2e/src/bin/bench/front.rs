@@ -1,4 +1,4 @@
-//! What stands in front of servers: Vaultyard's proxy on its own, and HAProxy.
+//! The proxies under test: Vaultyard's standalone proxy and HAProxy.
 
 use std::fs;
 use std::io::{BufRead, BufReader, Write};
@@ -12,7 +12,7 @@ use vaultyard_e2e::wait;
 use crate::bare::Bare;
 use crate::process::Owned;
 
-/// Vaultyard's proxy without the rest of Vaultyard, run as `vaultyard up` runs it.
+/// Vaultyard's standalone proxy, configured as in `vaultyard up`.
 pub(crate) struct Vaultyard {
     process: Owned,
     words: ChildStdin,
@@ -20,7 +20,7 @@ pub(crate) struct Vaultyard {
 }
 
 impl Vaultyard {
-    /// In front of the servers at these addresses.
+    /// Starts the proxy in front of these servers.
     pub(crate) fn start(bare: &Bare, address: Ipv4Addr, servers: &[Ipv4Addr]) -> Self {
         let files = bare.pki.issue(address);
         let mut command = Command::new(program());
@@ -39,13 +39,13 @@ impl Vaultyard {
         self.process.id()
     }
 
-    /// Holds what comes and waits until nothing is under way.
+    /// Holds new requests and waits until none is in flight.
     pub(crate) fn drain(&mut self) {
         self.words.write_all(b"drain\n").unwrap();
         self.hear("drained");
     }
 
-    /// Lets what is held go on as soon as somebody leads.
+    /// Releases held requests as soon as there is a leader.
     pub(crate) fn release(&mut self) {
         self.words.write_all(b"release\n").unwrap();
         self.hear("released");
@@ -58,14 +58,14 @@ impl Vaultyard {
     }
 }
 
-/// How HAProxy is set up.
+/// An HAProxy configuration.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Setup {
-    /// As guides for Vault have it: a check every 5 s, HAProxy's own defaults else.
+    /// As Vault guides recommend: a check every 5 s, and otherwise HAProxy's defaults.
     Guide,
-    /// A check every second, no more than 40 requests at the leader, and failed ones sent again.
+    /// A check every second, at most 40 requests at the leader, and retries.
     Tuned,
-    /// The cap alone, for what a request costs.
+    /// Only the concurrency limit, to measure the cost of a request.
     Capped,
 }
 
@@ -83,7 +83,7 @@ impl Setup {
     }
 }
 
-/// HAProxy on one thread, as Vaultyard's proxy is; TLS on both sides; only to the leader.
+/// Starts HAProxy like Vaultyard's proxy: on one thread, with TLS on both sides, forwarding only to the leader.
 pub(crate) fn haproxy(bare: &Bare, address: Ipv4Addr, servers: &[Ipv4Addr], setup: Setup) -> Owned {
     let servers = servers.iter().enumerate().map(|(number, server)| {
         let authority = bare.pki.authority();
@@ -106,7 +106,7 @@ pub(crate) fn haproxy(bare: &Bare, address: Ipv4Addr, servers: &[Ipv4Addr], setu
     start_haproxy(bare, address, &backend)
 }
 
-/// A server that costs next to nothing: every answer is the same, also that it leads.
+/// Starts an upstream that costs almost nothing: it returns one static response, and so appears to be the leader.
 pub(crate) fn static_server(bare: &Bare, address: Ipv4Addr) -> Owned {
     let answer = format!(
         "  http-request return status 200 content-type application/json string '{}'\n",
@@ -128,7 +128,7 @@ fn start_haproxy(bare: &Bare, address: Ipv4Addr, rest: &str) -> Owned {
     let name = format!("haproxy-{address}");
     fs::write(folder.join(&name), configuration).unwrap();
     let mut command = Command::new("haproxy");
-    // Without a master process: what is measured is the process that was started.
+    // No master process, so that the started process is the measured one.
     command.args(["-db", "-f", &name]);
     let process = Owned::start(&mut command, folder, &format!("{name}.log"));
     wait("HAProxy listens", Duration::from_secs(5), || TcpStream::connect((address, 8200)).ok());

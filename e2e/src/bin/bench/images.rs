@@ -1,4 +1,4 @@
-//! Images copied and listed, against skopeo and syft, between two registries on this machine.
+//! Compares image copies and SBOMs with skopeo and syft, between two local registries.
 
 pub(crate) mod scan;
 mod wire;
@@ -22,20 +22,20 @@ use wire::Wire;
 
 const HERE: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
 
-/// What a way to do something has taken, again and again.
+/// The samples of one tool.
 #[derive(Default)]
 struct Side {
     seconds: Samples,
-    /// The most memory that one of its processes had, in MiB.
+    /// The peak memory of its largest process, in MiB.
     memory: Samples,
 }
 
-/// Brings the image to a registry, and says how much memory that took at most.
+/// Copies the image to a registry and returns the peak memory.
 type Way = fn(&Bench, &str) -> f64;
 
 struct Bench {
     folder: TempDir,
-    /// Where the image is.
+    /// The location of the image.
     source: String,
     _registry: Registry,
 }
@@ -71,11 +71,11 @@ fn report(size: u64, copy: &[Side; 2], list: &[Side; 2], again: &[[Samples; 2]; 
     let memory =
         |[ours, theirs]: &'_ [Side; 2], what: &str| row(what, [&ours.memory, &theirs.memory], &mib);
     let (copied, copied_ratio) = wall(copy, "copy, cold; against skopeo");
-    let (copied_in, _) = memory(copy, "the same: most memory");
-    let (listed, listed_ratio) = wall(list, "copy and list of packages; against skopeo, then syft");
-    let (listed_in, listed_in_ratio) = memory(list, "the same: most memory");
+    let (copied_in, _) = memory(copy, "copy: peak memory");
+    let (listed, listed_ratio) = wall(list, "copy and SBOM; against skopeo, then syft");
+    let (listed_in, listed_in_ratio) = memory(list, "copy and SBOM: peak memory");
     let twice = |what: &str, [ours, theirs]: &[Samples; 2]| {
-        let what = format!("{what} at 98 % and begun again: sent twice; against skopeo");
+        let what = format!("{what} at 98 % and restarted: data sent twice; against skopeo");
         Row::new(what, mib(ours), mib(theirs)).goal("<= 8 MiB", ours.median() <= 8.0)
     };
     Report {
@@ -85,14 +85,14 @@ fn report(size: u64, copy: &[Side; 2], list: &[Side; 2], again: &[[Samples; 2]; 
             copied_in.goal("<= 16 MiB", copy[0].memory.median() <= 16.0),
             listed.goal("<= 0.25 x", listed_ratio <= 0.25),
             listed_in.goal("<= 0.125 x", listed_in_ratio <= 0.125),
-            twice("a copy stopped by Ctrl-C", &again[0]),
-            twice("a copy killed", &again[1]),
+            twice("copy interrupted with Ctrl-C", &again[0]),
+            twice("copy killed", &again[1]),
         ],
         notes: vec![format!(
-            "Medians of {} runs each, in alternating order ({} where the copy is ended early), from one docker-registry into another \
-             one that is new each time. The image has a layer with Debian's list of packages and one with OpenBao, {} MB together. \
-             Memory is the peak of the largest process. Most of Vaultyard's memory are pages of the program's \
-             file. docker-registry drops an upload whose request was cut off, so after a kill that blob is sent again.",
+            "Medians of {} runs each in alternating order ({} for interrupted copies), from one docker-registry to a \
+             new, empty one. The image has one layer with Debian's package list and one with OpenBao, {} MB in \
+             total. Memory is the peak of the largest process; most of Vaultyard's is pages of its executable. \
+             docker-registry discards an upload whose request was cut off, so that blob is sent again after a kill.",
             copy[0].seconds.count(),
             again[0][0].count(),
             size / 1_000_000,
@@ -109,7 +109,7 @@ impl Bench {
         self.folder.path().join(name)
     }
 
-    /// Does the same in two ways, each time into an empty registry.
+    /// Runs the same task with two tools, each time into an empty registry.
     fn in_turns(&self, rounds: u32, ways: [Way; 2]) -> [Side; 2] {
         let mut sides = [Side::default(), Side::default()];
         for round in 0..rounds {
@@ -148,8 +148,7 @@ impl Bench {
         copied.max(self.finished(&mut syft))
     }
 
-    /// How many MiB are sent twice when the copy is ended by this signal shortly before its end, and begun again: by Vaultyard, by
-    /// skopeo.
+    /// Returns the MiB that Vaultyard and skopeo send twice if this signal interrupts an almost complete copy.
     fn cut(&self, signal: Signal, size: u64) -> [f64; 2] {
         let ours = |target: &str| self.vaultyard(&["mirror", &self.source, target]);
         let theirs = |target: &str| skopeo(&format!("docker://{}", self.source), target);
@@ -160,7 +159,7 @@ impl Bench {
             let target = format!("{}/openbao:1", wire.address);
             let mut copy = Owned::start(&mut way(&target), self.folder.path(), "log");
             while wire.passed() < size / 100 * 98 {
-                assert!(copy.child().try_wait().unwrap().is_none(), "the copy ended too early");
+                assert!(copy.child().try_wait().unwrap().is_none(), "the copy finished too early");
                 std::thread::sleep(Duration::from_micros(200));
             }
             kill_process(Pid::from_child(copy.child()), signal).unwrap();
@@ -181,12 +180,12 @@ impl Bench {
     }
 }
 
-/// Waits for its end, and says how much memory it had at most, in MiB.
+/// Waits until the command exits, and returns its peak memory in MiB.
 fn finished(command: &mut Command, folder: &Path) -> f64 {
     let mut process = Owned::start(command, folder, "log");
     let mut most = 0.0;
     let status = loop {
-        // What it had at most is told for as long as it lives.
+        // The kernel reports the peak only while the process runs.
         most = peak(process.id()).unwrap_or(most);
         if let Some(status) = process.child().try_wait().unwrap() {
             break status;

@@ -1,4 +1,4 @@
-//! The benches on the Kubernetes of `cargo xtask cluster`. They run where its pods are reached.
+//! Benchmarks on the cluster of `cargo xtask cluster`. They run where its pods are reachable.
 
 pub(crate) mod certificates;
 pub(crate) mod idle;
@@ -17,10 +17,10 @@ use std::time::Duration;
 
 use vaultyard_e2e::wait;
 
-/// How long namespaces may take to go, with all that is in them.
+/// The timeout for deleting namespaces and their contents.
 const GONE: Duration = Duration::from_secs(180);
 
-/// Runs `kubectl`; what it printed.
+/// Runs `kubectl` and returns its output.
 #[track_caller]
 fn kubectl(words: &[&str]) -> String {
     let said = Command::new("kubectl").args(words).output().unwrap();
@@ -29,7 +29,7 @@ fn kubectl(words: &[&str]) -> String {
     String::from_utf8(said.stdout).unwrap()
 }
 
-/// Waits until nothing is left of these namespaces: what ends takes time from what is measured next.
+/// Waits until these namespaces are deleted, so that their teardown does not slow the next measurement.
 fn wait_until_gone(namespaces: &[&str]) {
     wait("the namespaces are gone", GONE, || {
         let words = [&["get", "namespace", "--ignore-not-found", "-o", "name"], namespaces];

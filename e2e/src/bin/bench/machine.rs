@@ -1,9 +1,9 @@
-//! What was measured on.
+//! Describes the benchmark environment.
 
 use std::fs;
 use std::process::Command;
 
-/// What ran on the machine in the last minute, in processors.
+/// The one-minute load average.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Load(f64);
 
@@ -12,9 +12,8 @@ pub(crate) fn load() -> Load {
     Load(first_word(&averages).parse().unwrap_or(f64::NAN))
 }
 
-/// Date, machine, versions, and what else ran there before.
+/// Describes the machine, its load before the run, and the software versions.
 pub(crate) fn line(before: Load) -> String {
-    let date = said("date", &["-u", "+%Y-%m-%d %H:%M UTC"]);
     let processors = std::thread::available_parallelism().map_or(1, usize::from);
     let model = field("/proc/cpuinfo", "model name");
     let memory: f64 = first_word(&field("/proc/meminfo", "MemTotal")).parse().unwrap_or(f64::NAN);
@@ -28,9 +27,8 @@ pub(crate) fn line(before: Load) -> String {
     let bind = said("named", &["-v"]);
     let bind = bind.split_whitespace().nth(1).unwrap_or("missing").to_owned();
     format!(
-        "Measured {date} on {processors} processors ({model}), {:.0} GiB, {system}, Linux \
-         {kernel}, which had {:.1} processors busy before. OpenBao 2.7.2, HAProxy {haproxy}, BIND \
-         {bind}.",
+        "Environment: {processors} cores ({model}), {:.0} GiB, {system}, Linux {kernel}; load \
+         average {:.1} before the run. OpenBao 2.7.2, HAProxy {haproxy}, BIND {bind}.",
         memory / 1024.0 / 1024.0,
         before.0
     )

@@ -1,11 +1,11 @@
-//! The benchmarks: each measures Vaultyard and what it is compared with in one run, in turns, and
-//! writes what came out into `docs/benchmarks.md`. Nothing here fails because something is slow.
+//! The benchmarks. Each measures Vaultyard, alternating with a baseline or another tool where there is one, and writes
+//! its results to `docs/benchmarks.md`. A missed goal is not an error.
 //!
-//! `bench [--quick] [NAME...]`: all that need no Kubernetes, or those named; the name `kubernetes` stands
-//! for all that need one. `--quick` tries whether they run: few repetitions, nothing is written.
+//! `bench [--quick] [NAME...]` runs the named benchmarks, or all that do not need Kubernetes. The name `kubernetes`
+//! selects all that do. `--quick` is a smoke test: it makes few runs and writes nothing.
 #![allow(
     clippy::unwrap_used,
-    reason = "as in the library: this package is tests as a whole; a panic is how a bench fails"
+    reason = "this package contains only tests, and a benchmark fails by panicking"
 )]
 
 mod acme;
@@ -42,17 +42,17 @@ use tokio::runtime::Runtime;
 
 use report::Report;
 
-/// How much is measured.
+/// The number of runs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Effort {
-    /// Enough for a figure.
+    /// Enough for a reliable figure.
     Whole,
-    /// Enough to see that it runs.
+    /// Enough for a smoke test.
     Quick,
 }
 
 impl Effort {
-    /// One of two amounts.
+    /// Selects the amount for this effort.
     fn of<T>(self, whole: T, quick: T) -> T {
         match self {
             Self::Whole => whole,
@@ -61,7 +61,7 @@ impl Effort {
     }
 }
 
-/// A bench by its name, in the order of the report.
+/// A named benchmark.
 struct Bench {
     name: &'static str,
     run: fn(Effort) -> Report,
@@ -102,7 +102,7 @@ impl Bench {
         self.name.starts_with("kubernetes-")
     }
 
-    /// Whether it is what a person means by this word.
+    /// Returns whether this argument selects the benchmark.
     fn is_meant_by(&self, word: &str) -> bool {
         self.name == word || (word == "kubernetes" && self.needs_kubernetes())
     }
@@ -145,8 +145,7 @@ fn usage() -> ExitCode {
     ExitCode::from(2)
 }
 
-/// The one runtime of the clients. One thread beside the one that measures: more would only take
-/// processors away from what is measured.
+/// Returns the clients' shared runtime. It has one worker thread, because more would take CPU from the benchmark.
 fn runtime() -> &'static Runtime {
     static RUNTIME: OnceLock<Runtime> = OnceLock::new();
     RUNTIME.get_or_init(|| {

@@ -1,4 +1,4 @@
-//! What `vaultyard up` has in memory, without the servers.
+//! Measures the memory of `vaultyard up`, excluding the servers.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -11,7 +11,7 @@ use crate::dead_lock::{self, LASTS, READERS};
 use crate::process::{self, Memory};
 use crate::report::{Report, Row};
 
-/// The most that all of Vaultyard may have while nothing happens, in MiB.
+/// The goal for idle memory, in MiB.
 const GOAL: f64 = 25.0;
 
 pub(crate) fn run(effort: Effort) -> Report {
@@ -31,45 +31,45 @@ pub(crate) fn run(effort: Effort) -> Report {
     std::thread::sleep(Duration::from_secs(effort.of(30, 2)));
     let afterwards = process::memory(id);
 
-    let say = |it: Memory| format!("{:.1} MiB, {:.1} of it anonymous", it.resident, it.anonymous);
+    let say = |it: Memory| format!("{:.1} MiB, {:.1} anonymous", it.resident, it.anonymous);
     Report {
-        against: "others",
+        against: "others (not side by side)",
         rows: vec![
             Row::new(
                 "idle",
                 say(idle),
-                "vault-init 17 MiB, Bank-Vaults 63-102 MiB a sidecar".into(),
+                "vault-init 17 MiB, Bank-Vaults 63-102 MiB per sidecar".into(),
             )
             .goal("<= 25 MiB", idle.resident <= GOAL),
             Row::new(
-                format!("the most under {READERS} readers and 4 writers, {} s", LASTS.as_secs()),
+                format!("peak with {READERS} readers and 4 writers for {} s", LASTS.as_secs()),
                 say(highest),
                 String::new(),
             ),
             Row::new("afterwards", say(afterwards), String::new()),
             Row::new(
-                "processor time while idle",
-                format!("{:.2} % of one processor", cost_idle * 100.0),
+                "CPU time when idle",
+                format!("{:.2} % of one core", cost_idle * 100.0),
                 String::new(),
             ),
         ],
         notes: vec![
-            "One process is everything: supervisor, unsealers, certificates, DNS, proxy. The \
-             figures of the others were measured elsewhere on servers of the same version, not in \
-             this run; they do the initialising and unsealing only."
+            "One process contains the supervisor, the unsealers, certificate management, DNS and the proxy. \
+             vault-init and Bank-Vaults only initialise and unseal; they were measured in a separate setup, with \
+             servers of the same version."
                 .to_owned(),
         ],
     }
 }
 
-/// Share of one processor.
+/// Returns the CPU usage as a fraction of one core.
 fn cost_of_idling(id: u32, lasts: Duration) -> f64 {
     let before = process::cpu(id);
     std::thread::sleep(lasts);
     (process::cpu(id) - before).as_secs_f64() / lasts.as_secs_f64()
 }
 
-/// Looks at a process again and again and keeps the highest.
+/// Samples the memory of a process and records the peak.
 struct Watch {
     stop: Arc<AtomicBool>,
     thread: std::thread::JoinHandle<Memory>,

@@ -1,5 +1,5 @@
-//! Clients that send at a fixed pace, whatever becomes of the requests before: some write a key of their own,
-//! the others change nothing that is kept.
+//! Open-loop load: clients send at a fixed rate, regardless of earlier responses. Some requests write a unique key;
+//! the others store nothing.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
@@ -14,65 +14,64 @@ use vaultyard_e2e::{Access, Answer, Client, NoAnswer};
 use crate::bare::is_done;
 use crate::runtime;
 
-/// From one request to the next: 200 a second.
+/// The interval between requests, for 200 per second.
 const EVERY: Duration = Duration::from_millis(5);
-/// How long a client waits for an answer.
+/// The request timeout.
 const PATIENCE: Duration = Duration::from_secs(20);
 
-/// What is asked for, in turns.
+/// A kind of request.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Asked {
-    /// A secret.
+    /// Reads a secret.
     Read,
-    /// To keep a secret.
+    /// Writes a secret.
     Write,
-    /// To encrypt with a key of the transit engine.
+    /// Encrypts with a transit key.
     Encrypt,
-    /// A token.
+    /// Logs in.
     LogIn,
 }
 
-/// As many writes as reads.
+/// Equal numbers of writes and reads.
 pub(crate) const HALVES: &[Asked] = &[Asked::Read, Asked::Write];
-/// What applications do, who log in now and then.
+/// A typical application mix, with occasional logins.
 pub(crate) const EVERYTHING: &[Asked] = {
     use Asked::{Encrypt, LogIn, Read, Write};
     &[Read, Write, Read, Encrypt, Read, Write, Read, Write, Read, LogIn]
 };
 
-/// A request and what became of it.
+/// A request and its outcome.
 #[derive(Debug)]
 pub(crate) struct Sent {
-    /// The key that was written; `None` where nothing was.
+    /// The written key, or `None` if the request is not a write.
     pub(crate) written: Option<String>,
     pub(crate) began: Instant,
     pub(crate) ended: Instant,
     pub(crate) failure: Option<Failure>,
 }
 
-/// Why a request is not done.
+/// Why a request failed.
 #[derive(Debug, Clone)]
 pub(crate) struct Failure {
-    /// Whether it may have been carried out all the same. "Not now, try again later" is a promise
-    /// that it was not.
+    /// Whether the request may have been executed anyway. A response that asks for a retry guarantees that it was not.
     pub(crate) ambiguous: bool,
     pub(crate) said: String,
 }
 
-/// Clients at work.
+/// Running clients.
 pub(crate) struct Running {
     stop: Arc<AtomicBool>,
     requests: JoinHandle<Vec<Sent>>,
 }
 
-/// Starts sending; `name` keeps the keys apart from those of other runs.
+/// Starts sending. `name` separates the keys from those of other runs.
 pub(crate) fn start(access: &Access, name: &str, mix: &'static [Asked]) -> Running {
     let stop = Arc::new(AtomicBool::new(false));
     let sending = send_all(access.clone(), name.to_owned(), mix, Arc::clone(&stop));
     Running { stop, requests: runtime().spawn(sending) }
 }
 
-/// Makes what [`EVERYTHING`] takes besides a store of secrets.
+/// Creates what [`EVERYTHING`] needs in addition to a KV mount.
 pub(crate) async fn provide(client: &mut Client) {
     let role = json!({
         "bind_secret_id": false, "token_bound_cidrs": ["0.0.0.0/0"], "token_type": "batch",
@@ -82,7 +81,7 @@ pub(crate) async fn provide(client: &mut Client) {
         ("transit/keys/load", json!({})),
         ("sys/auth/approle", json!({"type": "approle"})),
         ("auth/approle/role/load", role),
-        // By a name that is known beforehand.
+        // Set a fixed role ID.
         ("auth/approle/role/load/role-id", json!({"role_id": ROLE})),
     ] {
         let answer = client.send(Method::POST, path, &content).await;
@@ -93,7 +92,7 @@ pub(crate) async fn provide(client: &mut Client) {
 const ROLE: &str = "load";
 
 impl Running {
-    /// Sends nothing more, waits for what is under way, and gives all that was sent.
+    /// Stops sending, waits for requests in flight, and returns all requests.
     pub(crate) fn stop(self) -> Vec<Sent> {
         self.stop.store(true, Ordering::Relaxed);
         runtime().block_on(self.requests).unwrap()
@@ -150,27 +149,26 @@ async fn ask(client: &mut Client, asked: Asked, key: &str) -> Result<Answer, NoA
     client.send(method, &path, &content).await
 }
 
-/// How many acknowledged writes the store does not hold; `None` when it does not answer within
-/// `patience` any more.
+/// Counts lost acknowledged writes. Returns `None` if the store does not respond within `patience`.
 pub(crate) async fn lost(client: &mut Client, sent: &[Sent], patience: Duration) -> Option<usize> {
     Some(kept(client, acknowledged(sent), patience).await?.lost)
 }
 
-/// What became of acknowledged writes.
+/// The result of checking acknowledged writes.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Kept {
-    /// How many the store does not hold.
+    /// The number of lost writes.
     pub(crate) lost: usize,
-    /// How many it has done more than once.
+    /// The number of writes applied more than once.
     pub(crate) twice: usize,
 }
 
-/// The keys of the writes that were acknowledged.
+/// Returns the keys of the acknowledged writes.
 pub(crate) fn acknowledged(sent: &[Sent]) -> impl Iterator<Item = &str> {
     sent.iter().filter(|it| it.failure.is_none()).filter_map(|it| it.written.as_deref())
 }
 
-/// Reads these keys; `None` when the store does not answer within `patience` any more.
+/// Reads these keys. Returns `None` if the store does not respond within `patience`.
 pub(crate) async fn kept(
     client: &mut Client,
     keys: impl Iterator<Item = &str>,
@@ -188,8 +186,7 @@ pub(crate) async fn kept(
     Some(kept)
 }
 
-/// Takes one of the acknowledged writes back and does another one again, and sees that both are found: who finds nothing could
-/// also be blind.
+/// Tests the check itself: deletes one acknowledged write, repeats another, and asserts that both are detected.
 pub(crate) async fn finds_planted_faults(client: &mut Client, sent: &[Sent], patience: Duration) {
     let two: Vec<_> = acknowledged(sent).take(2).collect();
     let [lost, doubled] = two[..] else { panic!("too few writes") };

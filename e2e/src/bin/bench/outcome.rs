@@ -1,4 +1,4 @@
-//! What one event did to the requests around it.
+//! The effect of one disruption on the requests around it.
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
@@ -7,22 +7,22 @@ use std::time::{Duration, Instant};
 use crate::open_loop::Sent;
 use crate::samples::{Samples, seconds};
 
-/// One event behind one front.
+/// One disruption behind one proxy.
 pub(crate) struct Outcome {
     pub(crate) sent: Vec<Sent>,
-    /// From before it until it had happened: a killed process was gone.
+    /// The interval in which the disruption took place, up to the exit of a killed process.
     pub(crate) event: RangeInclusive<Instant>,
-    /// From the event to another leader; of a rollout, to its end.
+    /// The time from the disruption to a new leader, or to the end of a rollout.
     pub(crate) election: Duration,
-    /// Acknowledged writes that the store does not hold; `None` when it does not answer any more.
+    /// The number of lost acknowledged writes, or `None` if the store does not respond.
     pub(crate) lost: Option<usize>,
 }
 
-/// How much longer than the election the gap may be: until the new leader's first answer.
+/// How much the gap may exceed the election, to allow for the new leader's first response.
 const NOTICED: Duration = Duration::from_millis(300);
 
 impl Outcome {
-    /// The longest time without a success, of reads or of writes.
+    /// Returns the longest time without a successful read or without a successful write.
     fn gap(&self) -> Duration {
         let gap = |writes: bool| {
             let of_kind = self.sent.iter().filter(|it| it.written.is_some() == writes);
@@ -51,7 +51,7 @@ pub(crate) fn gaps(outcomes: &[Outcome]) -> Samples {
     outcomes.iter().map(Outcome::gap).collect()
 }
 
-/// What stands in the table.
+/// Formats the table cell.
 pub(crate) fn figures(outcomes: &[Outcome]) -> String {
     let count =
         |outcome: &Outcome| f64::from(u32::try_from(failed(&outcome.sent).count()).unwrap());
@@ -66,7 +66,7 @@ pub(crate) fn figures(outcomes: &[Outcome]) -> String {
     )
 }
 
-/// What does not fit into a table.
+/// Formats the details below the table.
 pub(crate) fn details(outcomes: &[Outcome]) -> String {
     let all: usize = outcomes.iter().map(|it| it.sent.len()).sum();
     let failures = || outcomes.iter().flat_map(|it| failed(&it.sent));
@@ -75,8 +75,8 @@ pub(crate) fn details(outcomes: &[Outcome]) -> String {
     let elections: Samples = outcomes.iter().map(|it| it.election).collect();
     let lost: usize = outcomes.iter().filter_map(|it| it.lost).sum();
     let mut text = format!(
-        "{} of {all} requests failed, {reads} of them reads, {} ambiguous; {lost} acknowledged \
-         writes lost; another server led after {}, max {}",
+        "{} of {all} requests failed ({reads} reads, {} ambiguous); {lost} acknowledged writes lost; new leader \
+         after {}, max {}",
         failures().count(),
         ambiguous.count(),
         seconds(elections.median()),
@@ -85,19 +85,19 @@ pub(crate) fn details(outcomes: &[Outcome]) -> String {
     let dead = outcomes.iter().filter(|it| it.lost.is_none()).count();
     if dead > 0 {
         text += &format!(
-            "; **in {dead} of {} runs the leader was dead-locked afterwards**",
+            "; **the leader was deadlocked after {dead} of {} runs**",
             outcomes.len()
         );
     }
     format!("{text}.{}", reasons(failures()))
 }
 
-/// What clients of all of them were told, and how often.
+/// Lists the errors of all these outcomes, with counts.
 pub(crate) fn reasons_of(outcomes: &[Outcome]) -> String {
     reasons(outcomes.iter().flat_map(|it| failed(&it.sent)))
 }
 
-/// What clients were told, and how often.
+/// Lists the errors that clients received, with counts.
 fn reasons<'a>(failures: impl Iterator<Item = &'a Sent>) -> String {
     let mut kinds = BTreeMap::<String, usize>::new();
     for failure in failures.filter_map(|it| it.failure.as_ref()) {
@@ -106,5 +106,5 @@ fn reasons<'a>(failures: impl Iterator<Item = &'a Sent>) -> String {
     }
     let kinds = kinds.iter().map(|(said, times)| format!(" {times} x `{said}`"));
     let kinds: Vec<String> = kinds.take(6).collect();
-    if kinds.is_empty() { String::new() } else { format!(" Told:{}.", kinds.join(",")) }
+    if kinds.is_empty() { String::new() } else { format!(" Errors:{}.", kinds.join(",")) }
 }

@@ -1,4 +1,4 @@
-//! Certificates of the side that Vaultyard has no part in.
+//! Certificates for the servers and proxies that Vaultyard does not manage.
 
 use std::fmt::Display;
 use std::fs;
@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair};
 
-/// A CA in a folder, as `ca.pem`.
+/// A CA, stored as `ca.pem` in a directory.
 pub(crate) struct Pki {
     folder: PathBuf,
     issuer: Issuer<'static, KeyPair>,
@@ -16,7 +16,7 @@ pub(crate) struct Pki {
 pub(crate) struct Files {
     pub(crate) certificate: PathBuf,
     pub(crate) key: PathBuf,
-    /// Both in one, as HAProxy takes them.
+    /// Certificate and key in one file, as HAProxy requires.
     pub(crate) both: PathBuf,
 }
 
@@ -35,7 +35,7 @@ impl Pki {
         self.folder.join("ca.pem")
     }
 
-    /// A certificate for one address, or for one name.
+    /// Issues a certificate for one address or host name.
     pub(crate) fn issue(&self, whom: impl Display) -> Files {
         let key = KeyPair::generate().unwrap();
         let params = CertificateParams::new(vec![whom.to_string()]).unwrap();

@@ -1,4 +1,4 @@
-//! What the planner of rollouts needs to decide about the largest cluster.
+//! Measures the rollout planner on the largest supported cluster.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::hint::black_box;
@@ -14,7 +14,7 @@ use crate::report::{Report, Row};
 use crate::samples::Samples;
 
 const SERVERS: u8 = 9;
-/// So many are timed together: one alone is over before a clock has moved.
+/// The batch size. A single call is too short to time.
 const TOGETHER: u32 = 1000;
 
 pub(crate) fn run(effort: Effort) -> Report {
@@ -23,7 +23,7 @@ pub(crate) fn run(effort: Effort) -> Report {
     let servers = seen.servers.keys().cloned().collect();
     let mut samples = Samples::default();
     for round in 0..effort.of(200, 5) {
-        // Each step of a rollout in turn: all are to be replaced, then ever fewer.
+        // Cover each step of a rollout, from all servers outdated to none.
         let left = SERVERS - u8::try_from(round % usize::from(SERVERS)).unwrap();
         let stale: BTreeMap<ServerName, Stale> = seen
             .servers
@@ -51,15 +51,15 @@ pub(crate) fn run(effort: Effort) -> Report {
         against: "others",
         rows: vec![
             Row::new(
-                format!("one plan of {SERVERS} servers"),
+                format!("one plan for {SERVERS} servers"),
                 format!("{:.2} µs, max {:.2} µs", samples.median() * 1e6, samples.max() * 1e6),
                 String::new(),
             )
             .goal("< 50 µs", samples.median() < 50e-6),
         ],
         notes: vec![format!(
-            "Within one process, on one thread: what `plan::rollout::next` takes for its next step, at each \
-             step of a rollout, {TOGETHER} at a time."
+            "The time that `plan::rollout::next` needs to choose the next step, at each step of a rollout. Calls run \
+             in-process on one thread, in batches of {TOGETHER}."
         )],
     }
 }

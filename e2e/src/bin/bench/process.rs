@@ -1,30 +1,30 @@
-//! What a process has used, as the kernel counts it, and processes that end with their owner.
+//! Resource usage from `/proc`, and child processes that are killed on drop.
 
 use std::fs::{self, File};
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
-/// `/proc` counts processor time in hundredths of a second on every Linux that OpenBao is built
-/// for; the sums are exact, only rounded to that.
+/// `/proc` reports CPU time in hundredths of a second on every Linux that OpenBao supports. Totals are exact apart from
+/// this rounding.
 const TICKS_PER_SECOND: f64 = 100.0;
 
-/// Processor time that the process, with all its threads, has taken so far.
+/// Returns the CPU time of a process, including all threads.
 pub(crate) fn cpu(id: u32) -> Duration {
     let stat = fs::read_to_string(format!("/proc/{id}/stat")).unwrap();
-    // The name of the program, in brackets, may hold spaces.
+    // The command name, in parentheses, may contain spaces.
     let (_, fields) = stat.rsplit_once(')').unwrap();
     let field =
         |number: usize| -> f64 { fields.split_whitespace().nth(number).unwrap().parse().unwrap() };
     Duration::from_secs_f64((field(11) + field(12)) / TICKS_PER_SECOND)
 }
 
-/// Memory that a process has in RAM, in MiB.
+/// The resident memory of a process, in MiB.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Memory {
-    /// All of it, with the pages of the program that were touched.
+    /// The total, including touched pages of the executable.
     pub(crate) resident: f64,
-    /// What nobody else could share: heap and stacks.
+    /// The anonymous part: heap and stacks.
     pub(crate) anonymous: f64,
 }
 
@@ -37,7 +37,7 @@ pub(crate) fn memory(id: u32) -> Memory {
     Memory { resident: field("VmRSS:"), anonymous: field("RssAnon:") }
 }
 
-/// The most memory that a process has had in RAM so far, in MiB; `None` when it has ended.
+/// Returns the peak resident memory of a process in MiB, or `None` if it has exited.
 pub(crate) fn peak(id: u32) -> Option<f64> {
     let status = fs::read_to_string(format!("/proc/{id}/status")).ok()?;
     let line = status.lines().find_map(|line| line.strip_prefix("VmHWM:"))?;
@@ -49,7 +49,7 @@ pub(crate) fn peak(id: u32) -> Option<f64> {
 pub(crate) struct Owned(Child);
 
 impl Owned {
-    /// Starts a program that works in `folder` and writes what it says into a file there.
+    /// Starts a process in `folder` and writes its output to a file there.
     #[track_caller]
     pub(crate) fn start(command: &mut Command, folder: &Path, log: &str) -> Self {
         let talk = File::create(folder.join(log)).unwrap();
@@ -57,7 +57,7 @@ impl Owned {
         Self::spawn(command.stdin(Stdio::null()))
     }
 
-    /// The same with input and output as `command` says.
+    /// Starts a process with the input and output that `command` specifies.
     #[track_caller]
     pub(crate) fn spawn(command: &mut Command) -> Self {
         let started = command.spawn();
@@ -72,7 +72,7 @@ impl Owned {
         &mut self.0
     }
 
-    /// Waits until it has ended.
+    /// Waits until the process exits.
     pub(crate) fn wait(&mut self) {
         self.0.wait().unwrap();
     }
@@ -80,7 +80,7 @@ impl Owned {
 
 impl Drop for Owned {
     fn drop(&mut self) {
-        // That it has ended already is as good.
+        // The process may have exited already.
         let _ = self.0.kill();
         let _ = self.0.wait();
     }

@@ -1,5 +1,4 @@
-//! What a request costs on its way through a proxy: KV reads of a real server, and of one that
-//! answers at once.
+//! Measures the cost of proxying a request, with KV reads from a real server and from a static upstream.
 
 use std::net::Ipv4Addr;
 use std::time::Duration;
@@ -18,7 +17,7 @@ use crate::{Effort, process, runtime};
 struct Side {
     process: u32,
     address: Ipv4Addr,
-    /// Microseconds of processor time a request.
+    /// CPU microseconds per request.
     cost: Samples,
     per_second: Samples,
     p50: Samples,
@@ -35,7 +34,7 @@ pub(crate) fn run(effort: Effort) -> Report {
 
     let at_once = [bare.address(6)];
     let _at_once = front::static_server(&bare, at_once[0]);
-    let upstreams = [("OpenBao", &servers[..], 0, 4), ("static answer", &at_once[..], 7, 8)];
+    let upstreams = [("OpenBao", &servers[..], 0, 4), ("static response", &at_once[..], 7, 8)];
     let mut rows = Vec::new();
     let mut failed = 0.0;
     let mut memory = None;
@@ -43,7 +42,7 @@ pub(crate) fn run(effort: Effort) -> Report {
         let (our_address, their_address) = (bare.address(our_place), bare.address(their_place));
         let ours = Vaultyard::start(&bare, our_address, upstream);
         let theirs = front::haproxy(&bare, their_address, upstream, Setup::Capped);
-        // HAProxy takes every server for well until three checks have failed.
+        // HAProxy treats a server as healthy until three checks fail.
         std::thread::sleep(Duration::from_secs(5));
         for connections in [16, 32] {
             let mut ours = Side::new(ours.id(), our_address);
@@ -65,17 +64,17 @@ pub(crate) fn run(effort: Effort) -> Report {
     }
     let (ours, theirs) = memory.unwrap();
     let mebibytes = |it: process::Memory| {
-        format!("{:.1} MiB, {:.1} of it anonymous", it.resident, it.anonymous)
+        format!("{:.1} MiB, {:.1} anonymous", it.resident, it.anonymous)
     };
-    rows.push(Row::new("resident memory after it", mebibytes(ours), mebibytes(theirs)));
+    rows.push(Row::new("resident memory after the load", mebibytes(ours), mebibytes(theirs)));
     Report {
         against: "HAProxy",
         rows,
         notes: vec![format!(
-            "{} pairs of {} s each, in alternating order; ratios are medians over the pairs. Both \
-             proxies run on one thread with TLS on both sides, send to the leader only and let 40 \
-             requests through; Vaultyard's is the crate on its own, run as `vaultyard up` runs it. \
-             Load: `wrk` on one thread. Answers that were not 200, in all: {failed:.0}.",
+            "{} pairs of runs of {} s each, in alternating order; ratios are medians over the pairs. Both proxies \
+             run on one thread, use TLS on both sides, forward only to the leader and allow 40 requests in flight. \
+             Vaultyard's proxy runs standalone, configured as in `vaultyard up`. `wrk` generates the load on one \
+             thread. Responses other than 200: {failed:.0}.",
             effort.of(10, 1),
             effort.of(3, 2),
         )],
@@ -94,10 +93,10 @@ fn rows_of(what: &str, ours: &Side, theirs: &Side) -> Vec<Row> {
         Row::new(format!("{what}: {column}"), form(pick(ours)), form(pick(theirs)))
     };
     vec![
-        row("processor time a request", &micros, |side| &side.cost)
+        row("CPU time per request", &micros, |side| &side.cost)
             .ratio(cost)
             .goal("<= 1.0", cost <= 1.0),
-        row("requests a second", &number, |side| &side.per_second)
+        row("requests per second", &number, |side| &side.per_second)
             .ratio(per_second)
             .goal(">= 0.95", per_second >= 0.95),
         row("p50", &millis, |side| &side.p50).ratio(p50),

@@ -1,4 +1,4 @@
-//! The objects of many different documents.
+//! Measures rendering the Kubernetes objects of many different documents.
 
 use std::time::Instant;
 
@@ -25,19 +25,18 @@ pub(crate) fn run(effort: Effort) -> Report {
         length = documents.iter().map(|text| rendered(text, &release, &definition).len()).sum();
         samples.push(began.elapsed().as_secs_f64());
     }
-    let whole = format!("{DOCUMENTS} documents, read, checked and rendered");
+    let whole = format!("parse, validate and render {DOCUMENTS} documents");
     let each = seconds(samples.median() / f64::from(DOCUMENTS));
     Report {
         against: "others",
         rows: vec![
             Row::new(whole, median_and_max(&samples), String::new())
                 .goal("< 1 s", samples.median() < 1.0),
-            Row::new("one of them", each, String::new()),
+            Row::new("per document", each, String::new()),
         ],
         notes: vec![format!(
-            "Within one process, on one thread, from text to YAML, {} MiB of it: what the cluster \
-             controller and `vaultyard render` do. The documents differ in name, number of servers, \
-             zones, sizes and options.",
+            "Runs the code of the cluster controller and `vaultyard render` in-process on one thread, from document \
+             text to {} MiB of YAML. The documents differ in name, number of servers, zones, sizes and options.",
             length >> 20
         )],
     }

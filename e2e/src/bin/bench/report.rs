@@ -1,20 +1,20 @@
-//! What a bench found, as a table of `docs/benchmarks.md`. Each bench owns the lines between its
-//! two marks there; everything else, such as why a goal is missed, is written by hand and stays.
+//! Writes benchmark results as tables in `docs/benchmarks.md`. Each benchmark replaces the lines between its two
+//! markers and leaves all other text unchanged.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// The outcome of one bench.
+/// The results of one benchmark.
 #[derive(Debug)]
 pub(crate) struct Report {
-    /// What stands above the column of the other side.
+    /// The heading of the comparison column.
     pub(crate) against: &'static str,
     pub(crate) rows: Vec<Row>,
-    /// Sentences below the table.
+    /// Paragraphs below the table.
     pub(crate) notes: Vec<String>,
 }
 
-/// One line of the table.
+/// A table row.
 #[derive(Debug, Default)]
 pub(crate) struct Row {
     what: String,
@@ -30,7 +30,7 @@ impl Row {
         Self { what: what.into(), ours, theirs, ..Self::default() }
     }
 
-    /// Ours over theirs.
+    /// Sets the ratio of Vaultyard's figure to the other.
     pub(crate) fn ratio(self, ratio: f64) -> Self {
         Self { ratio: format!("{ratio:.2}"), ..self }
     }
@@ -41,10 +41,10 @@ impl Row {
 }
 
 impl Report {
-    /// The lines between the marks.
+    /// Formats the lines between the markers.
     pub(crate) fn markdown(&self, machine: &str) -> String {
         let mut text = format!(
-            "{machine}\n\n| what | Vaultyard | {} | ratio | goal | |\n|---|---|---|---|---|---|\n",
+            "{machine}\n\n| measurement | Vaultyard | {} | ratio | goal | result |\n|---|---|---|---|---|---|\n",
             self.against
         );
         for Row { what, ours, theirs, ratio, goal, verdict } in &self.rows {
@@ -57,7 +57,7 @@ impl Report {
     }
 }
 
-/// Puts the lines of one bench in their place.
+/// Replaces the section of one benchmark in the document.
 pub(crate) fn write(name: &str, block: &str) {
     let path = document();
     let before = fs::read_to_string(&path).unwrap_or_default();
@@ -69,7 +69,7 @@ fn document() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap().join("docs/benchmarks.md")
 }
 
-/// `document` with `block` between the marks of `name`, or at the end when it has no such marks.
+/// Returns `document` with `block` between the markers of `name`, or appended if it has no such markers.
 fn placed(document: &str, name: &str, block: &str) -> String {
     let (begin, end) = (format!("<!-- {name} -->\n"), format!("<!-- end of {name} -->\n"));
     let marked = format!("{begin}{}\n{end}", block.trim_end());

@@ -1,4 +1,4 @@
-//! A standby that is killed: from the start of its next process to following the leader again.
+//! Kills a standby and measures the time from its new process until it is a standby again.
 
 use std::net::Ipv4Addr;
 use std::time::{Duration, Instant};
@@ -11,7 +11,7 @@ use crate::report::{Report, Row};
 use crate::samples::{Samples, median_and_max, seconds};
 use crate::{Effort, runtime};
 
-/// How often the other kind of unsealer looks.
+/// The interval of the polling unsealer.
 const POLL: Duration = Duration::from_secs(5);
 
 pub(crate) fn run(effort: Effort) -> Report {
@@ -19,42 +19,40 @@ pub(crate) fn run(effort: Effort) -> Report {
     let (ours, from_kill) = with_vaultyard(rounds);
     let (floor, polled) = without(rounds);
     let ratio = ours.median() / floor.median();
-    let what = "start of a killed standby's process to 429";
+    let what = "process start to standby (health status 429)";
     Report {
         against: "other",
         rows: vec![
             Row::new(
-                format!("{what}; against the floor"),
+                format!("{what}; against the baseline"),
                 median_and_max(&ours),
                 median_and_max(&floor),
             )
             .ratio(ratio)
             .goal("median <= 2 x", ratio <= 2.0),
-            Row::new("the slowest of them", seconds(ours.max()), seconds(floor.max()))
+            Row::new("slowest run", seconds(ours.max()), seconds(floor.max()))
                 .goal("< 0.5 s", ours.max() < 0.5),
             Row::new(
-                format!("{what}; against a poller of {} s", POLL.as_secs()),
+                format!("{what}; against an unsealer that polls every {} s", POLL.as_secs()),
                 median_and_max(&ours),
                 median_and_max(&polled),
             )
             .ratio(ours.median() / polled.median()),
             Row::new(
-                "from `kill -9` to 429, with the supervisor's part of it",
+                "`kill -9` to standby, including the supervisor's restart",
                 median_and_max(&from_kill),
                 String::new(),
             ),
         ],
         notes: vec![format!(
-            "{rounds} times each. The floor has the keys at hand and asks in a tight loop; it was \
-             measured elsewhere on the same server with a median of 0.129 s and a maximum of \
-             0.235 s. Bank-Vaults, also measured elsewhere: median 2.7 s, maximum 4.6 s."
+            "{rounds} runs each. The baseline holds the keys in memory and polls in a tight loop. Bank-Vaults, in a \
+             separate setup (not side by side): median 2.7 s, maximum 4.6 s."
         )],
     }
 }
 
-/// From the start of the process, and from its predecessor's death. A server that dies again and
-/// again is started later each time, so each dies only twice, and only the first time tells how
-/// soon the supervisor acts.
+/// Measures from the start of the new process and from the kill. Restarts back off, so each server is killed only
+/// twice, and only the first kill measures the supervisor's reaction.
 fn with_vaultyard(rounds: u32) -> (Samples, Samples) {
     let (mut from_start, mut from_kill) = (Samples::default(), Samples::default());
     while from_start.count() < rounds as usize {
@@ -75,7 +73,7 @@ fn with_vaultyard(rounds: u32) -> (Samples, Samples) {
     (from_start, from_kill)
 }
 
-/// Kills a standby; until it follows again, from the start of its next process and from its death.
+/// Kills a standby and returns its recovery time, from the start of the new process and from the kill.
 fn kill(cluster: &Cluster, name: &str) -> (Duration, Duration) {
     let processes = cluster.home().processes();
     let access = access(cluster, name);
@@ -90,7 +88,7 @@ fn kill(cluster: &Cluster, name: &str) -> (Duration, Duration) {
     (started.elapsed(), killed.elapsed())
 }
 
-/// The floor, and somebody who polls.
+/// Measures the baseline and a polling unsealer.
 fn without(rounds: u32) -> (Samples, Samples) {
     let mut bare = Bare::up();
     let (mut floor, mut polled) = (Samples::default(), Samples::default());
@@ -112,7 +110,7 @@ fn without(rounds: u32) -> (Samples, Samples) {
             started.elapsed().as_secs_f64()
         };
         floor.push(time(None));
-        // Every moment of the poller's period is equally likely, so each has its turn.
+        // Spread the kills evenly over the poll interval.
         polled.push(time(Some(POLL * (2 * round + 1) / (2 * rounds))));
     }
     (floor, polled)
@@ -127,7 +125,7 @@ fn access(cluster: &Cluster, server: &str) -> Access {
     Access::new(&[&format!("https://{address}:8200"), &authority, ""])
 }
 
-/// Returns when the server says that it follows.
+/// Waits until the server reports that it is a standby.
 async fn follows(access: &Access) {
     bare::until(&mut Client::new(access), "sys/health", |answer| answer.status == 429).await;
 }

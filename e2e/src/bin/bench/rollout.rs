@@ -1,5 +1,4 @@
-//! What clients see while all servers are replaced by others with another configuration: 200 requests a
-//! second, half of them writes.
+//! Measures the effect of a configuration rollout on clients that send 200 requests per second, half of them writes.
 
 use std::time::{Duration, Instant};
 
@@ -18,22 +17,22 @@ use crate::report::{Report, Row};
 use crate::samples::{Samples, median_and_max};
 use crate::{Effort, runtime};
 
-/// In which order servers are replaced without Vaultyard.
+/// The order in which servers are replaced without Vaultyard.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Order {
-    /// As a StatefulSet replaces its pods.
+    /// By ordinal, like a StatefulSet.
     Ordinals,
-    /// As checklists say.
+    /// The leader last, as upgrade guides recommend.
     LeaderLast,
 }
 
-/// What changes from one configuration to the next.
+/// The values that alternate between configurations.
 const LONGEST_LEASES: [&str; 2] = ["1000h", "2000h"];
-/// How long the load goes on before and after.
+/// How long the load runs before and after the rollout.
 const AROUND: Duration = Duration::from_secs(3);
-/// How long a server may take until it follows again. One that is dead-locked never does.
+/// The timeout for a server to become a standby again. A deadlocked server never does.
 const PATIENCE: Duration = Duration::from_secs(40);
-/// Until HAProxy knows who leads: it takes every server for well until three checks failed.
+/// Time for HAProxy to find the leader. It treats a server as healthy until three checks fail.
 const SETTLED: Duration = Duration::from_secs(5);
 
 pub(crate) fn run(effort: Effort) -> Report {
@@ -51,8 +50,8 @@ pub(crate) fn run(effort: Effort) -> Report {
         let all: usize = outcomes.iter().map(|it| it.sent.len()).sum();
         let failures: usize = outcomes.iter().map(|it| failed(&it.sent).count()).sum();
         format!(
-            "{name}: {failures} of {all} requests failed, {} acknowledged writes lost, in {} of {} runs the \
-             leader was dead-locked afterwards.",
+            "{name}: {failures} of {all} requests failed; {} acknowledged writes lost; the leader was deadlocked \
+             after {} of {} runs.",
             lost(outcomes),
             dead(outcomes),
             outcomes.len()
@@ -62,18 +61,18 @@ pub(crate) fn run(effort: Effort) -> Report {
         against: "other",
         rows: vec![
             Row::new(
-                "three servers replaced; against ordinals behind HAProxy tuned",
+                "three servers replaced; against ordinal order behind tuned HAProxy",
                 figures(&ours),
                 figures(&ordinals),
             )
             .goal("0 failed, gap <= 0.3 s", nothing_failed && gaps(&ours).max() <= 0.3),
             Row::new(
-                "three servers replaced; against the same, the leader last",
+                "three servers replaced; against leader last behind tuned HAProxy",
                 figures(&ours),
                 figures(&leader_last),
             ),
             Row::new(
-                "time of `vaultyard apply`; against the waits that nobody avoids",
+                "duration of `vaultyard apply`; against the baseline",
                 median_and_max(&times),
                 median_and_max(&floor),
             )
@@ -82,20 +81,20 @@ pub(crate) fn run(effort: Effort) -> Report {
         ],
         notes: vec![
             format!(
-                "Failed of all requests, and the longest time without a success of reads or of writes; \
-                 medians and maxima of {rounds} runs. Without Vaultyard each server is SIGTERMed, started \
-                 and unsealed at once, the next one as soon as it answers 429. The waits: the same \
-                 without clients and without a proxy, the leader last, each server until it has applied \
-                 what the leader had committed."
+                "The first two rows show the failed requests and the gap, which is the longest time without a \
+                 successful read or without a successful write. Figures are medians and maxima of {rounds} runs. \
+                 Without Vaultyard, each server is stopped with SIGTERM, restarted and unsealed immediately, and the \
+                 next follows as soon as it returns 429. The baseline does this without clients or a proxy, replaces \
+                 the leader last, and waits until each server has applied what the leader had committed."
             ),
             note("Vaultyard", &ours),
-            note("Ordinals behind HAProxy", &ordinals),
-            note("The leader last behind HAProxy", &leader_last),
+            note("Ordinal order behind HAProxy", &ordinals),
+            note("Leader last behind HAProxy", &leader_last),
         ],
     }
 }
 
-/// `vaultyard apply` of one configuration after another.
+/// Applies one configuration after another with `vaultyard apply`.
 fn with_vaultyard(rounds: u32) -> Vec<Outcome> {
     let home = Home::new();
     let file = declared(&home, LONGEST_LEASES[0]);
@@ -115,8 +114,8 @@ fn with_vaultyard(rounds: u32) -> Vec<Outcome> {
     (0..rounds).map(round).collect()
 }
 
-/// `vaultyard apply`, however it is run, under this load, which ends some time after it: what was sent, when that began and
-/// was over.
+/// Runs `vaultyard apply` under this load, which continues briefly afterwards. Returns the requests and the interval
+/// of the apply.
 pub(crate) fn applied(
     load: Running,
     apply: impl FnOnce() -> Said,
@@ -141,12 +140,12 @@ fn declared(home: &Home, longest: &str) -> String {
 pub(crate) async fn write_hello(client: &mut Client) {
     let content = json!({"data": {"name": "world"}});
     let written = client.send(Method::POST, "secret/data/hello", &content).await;
-    assert!(bare::is_done(&written), "the secret that is read could not be written");
+    assert!(bare::is_done(&written), "cannot write the secret that the clients read");
 }
 
-/// Servers with an HAProxy in front.
+/// Servers behind HAProxy.
 struct Scene {
-    /// Ended when it is dropped.
+    /// Stopped on drop.
     _haproxy: Owned,
     bare: Bare,
 }
@@ -185,7 +184,7 @@ fn behind_haproxy(order: Order, rounds: u32) -> Vec<Outcome> {
     outcomes
 }
 
-/// The same without clients, each server until it has caught up.
+/// Replaces the servers without load, waiting for each to catch up.
 fn unavoidable(rounds: u32) -> Samples {
     let mut bare = Bare::up();
     let mut times = Samples::default();
@@ -200,7 +199,7 @@ fn unavoidable(rounds: u32) -> Samples {
     times
 }
 
-/// Replaces every server; whether all of them came back.
+/// Replaces every server and returns whether all recovered.
 fn replace_all(bare: &mut Bare, order: Order, catch_up: bool) -> bool {
     let leader = runtime().block_on(bare.leader());
     let mut servers: Vec<u8> = (0..COUNT).rev().collect();

@@ -1,8 +1,8 @@
-//! Medians and the like, and figures as people read them.
+//! Sample statistics and number formatting.
 
 use std::time::Duration;
 
-/// Measured values of one thing.
+/// The samples of one measurement.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Samples(Vec<f64>);
 
@@ -16,7 +16,7 @@ impl Samples {
     }
 
     pub(crate) fn median(&self) -> f64 {
-        // Of an even number of values, the middle of the two in the middle.
+        // For an even count, average the two middle values.
         f64::midpoint(
             self.quantile(0.5),
             -Self(self.0.iter().map(|it| -it).collect()).quantile(0.5),
@@ -27,7 +27,7 @@ impl Samples {
         self.quantile(1.0)
     }
 
-    /// The value that this share of the values does not exceed; NaN when there is none.
+    /// Returns the quantile, or NaN if there are no samples.
     pub(crate) fn quantile(&self, share: f64) -> f64 {
         let mut sorted = self.0.clone();
         sorted.sort_by(f64::total_cmp);
@@ -42,7 +42,7 @@ impl Samples {
         sorted[place.min(last)]
     }
 
-    /// Quotients of values that were measured one after the other.
+    /// Returns the ratios of paired samples.
     pub(crate) fn over(&self, other: &Self) -> Self {
         std::iter::zip(&self.0, &other.0).map(|(ours, theirs)| ours / theirs).collect()
     }

@@ -1,4 +1,4 @@
-//! How long it takes to prove a snapshot by restoring it into a temporary server.
+//! Measures a snapshot restore test on a temporary server.
 
 use std::time::Instant;
 
@@ -12,7 +12,7 @@ use crate::report::{Report, Row};
 use crate::samples::{Samples, median_and_max};
 use crate::{Effort, runtime};
 
-/// Who write them, beside each other.
+/// The number of concurrent writers.
 const WRITERS: u32 = 16;
 
 pub(crate) fn run(effort: Effort) -> Report {
@@ -41,8 +41,9 @@ pub(crate) fn run(effort: Effort) -> Report {
             .goal("< 60 s", times.max() < 60.0),
         ],
         notes: vec![format!(
-            "The snapshot has {:.1} MB; {runs} runs, beside the running cluster. A server of its version is started, \
-             initialised, given the snapshot, opened with the keys of the cluster and logged in to.",
+            "The snapshot is {:.1} MB; {runs} runs, while the cluster is running. Each run starts and initialises a \
+             server of the snapshot's version, restores the snapshot, unseals the server with the cluster's keys and \
+             logs in.",
             bytes / 1e6
         )],
     }

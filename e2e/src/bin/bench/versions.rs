@@ -1,4 +1,4 @@
-//! What clients see while the version of all servers is changed: 200 requests a second, of all kinds.
+//! Measures the effect of a version change on clients that send 200 mixed requests per second.
 
 use std::time::Duration;
 
@@ -11,10 +11,10 @@ use crate::report::{Report, Row};
 use crate::samples::{Samples, median_and_max};
 use crate::{Effort, rollout, runtime};
 
-/// How long an acknowledged write may take to be read.
+/// The timeout for reading back an acknowledged write.
 const PATIENCE: Duration = Duration::from_secs(40);
 
-/// Versions that follow each other in one cluster.
+/// A sequence of versions for one cluster.
 pub(crate) struct Way {
     what: &'static str,
     pub(crate) software: Software,
@@ -39,7 +39,7 @@ pub(crate) const OF_VAULT: [Way; 1] = [Way {
     to: &["1.21.1", "1.21.0"],
 }];
 
-/// One change of version.
+/// One version change.
 pub(crate) struct Change {
     outcome: Outcome,
     kept: Kept,
@@ -57,7 +57,7 @@ pub(crate) fn of_vault(effort: Effort) -> Report {
     run(effort, &OF_VAULT, "3 servers", |way| run_of(way, 3))
 }
 
-/// Each way ten times, in a cluster of its own, which is of these `servers`.
+/// Runs each sequence ten times, each time on a new cluster described by `servers`.
 pub(crate) fn run(
     effort: Effort,
     ways: &[Way],
@@ -78,31 +78,31 @@ pub(crate) fn run(
         let what = format!("{}, {servers}, {runs} runs", way.what);
         let good = (failures, lost, twice) == (0, 0, 0);
         let row = Row::new(&*what, figures, String::new());
-        rows.push(row.goal("0 failed, lost, twice", good));
+        rows.push(row.goal("0 failed, lost or duplicated", good));
         let gap = gaps(&outcomes);
-        let row = Row::new("its longest gap", median_and_max(&gap), String::new());
+        let row = Row::new("longest gap", median_and_max(&gap), String::new());
         rows.push(row.goal("<= 0.3 s", gap.max() <= 0.3));
         notes.push(format!(
-            "{what}: {failures} of {sent} requests failed, {lost} acknowledged writes were lost and {twice} \
+            "{what}: {failures} of {sent} requests failed; {lost} acknowledged writes were lost and {twice} were \
              applied twice.{}",
             reasons_of(&outcomes)
         ));
     }
     notes.insert(
         0,
-        "Of ten requests five read a secret, three write one of their own, one encrypts with a key of the transit \
-         engine, and one logs in. Failed of all, and the longest time without a success of writes or of all others; \
-         then the time of `vaultyard apply`, which takes a snapshot first; medians and maxima."
+        "Request mix: 50% secret reads, 30% writes to distinct keys, 10% transit encryptions and 10% logins. Each \
+         row shows the failed requests, the gap (the longest time without a successful write, or without any other \
+         success) and the duration of `vaultyard apply`, including its snapshot. Figures are medians and maxima."
             .to_owned(),
     );
     Report { against: "", rows, notes }
 }
 
-/// The changes of a new cluster.
+/// Runs the version changes on a new cluster.
 fn run_of(way: &Way, servers: u8) -> Vec<Change> {
     let home = Home::new();
     match way.software {
-        // The other one is there anyway.
+        // The default version is already installed.
         Software::OpenBao => ["2.6.2", "2.7.1"].iter().for_each(|it| home.has_fetched(it)),
         Software::Vault => ["1.21.0", "1.21.1"].iter().for_each(|it| home.has_vault(it)),
     }
@@ -114,7 +114,7 @@ fn run_of(way: &Way, servers: u8) -> Vec<Change> {
     })
 }
 
-/// Brings the cluster to one version after another by `apply`, while clients are at work.
+/// Applies one version after another under load.
 pub(crate) fn under_load(access: &Access, way: &Way, apply: impl Fn(&str) -> Said) -> Vec<Change> {
     journal::provide(access);
     let mut client = Client::new(access);

@@ -1,4 +1,4 @@
-//! Where two answers differ.
+//! Computes the differences between two scanners' results.
 
 use std::collections::BTreeSet;
 
@@ -16,9 +16,9 @@ pub(crate) enum Peer {
 pub(crate) enum Kind {
     OnlyOurs,
     OnlyTheirs,
-    /// Only ours, of a package that the other one says is of a third party.
+    /// Reported only by Vaultyard, for a package that the other scanner considers third-party.
     OfThirdParty,
-    /// Both have the finding, and name different versions to upgrade to.
+    /// Both report the finding, with different fixed versions.
     Fix {
         ours: Vec<String>,
         theirs: Vec<String>,
@@ -30,7 +30,7 @@ pub(crate) struct Difference {
     pub(crate) peer: Peer,
     pub(crate) kind: Kind,
     pub(crate) package: Package,
-    /// `None` where the lists of packages differ.
+    /// `None` for a difference between package lists.
     pub(crate) advisory: Option<String>,
 }
 
@@ -53,7 +53,7 @@ pub(crate) fn of_findings(peer: Peer, ours: &Findings, theirs: &Findings) -> Vec
             (_, None) => Kind::OnlyOurs,
             (None, _) => Kind::OnlyTheirs,
             (Some(ours), Some(theirs)) => {
-                // They name the fix of each branch, Vaultyard the next one.
+                // The others report the fix of each branch; Vaultyard reports the next one.
                 if ours.first().map_or(theirs.is_empty(), |fix| theirs.contains(fix)) {
                     continue;
                 }

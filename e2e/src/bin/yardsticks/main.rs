@@ -1,10 +1,11 @@
-//! Vaultyard lists the same packages as syft and Trivy, and has the same findings as grype, Trivy and govulncheck on the same advisories.
+//! Checks that Vaultyard lists the same packages as syft and Trivy, and reports the same findings as grype, Trivy and
+//! govulncheck with the same advisories.
 //!
-//! It fails at a difference without a reason in [`reasons`], and at a reason that explains nothing any more. Then images and
-//! databases are kept.
+//! Fails on a difference that [`reasons`] does not explain, and on a reason that matches no difference. On failure, the
+//! images and databases are not deleted.
 #![allow(
     clippy::unwrap_used,
-    reason = "as in the library: this package is tests as a whole; a panic is how a test fails"
+    reason = "this package contains only tests, and a test fails by panicking"
 )]
 
 mod differences;
@@ -35,11 +36,11 @@ fn main() -> ExitCode {
         left.retain(|difference| !(reason.explains)(difference));
         println!("{} x {}", before - left.len(), reason.why);
         if left.len() == before && !reason.depends_on_machine {
-            eprintln!("this reason explains nothing any more: {}", reason.why);
+            eprintln!("this reason matches no difference: {}", reason.why);
             is_stale = true;
         }
     }
-    left.iter().for_each(|difference| eprintln!("without a reason: {difference:?}"));
+    left.iter().for_each(|difference| eprintln!("unexplained difference: {difference:?}"));
     if left.is_empty() && !is_stale {
         folder.disable_cleanup(false);
         return ExitCode::SUCCESS;

@@ -1,4 +1,4 @@
-//! Every way in which Vaultyard's answers differ from those of syft, grype, Trivy and govulncheck, and why.
+//! The known differences between Vaultyard's results and those of syft, grype, Trivy and govulncheck, with reasons.
 
 use vaultyard_e2e::images::answers::Depth;
 
@@ -7,11 +7,11 @@ use crate::differences::{Difference, Kind, Peer};
 pub(crate) struct Reason {
     pub(crate) why: &'static str,
     pub(crate) explains: fn(&Difference) -> bool,
-    /// Whether it shows only with a package that this machine may not have.
+    /// Whether the difference depends on a package that this machine may not have.
     pub(crate) depends_on_machine: bool,
 }
 
-/// The modules that OpenBao replaces with folders of its own, and the versions that it asks for.
+/// The modules that OpenBao replaces with local directories, and the versions that it requires.
 const REPLACED: [(&str, &[&str]); 4] = [
     ("github.com/boltdb/bolt", &["1.3.1"]),
     ("github.com/openbao/openbao/api/auth/kubernetes/v2", &["2.0.1"]),
@@ -21,8 +21,8 @@ const REPLACED: [(&str, &[&str]); 4] = [
 
 pub(crate) const REASONS: &[Reason] = &[
     Reason {
-        why: "a Go module that is replaced with a folder keeps its name and version, so that advisories find it; syft drops the \
-              version, and Trivy names the folder",
+        why: "a Go module replaced by a directory keeps its name and version, so that advisories match it; syft \
+            drops the version, and Trivy reports the directory",
         explains: |it| {
             let (name, version) = (it.package.name.as_str(), it.package.version.as_str());
             let replaced = REPLACED.iter().find(|module| module.0 == name);
@@ -36,7 +36,7 @@ pub(crate) const REASONS: &[Reason] = &[
         depends_on_machine: false,
     },
     Reason {
-        why: "OpenBao 2.6.2 has its version in a flag of the linker; syft and Trivy name the pseudo-version of its commit",
+        why: "OpenBao 2.6.2 has its version in a linker flag; syft and Trivy report the pseudo-version of its commit",
         explains: |it| {
             let version = if it.kind == Kind::OnlyOurs {
                 "2.6.2"
@@ -48,26 +48,26 @@ pub(crate) const REASONS: &[Reason] = &[
         depends_on_machine: false,
     },
     Reason {
-        why: "an entry of apk without a version cannot be matched and is left out, as by Trivy; syft lists it",
+        why: "an apk entry without a version cannot be matched and is omitted, as in Trivy; syft lists it",
         explains: |it| it.peer == Peer::Syft && is_package(it, "invalidPackageWithoutAVersion"),
         depends_on_machine: false,
     },
     Reason {
-        why: "the advisory is of Windows or of ppc64le alone; grype and Trivy report it for Linux on x86-64 too",
+        why: "the advisory applies only to Windows or ppc64le; grype and Trivy also report it for Linux on x86-64",
         explains: |it| {
             only_they_find(it, &["GO-2025-3447", "GO-2025-3750", "GO-2026-5024", "GO-2026-6604"])
         },
         depends_on_machine: false,
     },
     Reason {
-        why: "the advisory was withdrawn, which grype's reader of OSV does not look at",
+        why: "the advisory was withdrawn, which grype's OSV reader ignores",
         explains: |it| {
             it.peer == Peer::Grype && only_they_find(it, &["GO-2025-3408", "GO-2026-4923"])
         },
         depends_on_machine: false,
     },
     Reason {
-        why: "OpenBao 2.5.4 has these fixed; govulncheck takes 2.6.2 for 0.0.0, where Go's advisories know no fix",
+        why: "OpenBao 2.5.4 fixed these; govulncheck treats 2.6.2 as 0.0.0, for which Go's advisories list no fix",
         explains: |it| {
             let fixed = [
                 "GO-2025-3783",
@@ -82,7 +82,7 @@ pub(crate) const REASONS: &[Reason] = &[
         depends_on_machine: false,
     },
     Reason {
-        why: "syft has its version in a flag of the linker, which govulncheck does not read",
+        why: "syft has its version in a linker flag, which govulncheck does not read",
         explains: |it| {
             matches!(it.peer, Peer::Govulncheck(_))
                 && it.kind == Kind::OnlyOurs
@@ -91,15 +91,16 @@ pub(crate) const REASONS: &[Reason] = &[
         depends_on_machine: false,
     },
     Reason {
-        why: "syft is stripped: govulncheck then reports every function that an advisory names, and none where it names none; Vaultyard \
-              reads those that Go's runtime keeps",
+        why: "syft is stripped, so govulncheck reports every function that an advisory lists, and nothing if it \
+            lists none; Vaultyard reads the function table of Go's runtime",
         explains: |it| {
             it.peer == Peer::Govulncheck(Depth::Function) && it.package.program == "old-syft"
         },
         depends_on_machine: false,
     },
     Reason {
-        why: "the kernel's headers hold none of its vulnerabilities and are passed over, as by grype; Trivy reports them",
+        why: "kernel headers contain none of the kernel's vulnerabilities and are skipped, as in grype; Trivy \
+            reports them",
         explains: |it| {
             let name = &it.package.name;
             let is_header = name == "linux-libc-dev" || name.starts_with("linux-headers-");
@@ -111,7 +112,7 @@ pub(crate) const REASONS: &[Reason] = &[
         depends_on_machine: true,
     },
     Reason {
-        why: "another vendor's build of a package may have the same flaw and is matched, as by grype; Trivy passes over it",
+        why: "another vendor's build of a package may have the same flaw and is matched, as in grype; Trivy skips it",
         explains: |it| it.kind == Kind::OfThirdParty && it.advisory.is_some(),
         depends_on_machine: true,
     },

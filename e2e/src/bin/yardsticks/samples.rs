@@ -1,5 +1,5 @@
-//! The images that are compared, and the advisories. Go's are the real ones. Those of distributions are made up around the versions
-//! that are installed, where a wrong order of versions shows.
+//! The images and advisories for the comparison. Go's advisories are real. Those of distributions are synthetic, with
+//! versions close to the installed ones, to expose errors in version ordering.
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -13,14 +13,14 @@ use vaultyard_e2e::images::{ADVISORIES, part, succeed};
 const DEBIAN: &str = "debian";
 const ALPINE: &str = "alpine";
 pub(crate) const PROGRAMS: &str = "old-programs";
-/// Where they are in that image, and among the parts. Few advisories speak of the newest OpenBao.
+/// The binaries' paths in that image and among the parts. Few advisories affect the newest OpenBao.
 pub(crate) const GO_PROGRAMS: [(&str, &str); 2] =
     [("usr/bin/old-bao", "openbao-2.6.2/bao"), ("usr/bin/old-syft", "syft-1.18.1/syft")];
-/// Only its packages are compared: it has no advisories.
+/// This image has no advisories, so only its packages are compared.
 pub(crate) const RPM: &str = "rpm";
 pub(crate) const IMAGES: [&str; 4] = [DEBIAN, ALPINE, RPM, PROGRAMS];
 
-/// One of each form that apk knows.
+/// One version of each form that apk supports.
 const VERSIONS_OF_APK: [&str; 12] = [
     "1.2-r0",
     "1.2.0-r0",
@@ -58,7 +58,7 @@ pub(crate) fn make(folder: &Path) {
     );
 }
 
-/// This machine's packages, as dpkg itself names them, and OpenBao.
+/// Builds an image with this machine's packages, as dpkg lists them, and OpenBao.
 fn debian(image: &Path, advisories: &mut Advisories) {
     let version = fs::read_to_string("/etc/debian_version").unwrap_or_default();
     let (number, _) = version.split_once('.').expect("this test needs a release of Debian");
@@ -81,7 +81,7 @@ fn debian(image: &Path, advisories: &mut Advisories) {
     }
 }
 
-/// Some real packages, and each version against each other one.
+/// Builds an image with some real packages and every pairing of versions.
 fn alpine(image: &Path, advisories: &mut Advisories) {
     let mut installed = String::from_utf8(test_data("installed")).unwrap();
     for (at, version) in VERSIONS_OF_APK.into_iter().enumerate() {

@@ -1,4 +1,4 @@
-//! The vulnerabilities of an image with many packages, against grype with a database of the same advisories.
+//! Compares the vulnerability scan of a large image with grype, using the same advisories.
 
 use std::fmt::Write as _;
 use std::path::Path;
@@ -13,7 +13,7 @@ use crate::report::{Report, Row};
 use crate::samples::median_and_max;
 
 const PACKAGES: usize = 1_000;
-/// How many advisories there are for each of them: together as many as Debian has.
+/// The advisories per package. The total is about the number that Debian has.
 const EACH: usize = 40;
 
 pub(crate) fn run(effort: Effort) -> Report {
@@ -22,7 +22,7 @@ pub(crate) fn run(effort: Effort) -> Report {
     prepare(folder);
     let ours = || images::vaultyard(folder, &["scan", "oci:image", "--output", "json"]);
     let theirs = || images::grype(folder, "image");
-    // Times say nothing unless both do the same work. This also brings programs and databases into the page cache.
+    // Times are comparable only if both do the same work. This run also warms the page cache.
     let found = answers::our_findings(&answers::of(ours()), answers::Depth::Module);
     assert_eq!(found.len(), PACKAGES);
     assert_eq!(found, answers::findings_of_grype(&answers::of(theirs())));
@@ -39,7 +39,7 @@ pub(crate) fn run(effort: Effort) -> Report {
     report(&sides)
 }
 
-/// The image and both databases. Each package has one vulnerability that is not fixed in its version.
+/// Creates the image and both databases. Each package has one vulnerability in its installed version.
 fn prepare(folder: &Path) {
     let mut advisories = Advisories::new(folder.join(ADVISORIES));
     let mut status = String::new();
@@ -63,21 +63,22 @@ fn prepare(folder: &Path) {
 fn report([ours, theirs]: &[Side; 2]) -> Report {
     let mib = |side: &Side| format!("{:.0} MiB", side.memory.median());
     let ratio = ours.seconds.over(&theirs.seconds).median();
-    let what = format!("scan of an image with {PACKAGES} packages, database at hand");
+    let what = format!("scan of an image with {PACKAGES} packages, local database");
     Report {
         against: "grype",
         rows: vec![
             Row::new(what, median_and_max(&ours.seconds), median_and_max(&theirs.seconds))
                 .ratio(ratio)
                 .goal("<= 1/3", ratio <= 1.0 / 3.0),
-            Row::new("the same: most memory", mib(ours), mib(theirs))
+            Row::new("peak memory", mib(ours), mib(theirs))
                 .ratio(ours.memory.over(&theirs.memory).median())
                 .goal("<= 64 MiB", ours.memory.median() <= 64.0),
         ],
         notes: vec![format!(
-            "Medians of {} runs each, in alternating order, after one that is not counted. The image is a folder with nothing but \
-             a list of Debian packages. Both have the same {} made-up advisories and print the same {PACKAGES} findings as JSON. \
-             The database of grype 0.110.0 is written by its own builder and holds nothing else; it does not look for updates.",
+            "Medians of {} runs each in alternating order, after one warm-up run. The image is a directory that \
+             contains only a list of Debian packages. Both scanners use the same {} synthetic advisories and print \
+             the same {PACKAGES} findings as JSON. The database of grype 0.110.0 is created by grype's own builder \
+             and contains nothing else; update checks are disabled.",
             ours.seconds.count(),
             PACKAGES * EACH,
         )],

@@ -1,4 +1,4 @@
-//! A connection to a registry on which the bytes are counted that are sent there.
+//! A TCP relay that counts the bytes sent to a registry.
 
 use std::io::{Read, Write};
 use std::net::{Ipv4Addr, Shutdown, SocketAddr, TcpListener, TcpStream};
@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::thread;
 
-/// It passes on what comes until the bench ends.
+/// A relay that runs until the benchmark exits.
 pub(super) struct Wire {
     pub(super) address: SocketAddr,
     passed: Arc<AtomicU64>,
@@ -30,13 +30,13 @@ impl Wire {
         Self { address, passed }
     }
 
-    /// How many bytes were sent to the registry so far.
+    /// Returns the bytes sent to the registry so far.
     pub(super) fn passed(&self) -> u64 {
         self.passed.load(Ordering::Relaxed)
     }
 }
 
-/// Until one of the two has ended.
+/// Relays until either side closes.
 fn pass(mut from: TcpStream, mut to: TcpStream, counted: &AtomicU64) {
     let mut buffer = vec![0; 64 << 10];
     while let Ok(count @ 1..) = from.read(&mut buffer) {
@@ -45,6 +45,6 @@ fn pass(mut from: TcpStream, mut to: TcpStream, counted: &AtomicU64) {
             break;
         }
     }
-    // The other side may be gone already.
+    // The peer may have closed already.
     let _ = to.shutdown(Shutdown::Write);
 }

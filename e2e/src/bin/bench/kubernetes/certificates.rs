@@ -1,4 +1,4 @@
-//! Many certificates of the private authority, each in a Secret.
+//! Measures issuing many certificates from the private CA, each into its own Secret.
 
 use std::fs::File;
 use std::io::{BufRead, BufReader, Seek, SeekFrom};
@@ -13,8 +13,8 @@ use crate::Effort;
 use crate::report::{Report, Row};
 use crate::samples::Samples;
 
-/// What cert-manager took for 500, measured elsewhere: in seconds, and in requests that change something, for each.
-const CERT_MANAGER: (f64, f64) = (54.1, 23.9);
+/// cert-manager's write requests per certificate, measured in a separate setup.
+const CERT_MANAGER: f64 = 23.9;
 const NAMESPACE: &str = "many-certificates";
 
 pub(crate) fn run(effort: Effort) -> Report {
@@ -34,29 +34,26 @@ pub(crate) fn run(effort: Effort) -> Report {
         let _ = kubectl(&["delete", "namespace", NAMESPACE, "--wait=false"]);
         wait_until_gone(&[NAMESPACE]);
     }
-    let (seconds, each) = CERT_MANAGER;
-    let ratio = took.median() / seconds;
     Report {
-        against: "cert-manager",
+        against: "cert-manager (not side by side)",
         rows: vec![
             Row::new(
                 format!("{many} certificates in Secrets"),
                 format!("{:.1} s, max {:.1} s", took.median(), took.max()),
-                format!("{seconds:.1} s"),
-            )
-            .ratio(ratio)
-            .goal("<= 0.2", ratio <= 0.2),
+                String::new(),
+            ),
             Row::new(
-                "requests that change something, for each",
+                "write requests per certificate",
                 format!("{:.1}", writes.median()),
-                format!("{each:.1}"),
+                format!("{CERT_MANAGER:.1}"),
             )
             .goal("<= 3", writes.median() <= 3.0),
         ],
         notes: vec![format!(
-            "Median of {}. Vaultyard's are made by the code of its certificates controller, each with a new key (P-256) and a Secret \
-             of its own; a cluster itself has them in three Secrets. Requests are counted in the API server's audit log. cert-manager \
-             was measured elsewhere, with RSA keys of 2048 bits and a CA issuer.",
+            "Median of {} runs. The code of the certificates controller issues each certificate with a new P-256 key \
+             and stores it in its own Secret; a real cluster uses three Secrets. Requests are counted in the API \
+             server's audit log. cert-manager was measured in a separate setup, with a CA issuer. Its time is not \
+             compared, because it generated RSA keys.",
             took.count()
         )],
     }

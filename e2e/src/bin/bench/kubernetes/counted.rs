@@ -1,4 +1,4 @@
-//! Passes on what is said to a DNS server and back, and counts the bytes.
+//! A relay that counts the bytes to and from a DNS server.
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
@@ -12,9 +12,9 @@ use crate::runtime;
 /// The largest datagram.
 const DATAGRAM: usize = 65_535;
 
-/// What stands in front of a server, for as long as the program runs.
+/// A relay that runs until the benchmark exits.
 pub(super) struct Counted {
-    /// Where it is asked.
+    /// The listening address.
     pub(super) address: SocketAddr,
     bytes: Arc<AtomicU64>,
 }
@@ -32,7 +32,7 @@ impl Counted {
         })
     }
 
-    /// How many were said so far, both ways.
+    /// Returns the bytes relayed so far in both directions.
     pub(super) fn bytes(&self) -> u64 {
         self.bytes.load(Ordering::Relaxed)
     }

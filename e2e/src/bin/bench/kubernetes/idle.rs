@@ -1,4 +1,4 @@
-//! What the API server is asked for while nothing happens, as its audit log has it.
+//! Counts the API requests of an idle cluster in the API server's audit log.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -15,7 +15,7 @@ use crate::report::{Report, Row};
 pub(crate) fn run(effort: Effort) -> Report {
     let cluster = Kube::new();
     let _ = cluster.wait_until_ready();
-    // Standbys and proxies find their places, and what was watched for the first time is listed.
+    // Let standbys and proxies settle, and the initial lists of the watches complete.
     std::thread::sleep(Duration::from_secs(effort.of(60, 5)));
     let mut log = File::open(log()).unwrap();
     log.seek(SeekFrom::End(0)).unwrap();
@@ -36,15 +36,15 @@ pub(crate) fn run(effort: Effort) -> Report {
     for (namespace, account, words) in accounts {
         let name = [cluster.name(), account].join("-");
         let account = format!("{namespace}:{}", name.trim_end_matches('-'));
-        // Of its pods the one that asks most: most others only wait for their turn.
+        // Use the busiest pod, because most others are standbys.
         let pods = counted.get(&account).into_iter().flat_map(BTreeMap::values);
         let busiest = pods.max_by_key(|asked| asked.values().sum::<u32>());
         let asked = busiest.cloned().unwrap_or_default();
         let all: u32 = asked.values().sum();
         let per_minute = f64::from(all) / minutes;
-        let ours = format!("{all}, {per_minute:.2} a minute");
+        let ours = format!("{all}, {per_minute:.2} per minute");
         let row = Row::new(words, ours, String::new());
-        rows.push(row.goal("<= 1 a minute", per_minute <= 1.0));
+        rows.push(row.goal("<= 1 per minute", per_minute <= 1.0));
         let list: Vec<String> =
             asked.iter().map(|(what, times)| format!("{times} x {what}")).collect();
         notes.push(format!("{words}: {}.", list.join(", ")));
@@ -52,25 +52,24 @@ pub(crate) fn run(effort: Effort) -> Report {
     notes.insert(
         0,
         format!(
-            "Every request in {:.0} minutes that the API server's audit log has from these \
-             accounts, but those for leases, which are not in it; of the pods of each the one with the most. A watch \
-             counts when it begins.",
+            "Counts the requests of these ServiceAccounts in the API server's audit log over {:.0} minutes, for the \
+             busiest pod of each. Lease requests are not logged. A watch counts once, when it starts.",
             minutes
         ),
     );
     Report { against: "others", rows, notes }
 }
 
-/// The log lies beside the folder of the kubeconfig.
+/// Returns the path of the audit log, which is next to the kubeconfig's directory.
 pub(super) fn log() -> PathBuf {
     let kubeconfig = PathBuf::from(std::env::var_os("KUBECONFIG").unwrap());
     kubeconfig.parent().unwrap().with_file_name("audit.log")
 }
 
-/// How often something was asked for.
+/// Request counts.
 type Asked = BTreeMap<String, u32>;
 
-/// For what each service account of these namespaces asked, by pod.
+/// Counts the requests of each ServiceAccount in these namespaces, by pod.
 fn counted(
     events: impl Iterator<Item = Value>,
     namespaces: &[&str],
@@ -78,7 +77,7 @@ fn counted(
     let mut counted: BTreeMap<String, BTreeMap<String, Asked>> = BTreeMap::new();
     for event in events {
         let verb = event["verb"].as_str().unwrap_or_default();
-        // A watch is told twice: when it begins, and when it ends.
+        // A watch is logged twice: when it starts and when it completes.
         let stage = if verb == "watch" { "ResponseStarted" } else { "ResponseComplete" };
         let user = event["user"]["username"].as_str().unwrap_or_default();
         let Some(account) = user.strip_prefix("system:serviceaccount:") else { continue };

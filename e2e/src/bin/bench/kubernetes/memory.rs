@@ -1,4 +1,4 @@
-//! What Vaultyard's containers have in memory, as their cgroups count it.
+//! Measures the memory of Vaultyard's containers through their cgroups.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -12,35 +12,35 @@ use crate::Effort;
 use crate::process;
 use crate::report::{Report, Row};
 
-/// The most that one process may have while nothing happens, in MiB.
+/// The goal for one idle process, in MiB.
 const EACH: f64 = 25.0;
-/// What Bank-Vaults' processes for one cluster had in sum, in MiB.
+/// The total of Bank-Vaults' processes for one cluster in MiB, measured in a separate setup.
 const PEER: f64 = 328.0;
-/// The load: each client sends its next write at once.
+/// The number of clients, each of which writes without pause.
 const WRITERS: usize = 16;
 
-/// One of our containers.
+/// A Vaultyard container.
 struct Measured {
-    /// `unsealer` and so on.
+    /// The role, such as `unsealer`.
     kind: &'static str,
     process: u32,
     cgroup: Cgroup,
 }
 
-/// Where the kernel counts the memory of a container.
+/// The memory cgroup of a container.
 struct Cgroup {
     folder: PathBuf,
-    /// The files of version 1, or those of version 2.
+    /// The file names, which differ between cgroup v1 and v2.
     current: &'static str,
     inactive: &'static str,
 }
 
-/// In MiB.
+/// Memory usage in MiB.
 #[derive(Debug, Clone, Copy, Default)]
 struct Use {
-    /// What counts as used, as `kubectl top` has it: without pages of files that nobody needs.
+    /// The working set, as in `kubectl top`: usage without inactive file pages.
     working_set: f64,
-    /// Of it, what no other process could share.
+    /// The anonymous part of the working set.
     anonymous: f64,
 }
 
@@ -68,41 +68,41 @@ pub(crate) fn run(effort: Effort) -> Report {
             anonymous: sum.anonymous + one.anonymous,
         })
     };
-    let say = |it: Use| format!("{:.1} MiB, {:.1} of it anonymous", it.working_set, it.anonymous);
+    let say = |it: Use| format!("{:.1} MiB, {:.1} anonymous", it.working_set, it.anonymous);
     let mut rows: Vec<Row> = kinds
         .iter()
         .map(|(kind, which)| {
             let idle = most(&idle, which);
-            let what = format!("{kind}, idle, the largest of {}", which.len());
+            let what = format!("{kind}, idle, largest of {}", which.len());
             Row::new(what, say(idle), String::new()).goal("<= 25 MiB", idle.working_set <= EACH)
         })
         .collect();
     rows.extend(kinds.iter().map(|(kind, which)| {
-        let what = format!("{kind}, the most under {WRITERS} writers");
+        let what = format!("{kind}, peak with {WRITERS} writers");
         Row::new(what, say(most(&highest, which)), String::new())
     }));
     let idle = sum(&idle);
     rows.push(
-        Row::new(format!("all {} of them, idle", all.len()), say(idle), format!("{PEER:.0} MiB"))
+        Row::new(format!("all {} containers, idle", all.len()), say(idle), format!("{PEER:.0} MiB"))
             .ratio(idle.working_set / PEER)
             .goal("<= 82 MiB", idle.working_set <= PEER / 4.0),
     );
     let after = say(sum(&afterwards));
-    rows.push(Row::new("all of them, after the load", after, String::new()));
+    rows.push(Row::new("all containers, after the load", after, String::new()));
     Report {
-        against: "Bank-Vaults",
+        against: "Bank-Vaults (not side by side)",
         rows,
         notes: vec![
-            "From the cgroups of the containers: what is charged to one, less its inactive pages of \
-             files. The kernel charges a page of the program to the first container that touched \
-             it, so that the same process counts with and without it. Bank-Vaults was measured \
-             elsewhere: operator, configurer and unsealers."
+            "Figures are working sets from the containers' cgroups: charged memory minus inactive file pages. The \
+             kernel charges a page of the executable to the first container that touches it, so the figures of \
+             identical processes can differ. Bank-Vaults (operator, configurer and unsealers) was measured in a \
+             separate setup."
                 .to_owned(),
         ],
     }
 }
 
-/// The containers that run our image.
+/// Returns the containers that run Vaultyard's image.
 fn ours(cluster: &Kube) -> Vec<Measured> {
     let (servers, operations) = (cluster.name().to_owned(), cluster.operations());
     let kinds = [
@@ -117,7 +117,7 @@ fn ours(cluster: &Kube) -> Vec<Measured> {
         let kind = if container == "controller" { part } else { container };
         for pod in cluster.pods_of(namespace, part) {
             let process = cluster.process_in(namespace, &pod, container);
-            let process = process.unwrap_or_else(|| panic!("{container} of {pod} does not run"));
+            let process = process.unwrap_or_else(|| panic!("{container} of {pod} is not running"));
             let process = process.as_raw_nonzero().get().unsigned_abs();
             all.push(Measured { kind, process, cgroup: Cgroup::of(process) });
         }
@@ -126,7 +126,7 @@ fn ours(cluster: &Kube) -> Vec<Measured> {
     all
 }
 
-/// The most that each had while clients wrote through the proxies.
+/// Returns the peak of each container while clients write through the proxies.
 fn under_load(cluster: &Kube, all: &[Measured], lasts: Duration) -> Vec<Use> {
     let access = cluster.access();
     journal::provide(&access);
@@ -155,7 +155,7 @@ impl Measured {
 }
 
 impl Cgroup {
-    /// The one that a process is in.
+    /// Returns the cgroup of a process.
     fn of(process: u32) -> Self {
         let lines = fs::read_to_string(format!("/proc/{process}/cgroup")).unwrap();
         let mut memory = lines.lines().filter_map(|line| {
@@ -175,7 +175,7 @@ impl Cgroup {
         Self { folder, current: "memory.current", inactive: "inactive_file" }
     }
 
-    /// In MiB.
+    /// Returns the usage in MiB.
     fn working_set(&self) -> f64 {
         let read = |file: &str| fs::read_to_string(self.folder.join(file)).unwrap();
         let number = |text: &str| text.trim().parse::<f64>().unwrap();

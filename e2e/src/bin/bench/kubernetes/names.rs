@@ -1,4 +1,4 @@
-//! Names of Ingresses at a DNS server, kept by Vaultyard and by external-dns at the same time: each has a BIND of its own.
+//! Compares Vaultyard with external-dns while both publish DNS records for Ingresses, each to its own BIND.
 
 use std::fmt::Write as _;
 use std::net::{SocketAddr, UdpSocket};
@@ -18,17 +18,17 @@ use crate::samples::Samples;
 use crate::{Effort, runtime};
 
 const ZONE: &str = "example.test";
-/// The longest that anything is waited for.
+/// The timeout for every wait.
 const PATIENCE: Duration = Duration::from_secs(600);
-/// Between two objects, at least: external-dns answers events at most every five seconds.
+/// The minimum interval between objects: external-dns handles events at most every five seconds.
 const BETWEEN: Duration = Duration::from_secs(7);
-/// What cert-manager's three processes had, idle, in MiB.
+/// The idle memory of cert-manager's three processes in MiB, measured in a separate setup.
 const CERT_MANAGER: f64 = 165.0;
 
-/// One of the two, with its zone.
+/// A controller under test and its zone.
 struct Side {
     bind: Bind,
-    /// Through which it speaks to the server.
+    /// The relay between the controller and its DNS server.
     through: Counted,
     appeared: Samples,
 }
@@ -40,7 +40,7 @@ impl Side {
         Self { bind, through, appeared: Samples::default() }
     }
 
-    /// How many addresses the zone holds.
+    /// Counts the A records in the zone.
     fn count(&self) -> usize {
         let (at, key) = (self.bind.address, self.bind.key_file());
         let mut dig = Command::new("dig");
@@ -50,7 +50,7 @@ impl Side {
     }
 }
 
-/// What one of them used within a time.
+/// The resources that a controller used in an interval.
 struct Used {
     bytes: f64,
     cpu: f64,
@@ -90,7 +90,7 @@ pub(crate) fn run(effort: Effort) -> Report {
     }
     let controllers = controllers(&cluster);
     let whose = [(&ours, &controllers[..]), (&theirs, &[external_dns.id()][..])];
-    // What was transferred for the last change is over.
+    // Let the zone transfer for the last change complete.
     std::thread::sleep(Duration::from_secs(effort.of(90, 10)));
     let cpu = |ids: &[u32]| ids.iter().map(|id| process::cpu(*id).as_secs_f64()).sum::<f64>();
     let before = whose.map(|(side, ids)| (side.through.bytes(), cpu(ids)));
@@ -121,14 +121,14 @@ fn report((ours, theirs): (&Side, &Side), [our, their]: &[Used; 2], many: usize)
     Report {
         against: "external-dns",
         rows: vec![
-            Row::new("an Ingress to the DNS server's answer", seconds(ours), seconds(theirs))
+            Row::new("from creating an Ingress to the DNS answer", seconds(ours), seconds(theirs))
                 .ratio(appeared)
                 .goal("<= 0.2", appeared <= 0.2),
-            row("to and from the DNS server in a minute", kilobytes, "kB", 0.01, "<= 0.01"),
-            row("processor time in a minute", [our.cpu, their.cpu], "s", 0.1, "<= 0.1"),
+            row("DNS server traffic per minute", kilobytes, "kB", 0.01, "<= 0.01"),
+            row("CPU time per minute", [our.cpu, their.cpu], "s", 0.1, "<= 0.1"),
             row("resident memory", [our.memory, their.memory], "MiB", 0.25, "<= 0.25"),
             Row::new(
-                "the same, against external-dns and cert-manager",
+                "resident memory; against external-dns plus cert-manager (not side by side)",
                 format!("{:.0} MiB", our.memory),
                 format!("{both:.0} MiB"),
             )
@@ -136,16 +136,16 @@ fn report((ours, theirs): (&Side, &Side), [our, their]: &[Used; 2], many: usize)
             .goal("<= 0.25", our.memory <= both / 4.0),
         ],
         notes: vec![format!(
-            "external-dns 0.21.0 with `--events` and its interval of a minute, which is one round. Both see the same {} \
-             Ingresses, one after the other, and each has a BIND of its own. Vaultyard's figures are those of both pods of the \
-             certificates controller, one of which only waits for its turn. cert-manager was measured elsewhere: {CERT_MANAGER:.0} MiB \
-             idle.",
+            "external-dns 0.21.0 runs with `--events` and its default interval of one minute. Both controllers see \
+             the same {} Ingresses, created one at a time, and each has its own BIND. Vaultyard's figures cover both \
+             pods of the certificates controller, one of which is a standby. cert-manager was measured in a separate \
+             setup: {CERT_MANAGER:.0} MiB when idle.",
             ours.appeared.count()
         )],
     }
 }
 
-/// A cluster whose certificates controller keeps the names of all Ingresses in this zone.
+/// Starts a cluster whose certificates controller publishes the records of all Ingresses in this zone.
 fn brought_up(side: &Side) -> Kube {
     let server = side.through.address;
     let key = side.bind.key_file();
@@ -200,7 +200,7 @@ fn ingress(name: &str) -> String {
     .to_string()
 }
 
-/// Creates so many Ingresses, by four programs at once.
+/// Creates the given number of Ingresses with four parallel processes.
 fn create(cluster: &Kube, many: usize) {
     std::thread::scope(|scope| {
         for part in 0..4 {
@@ -216,7 +216,7 @@ fn create(cluster: &Kube, many: usize) {
     });
 }
 
-/// The processes of the controllers that keep names.
+/// Returns the processes of the controllers that publish DNS records.
 fn controllers(cluster: &Kube) -> Vec<u32> {
     let operations = cluster.operations();
     let pods = cluster.pods_of(&operations, "certificates-controller");
@@ -224,7 +224,7 @@ fn controllers(cluster: &Kube) -> Vec<u32> {
     pods.iter().map(|pod| process(pod).as_raw_nonzero().get().unsigned_abs()).collect()
 }
 
-/// Whether a server has an address for this name (RFC 1035, section 4.1).
+/// Returns whether a server has an address for this name (RFC 1035, section 4.1).
 fn answers(server: SocketAddr, name: &str) -> bool {
     let mut question = vec![0, 1, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0];
     for label in name.split('.') {

@@ -1,5 +1,5 @@
-//! The same servers from plain manifests, and the unavoidable calls to a cluster of three voters: the
-//! floor of what bringing up takes on Kubernetes.
+//! The baseline for startup on Kubernetes: the same servers from plain manifests, with only the calls required to
+//! reach three voters.
 
 use std::fs;
 use std::net::{IpAddr, SocketAddr};
@@ -18,22 +18,22 @@ use crate::runtime;
 
 /// The user of the servers, and the owner of their volumes.
 const USER: u32 = 65532;
-/// The key as it is split.
+/// The key shares and threshold.
 const SHARES: u8 = 5;
 const THRESHOLD: usize = 3;
 
-/// How long it took, from the first object.
+/// Startup times, measured from the first object.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Took {
     /// All servers run.
     pub(super) running: Duration,
     /// All are unsealed.
     pub(super) unsealed: Duration,
-    /// All vote and count as ready.
+    /// All are ready voters.
     pub(super) ready: Duration,
 }
 
-/// A cluster without Vaultyard. Dropped, it goes with its namespace.
+/// A cluster without Vaultyard. Dropping it deletes its namespace.
 pub(super) struct Plain {
     name: String,
     folder: TempDir,
@@ -41,14 +41,14 @@ pub(super) struct Plain {
     files: Files,
 }
 
-/// What `init` gave.
+/// The result of `init`.
 struct Keys {
     shares: Vec<String>,
     token: String,
 }
 
 impl Plain {
-    /// Everything written down, and nothing asked for.
+    /// Writes the manifests without applying them.
     pub(super) fn prepare(round: u32) -> Self {
         let name = format!("plain{}-{round}", std::process::id());
         let folder = TempDir::new().unwrap();
@@ -59,7 +59,7 @@ impl Plain {
         plain
     }
 
-    /// Applies all and makes a cluster of it.
+    /// Applies the manifests and forms a cluster.
     pub(super) fn bring_up(&self) -> Took {
         let mut pods = Pods::watch(&self.name);
         let began = Instant::now();
@@ -117,7 +117,7 @@ impl Plain {
         let authority = fs::read_to_string(self.pki.authority()).unwrap();
         let leader = format!("https://{}:8200", self.host(0));
         let wish = json!({"leader_api_addr": leader, "leader_ca_cert": authority});
-        // The name of the leader may not be known yet where this server is.
+        // This server may not resolve the leader's name yet.
         let joined = async |client: &mut Client| {
             let answer = client.send(Method::POST, "sys/storage/raft/join", &wish).await;
             answer.is_ok_and(|answer| answer.body["joined"] == true)
@@ -129,7 +129,7 @@ impl Plain {
         until(&mut client, "sys/health", |answer| answer.status == 429).await;
     }
 
-    /// A namespace, the files of the servers, their Service and the StatefulSet.
+    /// Returns the namespace, the servers' files, their Service and the StatefulSet.
     fn objects(&self) -> Value {
         let own = |kind: &str, version: &str, name: &str, rest: Value| {
             let mut object = json!({
@@ -165,7 +165,7 @@ impl Plain {
         ]})
     }
 
-    /// As Vaultyard writes it, so that the servers are equally fast on both sides.
+    /// Returns a configuration that matches Vaultyard's, so that the servers are equally fast on both sides.
     fn configuration(&self, ordinal: u8) -> Value {
         json!({
             "cluster_name": self.name,

@@ -1,5 +1,4 @@
-//! The pods of a namespace, told as they change. Looking again and again would start a program each
-//! time and take the processors from what is measured.
+//! Watches the pods of a namespace. Polling would start a process each time and take CPU from the benchmark.
 
 use std::collections::BTreeMap;
 use std::process::{Command, Stdio};
@@ -10,19 +9,19 @@ use serde_json::{Deserializer, Value};
 
 use crate::process::Owned;
 
-/// The longest that anything is waited for.
+/// The timeout for every wait.
 const PATIENCE: Duration = Duration::from_secs(180);
 
-/// What is known of the pods of a namespace.
+/// The observed pods of a namespace.
 pub(super) struct Pods {
     known: BTreeMap<String, Value>,
     events: Receiver<(Instant, Value)>,
-    /// Ended last, with its owner.
+    /// Stopped last, on drop.
     _kubectl: Owned,
 }
 
 impl Pods {
-    /// Watches from now on; the namespace need not be there.
+    /// Starts the watch. The namespace need not exist yet.
     pub(super) fn watch(namespace: &str) -> Self {
         let mut kubectl = Command::new("kubectl");
         kubectl.args(["get", "pods", "--watch", "--output-watch-events", "-o", "json"]);
@@ -41,7 +40,7 @@ impl Pods {
         Self { known: BTreeMap::new(), events, _kubectl: kubectl }
     }
 
-    /// Waits until `look` finds something in the pods, and gives the moment in which that was told.
+    /// Waits until `look` returns a value, and also returns when the matching event arrived.
     #[track_caller]
     pub(super) fn until<T>(
         &mut self,
@@ -70,13 +69,13 @@ impl Pods {
     }
 }
 
-/// Whether Kubernetes counts a pod as ready.
+/// Returns whether a pod is ready.
 pub(super) fn is_ready(pod: &Value) -> bool {
     let conditions = pod["status"]["conditions"].as_array().into_iter().flatten();
     conditions.into_iter().any(|it| it["type"] == "Ready" && it["status"] == "True")
 }
 
-/// What is known of one container of a pod.
+/// Returns the status of one container of a pod.
 pub(super) fn container<'a>(pod: &'a Value, name: &str) -> Option<&'a Value> {
     let mut all = pod["status"]["containerStatuses"].as_array()?.iter();
     all.find(|container| container["name"] == name)

@@ -1,5 +1,4 @@
-//! A server's process is killed: from its next process to an unsealed server and to a pod that counts
-//! as ready.
+//! Kills a server and measures the time from its new process to an unsealed server and a ready pod.
 
 use std::fs;
 use std::time::{Duration, Instant};
@@ -14,23 +13,23 @@ use crate::report::{Report, Row};
 use crate::samples::{Samples, median_and_max};
 use crate::{Effort, runtime};
 
-/// How long kubelet may take to start a container again.
+/// The timeout for the kubelet to restart a container.
 const STARTED_AGAIN: Duration = Duration::from_secs(60);
 
-/// What was measured of standbys or of leaders.
+/// The samples of standbys or of leaders.
 #[derive(Default)]
 struct Times {
-    /// From the death of the process to the start of the next: kubelet's own time.
+    /// From the kill to the start of the new process, which is the kubelet's share.
     back: Samples,
-    /// From there to 200 or 429.
+    /// From the new process to health status 200 or 429.
     unsealed: Samples,
-    /// From there until Kubernetes counts the pod as ready.
+    /// From the new process until the pod is ready.
     ready: Samples,
 }
 
 pub(crate) fn run(effort: Effort) -> Report {
     let (mut standby, mut leader) = (Times::default(), Times::default());
-    // Kubelet waits before it starts a container for the third time, so each server dies once.
+    // The kubelet backs off before a container's third start, so each server is killed once.
     for _ in 0..effort.of(5, 1) {
         let cluster = Kube::new();
         let leads = cluster.leader();
@@ -40,7 +39,7 @@ pub(crate) fn run(effort: Effort) -> Report {
             kill(&cluster, name, &mut standby);
         }
         let _ = cluster.wait_until_ready();
-        // The leader is the same one still: only standbys died.
+        // The leader is unchanged, because only standbys were killed.
         kill(&cluster, &leads, &mut leader);
     }
     let row = |what: &str, samples: &Samples, peer: &str, most: f64| {
@@ -48,7 +47,7 @@ pub(crate) fn run(effort: Effort) -> Report {
             .goal(&format!("median < {most:.0} s"), samples.median() < most)
     };
     Report {
-        against: "Bank-Vaults",
+        against: "Bank-Vaults (not side by side)",
         rows: vec![
             row("a killed standby is unsealed", &standby.unsealed, "3.45 s", 1.0),
             row("a killed leader is unsealed", &leader.unsealed, "2.30 s", 1.0),
@@ -56,9 +55,9 @@ pub(crate) fn run(effort: Effort) -> Report {
             row("a killed leader's pod is ready", &leader.ready, "", 3.0),
         ],
         notes: vec![format!(
-            "{} standbys and {} leaders, each server killed once with `kill -9`; counted from the \
-             start of its next process. From its death to that start, which is kubelet's time: \
-             standbys {}, leaders {}. Bank-Vaults was measured elsewhere.",
+            "{} standbys and {} leaders are each killed once with `kill -9`. Times are measured from the start of \
+             the new process. Before that, the kubelet needs this long to restart the container: standbys {}; \
+             leaders {}. Bank-Vaults was measured in a separate setup.",
             standby.back.count(),
             leader.back.count(),
             median_and_max(&standby.back),
@@ -79,7 +78,7 @@ fn kill(cluster: &Kube, name: &str, times: &mut Times) {
     kill_process(before, Signal::KILL).unwrap();
     let killed = Instant::now();
     while server_of(uid).is_none_or(|process| process == before) {
-        assert!(killed.elapsed() < STARTED_AGAIN, "{name} was not started again");
+        assert!(killed.elapsed() < STARTED_AGAIN, "{name} was not restarted");
         std::thread::sleep(Duration::from_millis(2));
     }
     let back = Instant::now();
@@ -100,7 +99,7 @@ fn kill(cluster: &Kube, name: &str, times: &mut Times) {
     times.ready.push(ready.as_secs_f64());
 }
 
-/// The process of the server in the pod with this id; all nodes are on this machine.
+/// Finds the server process of the pod with this UID. All nodes run on this machine.
 fn server_of(pod: &str) -> Option<Pid> {
     let processes = fs::read_dir("/proc").unwrap().flatten();
     let mut numbers = processes.filter_map(|it| it.file_name().to_str()?.parse::<i32>().ok());

@@ -1,4 +1,4 @@
-//! From nothing to three servers that are all `Ready`, on nodes that have the images.
+//! Measures the time from a cold start to three `Ready` servers, on nodes that have the images.
 
 use std::time::Instant;
 
@@ -10,7 +10,7 @@ use crate::Effort;
 use crate::report::{Report, Row};
 use crate::samples::{Samples, median_and_max};
 
-/// A third of what the operator of Bank-Vaults took on such a cluster.
+/// A third of the Bank-Vaults operator's time, measured in a separate setup.
 const THIRD_OF_PEER: f64 = 41.4 / 3.0;
 
 #[derive(Default)]
@@ -33,15 +33,15 @@ pub(crate) fn run(effort: Effort) -> Report {
         }
     }
     let (own, least) = (ours.median(), floor.ready.median());
-    let what = "`up` to all three `Ready`";
+    let what = "`up` until all three servers are `Ready`";
     Report {
-        against: "floor",
+        against: "baseline",
         rows: vec![
             Row::new(what, median_and_max(&ours), median_and_max(&floor.ready))
                 .ratio(own / least)
                 .goal("<= 1.3 x", own <= 1.3 * least),
             Row::new(
-                format!("{what}; against Bank-Vaults' operator"),
+                format!("{what}; against the Bank-Vaults operator (not side by side)"),
                 median_and_max(&ours),
                 "41.4 s".to_owned(),
             )
@@ -49,13 +49,12 @@ pub(crate) fn run(effort: Effort) -> Report {
             .goal("<= 13.8 s", own <= THIRD_OF_PEER),
         ],
         notes: vec![format!(
-            "{rounds} times each, in alternating order, each in new namespaces, on nodes that have \
-             the images. Vaultyard: from the start of `vaultyard up` to its end. The floor: plain \
-             manifests of the same servers (one StatefulSet, a volume each, a headless Service), \
-             from `kubectl apply` until all three vote and count as ready; its certificates are \
-             made before, its keys are kept in memory only, and it initialises, has the others \
-             join and unseals as soon as each can be, in tight loops. Its own steps: all servers \
-             run {}, all unsealed {}. Bank-Vaults' operator was measured elsewhere.",
+            "{rounds} runs each in alternating order, in new namespaces, on nodes that already have the images. \
+             Vaultyard is timed from the start of `vaultyard up` until it exits. The baseline is plain manifests for \
+             the same servers (a StatefulSet with volumes and a headless Service), timed from `kubectl apply` until \
+             all three are ready voters. Its certificates are issued in advance, its keys stay in memory, and it \
+             initialises, joins and unseals the servers in tight loops. Baseline steps: all running after {}; all \
+             unsealed after {}. The Bank-Vaults operator was measured in a separate setup.",
             median_and_max(&floor.running),
             median_and_max(&floor.unsealed),
         )],
@@ -71,7 +70,7 @@ fn vaultyard(samples: &mut Samples) {
     println!("Vaultyard: ready after {took:.1?}");
     samples.push(took.as_secs_f64());
     let (name, operations) = (cluster.name().to_owned(), cluster.operations());
-    // In order, which is sooner than when Kubernetes ends the namespaces by itself.
+    // An orderly destroy is faster than deleting the namespaces.
     let _ = cluster.vaultyard(&["destroy", "--yes", &name, "--volumes", "--keys"]);
     drop(cluster);
     wait_until_gone(&[&name, &operations]);
@@ -79,7 +78,7 @@ fn vaultyard(samples: &mut Samples) {
 
 fn plain(floor: &mut Floor, round: u32) {
     let took = Plain::prepare(round).bring_up();
-    println!("floor: {took:.1?}");
+    println!("baseline: {took:.1?}");
     floor.running.push(took.running.as_secs_f64());
     floor.unsealed.push(took.unsealed.as_secs_f64());
     floor.ready.push(took.ready.as_secs_f64());

@@ -1,4 +1,4 @@
-//! What clients see on Kubernetes while the version of all servers is changed: 200 requests a second, of all kinds.
+//! Measures the effect of a version change on Kubernetes on clients that send 200 mixed requests per second.
 
 use vaultyard_e2e::kubernetes::{Kube, PATIENT, server_image};
 
@@ -21,10 +21,10 @@ pub(crate) fn of_vault(effort: Effort) -> Report {
     run(effort, &OF_VAULT, THREE, |way| run_of(way, 3))
 }
 
-/// The changes of a new cluster.
+/// Runs the version changes on a new cluster.
 fn run_of(way: &Way, servers: u8) -> Vec<Change> {
     let software = way.software;
-    // All nodes share the processors with the clients.
+    // All nodes share the CPU with the clients.
     let of = |version: &str| {
         let more = format!("{{software: {software}, version: {version}, replicas: {servers}, ");
         PATIENT.replacen('{', &more, 1)
