@@ -1,8 +1,8 @@
-//! The proxy on its own, for measuring it: one thread, the limits that a document has by default.
+//! A standalone proxy for benchmarks, with one thread and the default limits.
 //!
-//! `standalone LISTEN CA CERTIFICATE KEY SERVER...` listens with that certificate in front of these
-//! addresses, whose certificates the CA must have signed. It says `listening`, then obeys the words
-//! `drain` and `release` on its standard input, and ends with it.
+//! `standalone LISTEN CA CERTIFICATE KEY SERVER...` serves CERTIFICATE in front of the given servers, whose
+//! certificates must be signed by CA. It prints `listening`, reads the commands `drain` and `release` from standard
+//! input, and exits at end of input.
 
 use std::error::Error;
 use std::net::SocketAddr;
@@ -20,7 +20,7 @@ use vaultyard_model::ClusterName;
 use vaultyard_model::cluster::Proxy as Limits;
 use vaultyard_proxy::{Config, Ending, Handle, Metrics, Proxy, Server, Serving, listen};
 
-/// The longest that a drain waits.
+/// The drain timeout.
 const DRAIN: Duration = Duration::from_secs(5);
 
 fn main() -> Result<(), Box<dyn Error>> {
@@ -42,7 +42,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     })
 }
 
-/// Does as it is told until nobody tells it anything.
+/// Runs commands from standard input until it is closed.
 async fn obey(handle: Handle) -> Ending {
     let (hand_over, mut words) = mpsc::channel(1);
     std::thread::spawn(move || {

@@ -1,4 +1,4 @@
-//! Connections of clients, from TCP to HTTP.
+//! Accepts client connections and takes them from TCP to HTTP.
 
 use std::io;
 use std::net::{IpAddr, SocketAddr};
@@ -24,17 +24,17 @@ use crate::shares::Shares;
 use crate::socket::Socket;
 use crate::{client_certificate, proxy_protocol};
 
-/// From TCP to TLS, the PROXY protocol included: as long as the server's own.
+/// The timeout for the PROXY protocol header and the TLS handshake. It matches the server's.
 const HANDSHAKE: Duration = Duration::from_secs(10);
-/// So much of a request without TLS is read, in bytes.
+/// The maximum number of bytes read from a plaintext request.
 const LEFT_OVER: u64 = 1 << 20;
 /// How long to wait when the system has no file descriptor or memory for one more connection.
 const NO_ROOM: Duration = Duration::from_millis(50);
 
-/// How many connections there are, and whose.
+/// Open connections, counted by client address.
 type Connections = Arc<Mutex<Shares<IpAddr>>>;
 
-/// Takes connections and serves them.
+/// Accepts and serves connections.
 pub(crate) struct Acceptor {
     listener: TcpListener,
     tls: TlsAcceptor,
@@ -45,7 +45,7 @@ pub(crate) struct Acceptor {
 }
 
 impl Acceptor {
-    /// Nothing is accepted yet.
+    /// Creates an acceptor without starting it.
     pub(crate) fn new(
         listener: TcpListener,
         tls: TlsAcceptor,
@@ -62,12 +62,12 @@ impl Acceptor {
         }
     }
 
-    /// Sets how many connections there may be at one time.
+    /// Sets the maximum number of concurrent connections.
     pub(crate) fn limit(&mut self, connections: u64) {
         self.connections = Arc::new(Mutex::new(Shares::new(connections)));
     }
 
-    /// Serves until `shutdown`, then ends as that says.
+    /// Serves until `shutdown` completes, then shuts down as its result specifies.
     pub(crate) async fn run(mut self, shutdown: impl Future<Output = Ending>) {
         let (tell, stage) = watch::channel(Stage::Serving);
         let shared = Arc::clone(&self.shared);
@@ -90,7 +90,7 @@ impl Acceptor {
         tell.send_replace(Stage::Closing);
         let all = async { while self.tasks.join_next().await.is_some() {} };
         if timeout(grace, all).await.is_err() {
-            tracing::warn!(connections = self.tasks.len(), "connections are cut off");
+            tracing::warn!(connections = self.tasks.len(), "closing connections that are still open");
         }
         self.tasks.shutdown().await;
     }
@@ -103,7 +103,7 @@ impl Acceptor {
         let (tcp, peer) = match accepted {
             Ok(accepted) => accepted,
             Err(error) => {
-                tracing::debug!(%error, "no connection could be accepted");
+                tracing::debug!(%error, "cannot accept a connection");
                 tokio::time::sleep(NO_ROOM).await;
                 return;
             }
@@ -126,16 +126,16 @@ impl Acceptor {
         });
     }
 
-    /// Sees a request to its end whose client went away.
+    /// Completes a request whose client disconnected.
     fn finish(&mut self, mut straggler: Flying) {
         self.tasks.spawn(async move {
-            // Nobody wants the answer, only the slot back.
+            // The response is discarded; only the slot matters.
             let _ = straggler.answer().await;
         });
     }
 }
 
-/// Makes TLS of TCP and finds out who is there.
+/// Performs the TLS handshake and identifies the client.
 async fn shake(
     mut tcp: TcpStream,
     peer: IpAddr,
@@ -158,25 +158,25 @@ async fn shake(
     Ok((tls, origin))
 }
 
-/// Whether a client begins with a method of HTTP and not with TLS, as `http://` in place of `https://` makes him.
+/// Returns whether the client sent an HTTP method instead of a TLS handshake, as it does for an `http://` URL.
 async fn speaks_plainly(tcp: &TcpStream) -> io::Result<bool> {
     let mut first = [0];
     Ok(tcp.peek(&mut first).await? == 1 && first[0].is_ascii_uppercase())
 }
 
-/// Says what the server says then, and how it is mended.
+/// Sends the server's response to a plaintext request, plus a hint.
 async fn explain<T>(mut tcp: TcpStream) -> io::Result<T> {
     const TEXT: &[u8] =
         b"HTTP/1.0 400 Bad Request\r\nContent-Type: text/plain; charset=utf-8\r\n\r\n\
         Client sent an HTTP request to an HTTPS server. Write https:// in the address.\n";
     tcp.write_all(TEXT).await?;
     tcp.shutdown().await?;
-    // What is closed with unread bytes in it takes the answer with it.
+    // Closing a socket with unread input can discard the response.
     tokio::io::copy(&mut tcp.take(LEFT_OVER), &mut tokio::io::sink()).await?;
     Err(io::ErrorKind::InvalidData.into())
 }
 
-/// A connection's place; dropping it gives it back.
+/// A connection slot, released on drop.
 struct ConnectionSlot {
     connections: Connections,
     shared: Arc<Shared>,

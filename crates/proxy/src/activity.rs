@@ -1,8 +1,8 @@
-//! How long a client may keep a connection without using it.
+//! Idle, header and write timeouts for client connections.
 //!
-//! hyper's own header timeout runs from the end of the last answer, so it cannot tell a client that
-//! rests from one that sends its headers a byte a minute. [`Patient`] can, and costs a request no
-//! timer: its clock is set anew only when it rings, or when headers come in pieces.
+//! hyper's header timeout starts at the end of the last response, so it cannot distinguish an idle client from one
+//! that sends its headers a byte a minute. [`Patient`] can, and needs no timer per request: its timer is reset only
+//! when it fires or when headers arrive in pieces.
 
 use std::io;
 use std::pin::Pin;
@@ -16,17 +16,17 @@ use tokio::time::{Instant, Sleep, sleep, sleep_until};
 
 use crate::target::{Lines, TargetFlags};
 
-/// How long a connection may rest between requests. Google's load balancers keep theirs for 600 s, and whoever closes one
-/// first may meet a request on it (cloud.google.com/load-balancing/docs/https, "Timeouts and retries", asks for 620).
+/// The idle timeout between requests. Google's load balancers keep connections for 600 s, and closing one first can
+/// race with a request (cloud.google.com/load-balancing/docs/https, "Timeouts and retries", recommends 620).
 pub(crate) const IDLE: Duration = Duration::from_secs(620);
-/// From the first byte of a request's headers to the last: as long as the server's own.
+/// The timeout from the first to the last byte of a request's headers. It matches the server's.
 pub(crate) const HEADERS: Duration = Duration::from_secs(10);
-/// Within what time after it has come a client sends its first request, as a rule.
+/// The time within which a new client usually sends its first request.
 const FIRST: Duration = Duration::from_secs(2);
-/// How long a client may take nothing of what is sent to it.
+/// How long a client may go without reading any of a response.
 const STALL: Duration = Duration::from_secs(30);
 
-/// What a connection is doing, shared by its input and output and its requests.
+/// A connection's activity, shared between its I/O and its requests.
 pub(crate) struct Activity {
     began: Instant,
     requests: AtomicU32,
@@ -37,26 +37,26 @@ pub(crate) struct Activity {
 }
 
 impl Activity {
-    /// A connection that begins now.
+    /// Starts tracking a new connection.
     pub(crate) fn new() -> Arc<Self> {
         let (requests, rests_since) = (AtomicU32::new(0), AtomicU64::new(0));
         Arc::new(Self { began: Instant::now(), requests, rests_since, target: AtomicU8::new(0) })
     }
 
-    /// Whether something was cut off the target of the request that has just come in.
+    /// Returns whether the parser truncated the target of the request just received.
     pub(crate) fn target_was_cut(&self) -> bool {
         let (cut, seen) = TargetFlags(self.target.load(Ordering::Relaxed)).next();
         self.target.store(seen.0, Ordering::Relaxed);
         cut
     }
 
-    /// A request has come in; it lasts until the value is dropped.
+    /// Marks a request as active until the returned value is dropped.
     pub(crate) fn serve(self: &Arc<Self>) -> Serving {
         self.requests.fetch_add(1, Ordering::Relaxed);
         Serving(Arc::clone(self))
     }
 
-    /// Returns when nobody can say that the client has only just come, and is about to ask.
+    /// Waits until the connection is no longer so new that its first request may be imminent.
     pub(crate) async fn has_settled(&self) {
         let asked = self.requests.load(Ordering::Relaxed) > 0
             || self.rests_since.load(Ordering::Relaxed) > 0;
@@ -65,7 +65,7 @@ impl Activity {
         }
     }
 
-    /// Since when no request is being served; `None` while one is.
+    /// Returns when the connection became idle, or `None` while a request is active.
     fn rests_since(&self) -> Option<Instant> {
         let rests = self.requests.load(Ordering::Relaxed) == 0;
         let since = Duration::from_micros(self.rests_since.load(Ordering::Relaxed));
@@ -90,27 +90,27 @@ pub(crate) struct Patient<T> {
     io: T,
     activity: Arc<Activity>,
     headers: Duration,
-    /// When the first bytes after the last request came.
+    /// When the first bytes after the last request arrived.
     bytes_since: Option<Instant>,
     clock: Pin<Box<Sleep>>,
     stall: Option<Pin<Box<Sleep>>>,
-    /// Looks at the first lines of requests, where they have any.
+    /// Inspects HTTP/1 request lines.
     lines: Option<Lines>,
 }
 
 impl<T> Patient<T> {
-    /// `headers` is how long the headers of one request may take.
+    /// Wraps `io`. `headers` is the timeout for one request's headers.
     pub(crate) fn new(io: T, activity: Arc<Activity>, headers: Duration) -> Self {
         let clock = Box::pin(sleep(IDLE));
         Self { io, activity, headers, bytes_since: None, clock, stall: None, lines: None }
     }
 
-    /// The same for requests that begin with a line.
+    /// Enables inspection of HTTP/1 request lines.
     pub(crate) fn with_lines(self) -> Self {
         Self { lines: Some(Lines::default()), ..self }
     }
 
-    /// Takes note of what has come.
+    /// Records received bytes.
     fn note(&mut self, bytes: &[u8]) {
         let rests = self.activity.requests.load(Ordering::Relaxed) == 0;
         if rests {
@@ -131,10 +131,10 @@ impl<T> Patient<T> {
         }
     }
 
-    /// When patience ends; `None` while a request is served.
+    /// Returns the read deadline, or `None` while a request is active.
     fn deadline(&mut self) -> Option<Instant> {
         let rests_since = self.activity.rests_since()?;
-        // Bytes that came before the last request ended were that request's.
+        // Bytes received before the last request finished belong to that request.
         self.bytes_since = self.bytes_since.filter(|since| *since >= rests_since);
         Some(match self.bytes_since {
             Some(since) => since + self.headers,
@@ -156,7 +156,7 @@ impl<T> Patient<T> {
         }
     }
 
-    /// Lets a write through, unless it has been pending for too long.
+    /// Fails a write that has been pending for too long.
     fn poll_stall<R>(
         &mut self,
         cx: &mut Context<'_>,

@@ -1,4 +1,4 @@
-//! Bodies of answers to clients.
+//! Response bodies sent to clients.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -18,16 +18,15 @@ use crate::gate::{LongAnswer, Permit};
 use crate::inbound::Inbound;
 use crate::upstream::{Upstream, Wire};
 
-/// How much of a refused body is still read, in bytes, and for how long.
+/// How much of a rejected request body is still read, in bytes, and for how long.
 ///
-/// A client that is cut off while it writes often never sees the answer; one that is let finish
-/// does.
+/// A client that is disconnected while writing often never sees the response.
 const LINGER_BYTES: u64 = 64 << 20;
 const LINGER: Duration = Duration::from_secs(10);
-/// A client that sends nothing for so long has seen the answer and waits for its end.
+/// A client that is silent for this long is assumed to be waiting for the end of the response.
 const LINGER_PAUSE: Duration = Duration::from_millis(300);
 
-/// The body of an answer; the request counts as being served until it is dropped.
+/// A response body. The request counts as active until it is dropped.
 pub(crate) struct AnswerBody {
     content: Content,
     _serving: Option<Serving>,
@@ -39,23 +38,23 @@ enum Content {
     Lingering(Box<Lingering>),
 }
 
-/// What a long answer holds.
+/// The capacity that a streamed response holds.
 pub(crate) enum Seat {
-    /// One of the places for long answers.
+    /// A slot for streamed responses.
     Own(#[expect(dead_code, reason = "held for its drop")] LongAnswer),
-    /// Its request's slot, when there was no place for it.
+    /// The request's own slot, if no streaming slot was free.
     Slot(#[expect(dead_code, reason = "held for its drop")] Permit),
 }
 
-/// An answer that is passed on while it arrives.
+/// A response that is streamed to the client.
 pub(crate) struct Long {
-    /// What came before it was known to be long; taken from the end.
+    /// Chunks read before the response was known to be long, in reverse order.
     pub(crate) beginning: Vec<Bytes>,
-    /// What is to come.
+    /// The rest of the body.
     pub(crate) rest: Incoming,
-    /// The connection it comes on, until it has ended.
+    /// The server connection, until the body is complete.
     pub(crate) wire: Option<Wire>,
-    /// Whose connection that is.
+    /// The server that owns the connection.
     pub(crate) upstream: Arc<Upstream>,
     /// Held until the end.
     pub(crate) _seat: Seat,
@@ -89,7 +88,7 @@ struct Lingering {
     unread: Inbound,
     left: u64,
     ends: Instant,
-    /// Rings after a pause, or at the end.
+    /// Fires after a pause or at the deadline.
     clock: Pin<Box<Sleep>>,
 }
 
@@ -119,18 +118,18 @@ impl Lingering {
 }
 
 impl AnswerBody {
-    /// All of it at once.
+    /// Creates a buffered body.
     pub(crate) fn whole(Whole { bytes, trailers }: Whole) -> Self {
         let content = Content::Whole(Some(bytes).filter(|bytes| !bytes.is_empty()), trailers);
         Self { content, _serving: None }
     }
 
-    /// Passed on.
+    /// Creates a streamed body.
     pub(crate) fn long(long: Long) -> Self {
         Self { content: Content::Long(Box::new(long)), _serving: None }
     }
 
-    /// The same, and the request is served until the body is dropped.
+    /// Keeps the request active until the body is dropped.
     pub(crate) fn serving(self, serving: Serving) -> Self {
         Self { _serving: Some(serving), ..self }
     }
@@ -170,7 +169,7 @@ impl Body for AnswerBody {
     }
 }
 
-/// An answer of the proxy's own, in the shape of the server's errors.
+/// Builds an error response in the server's format.
 pub(crate) fn error(status: StatusCode, message: &str) -> Response<AnswerBody> {
     let text = serde_json::json!({ "errors": [message] }).to_string();
     let mut response = Response::new(AnswerBody::whole(Bytes::from(text).into()));
@@ -184,7 +183,7 @@ pub(crate) fn error(status: StatusCode, message: &str) -> Response<AnswerBody> {
     response
 }
 
-/// Sends the answer at once and goes on reading the body that it refuses, for a while.
+/// Sends the response immediately and keeps reading the rejected request body for a limited time.
 pub(crate) fn lingering(mut answer: Response<AnswerBody>, unread: Inbound) -> Response<AnswerBody> {
     if let Content::Whole(text, _) = &mut answer.body_mut().content {
         let lingering = Lingering::new(text.take(), unread);

@@ -1,4 +1,4 @@
-//! Bodies of requests: small ones are taken whole, large ones are passed on while they arrive.
+//! Request bodies: small ones are buffered, large ones are streamed.
 
 use std::future::poll_fn;
 use std::net::IpAddr;
@@ -16,37 +16,37 @@ use crate::budget::{Budget, Counted};
 use crate::headers;
 use crate::inbound::{Inbound, STREAM_WINDOW};
 
-/// The largest body that is taken whole, and so can be replayed, in bytes.
+/// The largest body that is buffered and can therefore be replayed, in bytes.
 pub(crate) const WHOLE: u64 = 1 << 20;
-/// The largest body that the server takes (its `max_request_size`) but for snapshots, in bytes.
+/// The largest body that the server accepts (`max_request_size`), except for snapshots, in bytes.
 pub(crate) const LARGEST: u64 = 32 << 20;
-/// How long a body that is taken whole may pause, and take in all: as long as at the server (`http_read_timeout`).
+/// The idle and total timeouts for a buffered body. They match the server's `http_read_timeout`.
 const WHOLE_PAUSE: Duration = Duration::from_secs(30);
 const WHOLE_WITHIN: Duration = Duration::from_secs(3600);
-/// How long a large body may pause: less, since it costs a slot.
+/// The idle timeout for a streamed body. It is shorter because the request holds a slot.
 const PAUSE: Duration = Duration::from_secs(10);
 
-/// Why a body is not passed on.
+/// The reason a body is not forwarded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum BodyError {
     /// More than [`LARGEST`].
     #[error("the body is larger than 32 MiB")]
     TooLarge,
-    /// It did not come in time.
+    /// Reading the body timed out.
     #[error("the body did not arrive in time")]
     TooSlow,
-    /// The client went away, or broke the protocol.
+    /// The client disconnected or violated the protocol.
     #[error("the body ended early")]
     Cut,
-    /// Too many bytes of bodies are held already.
+    /// The budget for buffered bodies is exhausted.
     #[error("too many requests with bodies are waiting")]
     NoRoom,
-    /// The server is told in its head which trailers come, and that has been sent.
+    /// A trailer was not announced in the headers, which have already been sent to the server.
     #[error("the trailers of a body of more than 1 MiB must be named in the header Trailer")]
     Trailers,
 }
 
-/// All of a body, which can be sent as often as needed.
+/// A buffered body, which can be sent repeatedly.
 #[derive(Clone, Default)]
 pub(crate) struct Whole {
     pub(crate) bytes: Bytes,
@@ -59,16 +59,16 @@ impl From<Bytes> for Whole {
     }
 }
 
-/// A body as it was taken from the client.
+/// A body received from the client.
 pub(crate) enum Taken {
-    /// All of it, and the count of its bytes.
+    /// The complete body and its share of the budget.
     Whole(Whole, Counted),
-    /// Larger than [`WHOLE`]: its beginning, and the rest to come.
+    /// Larger than [`WHOLE`], and only partly read.
     Large(Box<Streamed>),
 }
 
-/// Takes a body of at most `largest` bytes from the client. `Err` gives the unread body back, so that the answer can
-/// be sent while the client still writes.
+/// Reads a body of at most `largest` bytes. `Err` returns the unread body, so that the response can be sent while the
+/// client is still writing.
 pub(crate) async fn take(
     mut body: Inbound,
     head: &HeaderMap,
@@ -94,7 +94,7 @@ pub(crate) async fn take(
             Err(_) => return Err((BodyError::TooSlow, body)),
         }
     }
-    // What comes over HTTP/2 before anybody wants it lies here.
+    // HTTP/2 data that has not been read yet is buffered in the proxy.
     if matches!(body, Inbound::Two(_)) && !counted.add(STREAM_WINDOW as usize) {
         return Err((BodyError::NoRoom, body));
     }
@@ -141,22 +141,22 @@ fn one(first: Bytes, all: BytesMut) -> Bytes {
     if all.is_empty() { first } else { all.freeze() }
 }
 
-/// A large body on its way.
+/// A large body that is being streamed.
 pub(crate) struct Streamed {
-    /// What was read of it before its size was known; it counts until it is passed on.
+    /// The part read before the size was known. It counts against the budget until it is forwarded.
     beginning: Option<(Bytes, Counted)>,
     rest: Inbound,
     largest: u64,
-    /// How long it is, when the server is told so; not where trailers follow, before which only a body without a declared
-    /// length ends.
+    /// The length declared to the server. `None` if trailers follow, since they require a body without a declared
+    /// length.
     length: Option<u64>,
     passed: u64,
-    /// The last piece of a body of declared length over HTTP/2. With it the server has the whole request, so it waits until
-    /// the client has ended the request too.
+    /// The last chunk of an HTTP/2 body of declared length. It completes the request at the server, so it is held back
+    /// until the client has ended the stream.
     last: Option<Bytes>,
-    /// The trailers that its head names.
+    /// The trailers announced in the headers.
     trailers: Vec<http::HeaderName>,
-    /// Runs while nothing comes.
+    /// The idle timer.
     pause: Option<Pin<Box<Sleep>>>,
 }
 
@@ -236,9 +236,9 @@ impl Streamed {
 
 /// The body of a request to a server.
 pub(crate) enum RequestBody {
-    /// All there is.
+    /// Buffered.
     Whole(Option<Bytes>, Option<HeaderMap>),
-    /// Passed on.
+    /// Streamed.
     Streamed(Box<Streamed>),
 }
 

@@ -1,28 +1,28 @@
-//! How many bytes of requests lie in the proxy, divided among clients.
+//! Memory budgets for requests, shared among clients.
 //!
-//! Heads and bodies have a budget each. A request that needs no waiting takes memory for its head
-//! only, and must not be refused because those that wait have bodies.
+//! Heads and bodies have separate budgets. A request that does not wait needs memory only for its head, and must not
+//! be rejected because waiting requests have bodies.
 
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use crate::shares::Shares;
 
-/// An amount of bytes, and who has how many of them.
+/// A number of bytes, and each client's share of it.
 pub(crate) struct Budget(Mutex<Shares<IpAddr>>);
 
 impl Budget {
-    /// A budget of so many bytes.
+    /// Creates a budget of `bytes`.
     pub(crate) fn new(bytes: u64) -> Arc<Self> {
         Arc::new(Self(Mutex::new(Shares::new(bytes))))
     }
 
-    /// Begins to count for `client`, from 0.
+    /// Opens an empty reservation for `client`.
     pub(crate) fn open(self: &Arc<Self>, client: IpAddr) -> Counted {
         Counted { budget: Arc::clone(self), client, bytes: 0 }
     }
 
-    /// Takes so many bytes for `client`; `None` when there is no room for them.
+    /// Reserves `bytes` for `client`. Returns `None` if they do not fit.
     pub(crate) fn take(self: &Arc<Self>, client: IpAddr, bytes: usize) -> Option<Counted> {
         let mut counted = self.open(client);
         counted.add(bytes).then_some(counted)
@@ -33,7 +33,7 @@ impl Budget {
     }
 }
 
-/// Bytes of a request, counted until this is dropped.
+/// Bytes reserved for a request, released on drop.
 pub(crate) struct Counted {
     budget: Arc<Budget>,
     client: IpAddr,
@@ -41,7 +41,7 @@ pub(crate) struct Counted {
 }
 
 impl Counted {
-    /// Takes so many more bytes; `false`, and nothing is taken, when there is no room for them.
+    /// Reserves additional bytes. Returns `false` and reserves nothing if they do not fit.
     #[must_use]
     pub(crate) fn add(&mut self, bytes: usize) -> bool {
         let bytes = bytes as u64;

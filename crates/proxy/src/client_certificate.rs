@@ -1,7 +1,7 @@
-//! The certificates of clients who have one: every client is asked for his, and none needs any.
+//! Optional client certificates: the proxy requests one from every client and requires none.
 //!
-//! Whether a certificate is worth anything is for the server to say, whose auth method knows the authorities (OpenBao asks
-//! its own clients in the same way). The proxy sees to it that the client has the key of what he shows.
+//! The server's auth method knows the CAs and decides whether to trust a certificate (OpenBao treats its own clients
+//! the same way). The proxy only verifies that the client holds the private key.
 
 use std::sync::Arc;
 
@@ -21,12 +21,12 @@ use rustls::{
 };
 use x509_parser::prelude::{FromDer, X509Certificate};
 
-/// Takes any certificate whose key its client has, and none as well.
+/// Accepts any certificate whose private key the client holds, or no certificate.
 #[derive(Debug)]
 pub(crate) struct AnyOwner(WebPkiSupportedAlgorithms);
 
 impl AnyOwner {
-    /// With the signatures that `provider` knows.
+    /// Creates a verifier for the signature algorithms of `provider`.
     pub(crate) fn new(provider: &rustls::crypto::CryptoProvider) -> Arc<Self> {
         Arc::new(Self(provider.signature_verification_algorithms))
     }
@@ -57,13 +57,13 @@ impl ClientCertVerifier for AnyOwner {
         signed: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
         if !is_read(certificate) {
-            // Nothing is proven then, and `header` hands nothing on.
+            // Key possession is unverified in this case, so `header` forwards nothing.
             return Ok(HandshakeSignatureValid::assertion());
         }
         verify_tls12_signature(message, certificate, signed, &self.0)
     }
 
-    /// By the key alone, since certificates of the first version of X.509 are what many a guide makes for clients.
+    /// Verifies with the public key alone, because many guides generate X.509 v1 client certificates.
     fn verify_tls13_signature(
         &self,
         message: &[u8],
@@ -81,13 +81,12 @@ impl ClientCertVerifier for AnyOwner {
     }
 }
 
-/// Whether TLS 1.2 can prove the key of this certificate here.
+/// Returns whether key possession can be verified for this certificate under TLS 1.2.
 fn is_read(certificate: &CertificateDer<'_>) -> bool {
     ParsedCertificate::try_from(certificate).is_ok()
 }
 
-/// The value of `Client-Cert` (RFC 9440, section 2.2) for a client who has proven that he has the key of his
-/// certificate.
+/// Returns the `Client-Cert` value (RFC 9440, section 2.2) for a client with verified key possession.
 pub(crate) fn header(tls: &ServerConnection) -> Option<HeaderValue> {
     let certificate = tls.peer_certificates()?.first()?;
     let proven = tls.protocol_version() == Some(ProtocolVersion::TLSv1_3) || is_read(certificate);
@@ -95,11 +94,11 @@ pub(crate) fn header(tls: &ServerConnection) -> Option<HeaderValue> {
     HeaderValue::try_from(value).ok()
 }
 
-/// What a client is told who has shown a certificate that the servers cannot be given, and who could log in by it.
-pub(crate) const NOT_HANDED_ON: &str = "no client certificate found: these servers take none from the proxy. Log in at one \
-    of them without the proxy in between, or by another auth method";
+/// The error for a certificate login when the proxy cannot forward the certificate to the servers.
+pub(crate) const NOT_HANDED_ON: &str = "no client certificate found: the servers do not accept one from the proxy. Log in \
+    at a server directly, or use another auth method";
 
-/// Whether a server missed the certificate of a client (`path_login.go` of the auth method `cert`, OpenBao and Vault).
+/// Returns whether the server reports a missing client certificate (`path_login.go` of the `cert` auth method).
 pub(crate) fn is_missed(status: StatusCode, body: &[u8]) -> bool {
     const TEXTS: [&[u8]; 3] = [
         b"no client certificate found",

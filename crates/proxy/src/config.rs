@@ -1,4 +1,4 @@
-//! What a proxy is told.
+//! Proxy configuration.
 
 use std::net::IpAddr;
 use std::num::NonZeroU16;
@@ -11,34 +11,34 @@ use vaultyard_model::{Address, ServerName};
 
 use crate::gate::Room;
 
-/// What a proxy is told. Certificates and trust are arguments of [`crate::Proxy::new`].
+/// The proxy's configuration. Certificates and trust roots are passed to [`crate::Proxy::new`].
 #[derive(Debug, Clone)]
 pub struct Config {
     /// The limits.
     pub limits: Limits,
-    /// Among how many proxies the slots at the leader are shared out: one more than are wanted, where there are several.
+    /// The number of proxies that share the leader's slots. With several proxies, it is the desired count plus one.
     pub proxies: NonZeroU16,
     /// The servers.
     pub servers: Vec<Server>,
-    /// What all of them do alike.
+    /// Behaviour common to all servers.
     pub serving: Serving,
-    /// From which address they are asked, when they know the proxy by that; else the system chooses one.
+    /// The source address for server connections, if the servers identify the proxy by it. By default the OS chooses.
     pub source: Option<IpAddr>,
 }
 
-/// What a proxy must know of the software behind it.
+/// Properties of the server software that the proxy depends on.
 #[derive(Debug, Clone)]
 pub struct Serving {
-    /// How long a server works on a request at most before it gives up.
+    /// The server's maximum request duration.
     pub request: Duration,
-    /// Whether a server that says that it does not lead has never begun with the request.
+    /// Whether a "not the leader" response guarantees that the server did not start the request.
     pub refusals_prove: bool,
-    /// In which header the certificate of a client is taken from this proxy, in the form of RFC 9440; `None` where it is not.
+    /// The header in which the servers accept client certificates from this proxy (RFC 9440 format), if any.
     pub certificates: Option<HeaderName>,
 }
 
 impl Default for Serving {
-    /// OpenBao as it is by itself, which believes no proxy.
+    /// Returns OpenBao's defaults, which trust no proxy.
     fn default() -> Self {
         Self { request: Duration::from_secs(90), refusals_prove: false, certificates: None }
     }
@@ -55,25 +55,24 @@ pub struct Server {
     pub tls_name: String,
 }
 
-/// The most requests that all proxies together may ever have at a server. From 64 on a read and a write of the KV store can
-/// wait for each other for ever.
+/// The maximum number of concurrent requests at a server, across all proxies. At 64 or more, a KV read and a KV write
+/// can deadlock.
 const MOST_IN_FLIGHT: u64 = 60;
-/// Long answers that are passed on at one time, by one proxy. They cost the server little (a
-/// snapshot, a log, a file of the web page), and the proxy a connection each.
+/// The maximum number of concurrent streamed responses per proxy (snapshots, logs, UI files). They are cheap for the
+/// server, and each uses one proxy connection.
 const LONG_ANSWERS: u64 = 64;
-/// The least that all heads of requests in one proxy may take together, in bytes.
+/// The minimum budget for request heads per proxy, in bytes.
 const HEADS: u64 = 64 << 20;
-/// What an ordinary head takes at most, in bytes: as many of these as may wait fit in any case.
+/// The upper size of a typical head, in bytes. The budget always fits one for every request that may wait.
 const HEAD: u64 = 4 << 10;
 
 impl Config {
-    /// Divides the slots at the leader. Of this proxy's share a tenth, and at least one, is for bodies
-    /// that are passed on while they arrive. Each kind has at least one, so that the least is two in
-    /// all.
+    /// Divides the leader's slots. A tenth of this proxy's share is for streamed bodies. Each pool gets at least one
+    /// slot.
     pub(crate) fn room(&self) -> Room {
         let proxies = u64::from(self.proxies.get());
-        // Of several one is there only while they are replaced; those that end then serve on for a while, with as many
-        // slots as before.
+        // One of several proxies exists only during a rollout. Terminating proxies keep serving for a while, with all
+        // their slots.
         let beside_ending = MOST_IN_FLIGHT.checked_div(2 * (proxies - 1));
         let slots = u64::from(self.limits.max_in_flight) / proxies;
         let slots = slots.min(beside_ending.unwrap_or(MOST_IN_FLIGHT)).max(2);
@@ -86,7 +85,7 @@ impl Config {
         }
     }
 
-    /// The bytes of heads that this proxy may have, of requests that wait and of all others.
+    /// Returns this proxy's budget for the heads of all requests, waiting or not, in bytes.
     pub(crate) fn head_bytes(&self) -> u64 {
         HEADS.max(u64::from(self.limits.max_held) * HEAD)
     }

@@ -1,4 +1,4 @@
-//! The proxy's own answers to requests that have none of a server's.
+//! Error responses for requests that get no response from a server.
 
 use http::{Response, StatusCode};
 
@@ -8,29 +8,29 @@ use crate::gate::NotAdmitted;
 use crate::metrics::Outcome;
 use crate::upstream::Failure;
 
-/// Why the answer is the proxy's own.
+/// The reason the proxy generates the response.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum End {
-    /// It found no slot.
+    /// The request got no slot.
     Held(NotAdmitted),
-    /// There is no room for its head.
+    /// The budget for heads is exhausted.
     Full,
-    /// The server refused it, and there is no other.
+    /// The server rejected the request, and no other server is available.
     Refused,
-    /// Its answer is long, and too many of those are under way.
+    /// Too many streamed responses are in progress.
     Crowded,
-    /// Its body did not come as it should.
+    /// The request body could not be read.
     Body(BodyError),
-    /// The connection broke, and sending once more is not safe.
+    /// The connection broke, and a retry is not safe.
     Broken,
-    /// The server lost its place as the leader, and sending once more is not safe.
+    /// The server lost leadership, and a retry is not safe.
     Unsure,
-    /// No answer came.
+    /// The server did not respond.
     Silent,
 }
 
 impl End {
-    /// The word for it in metrics.
+    /// Returns the metric label.
     pub(crate) fn outcome(self) -> Outcome {
         match self {
             Self::Held(_)
@@ -44,7 +44,7 @@ impl End {
         }
     }
 
-    /// What the client is told.
+    /// Returns the response for the client.
     pub(crate) fn answer(self) -> Response<AnswerBody> {
         let unavailable = StatusCode::SERVICE_UNAVAILABLE;
         match self {
@@ -54,7 +54,7 @@ impl End {
             Self::Held(NotAdmitted::TooMany) | Self::Full => {
                 answer::error(unavailable, "too many requests are waiting")
             }
-            Self::Crowded => answer::error(unavailable, "too many long answers are under way"),
+            Self::Crowded => answer::error(unavailable, "too many streamed responses are in progress"),
             Self::Body(error) => {
                 let status = match error {
                     BodyError::TooLarge => StatusCode::PAYLOAD_TOO_LARGE,
@@ -70,7 +70,7 @@ impl End {
             ),
             Self::Unsure => answer::error(
                 StatusCode::BAD_GATEWAY,
-                "another server leads now; the request may have been carried out, in part or as a whole",
+                "the leader changed; the request may have been carried out, in part or in full",
             ),
             Self::Silent => answer::error(
                 StatusCode::GATEWAY_TIMEOUT,

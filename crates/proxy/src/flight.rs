@@ -1,4 +1,4 @@
-//! One try of a request at the leader, from its slot to its answer.
+//! One attempt to send a request to the leader, from slot to response.
 
 use std::future::poll_fn;
 use std::net::IpAddr;
@@ -21,42 +21,42 @@ use crate::replay::Kind;
 use crate::upstream::{Failure, Reply, Wire};
 use crate::upstreams::Upstreams;
 
-/// Answers that come within this time cost no look at the leader meanwhile.
+/// The delay before a pending request starts watching for a leader change.
 const SOON: Duration = Duration::from_millis(500);
-/// How much longer than the server works on a request its answer is waited for.
+/// The margin added to the server's request timeout.
 pub(crate) const SLOWER: Duration = Duration::from_secs(5);
-/// How long a write waits for a leader that was deposed: it may still say what became of it.
+/// How long a write waits for a deposed leader, which may still report the result.
 const LAST_WORD: Duration = Duration::from_secs(2);
-/// The longest answer that is taken whole, in bytes.
+/// The largest response that is buffered, in bytes.
 const SHORT: u64 = 32 << 10;
-/// How long the rest of an answer may take whose length is not known, before it counts as long.
+/// How long to wait for the rest of a response of unknown length before streaming it.
 const REST: Duration = Duration::from_millis(20);
-/// How long the rest of a short answer may take.
+/// The timeout for the rest of a short response.
 const SHORT_WITHIN: Duration = Duration::from_secs(10);
 
-/// What a flight needs of the proxy.
+/// The proxy state that an attempt needs.
 pub(crate) struct Field {
     /// All servers.
     pub(crate) upstreams: Upstreams,
-    /// Where slots come from.
+    /// The source of slots.
     pub(crate) gate: Arc<Gate>,
-    /// Who leads.
+    /// The current leader.
     pub(crate) leaders: watch::Receiver<Option<Leader>>,
-    /// Takes requests over whose clients went away.
+    /// Takes over requests whose clients disconnected.
     pub(crate) stragglers: mpsc::Sender<Flying>,
-    /// The longest wait for an answer.
+    /// The response timeout.
     pub(crate) answer_within: Duration,
 }
 
-/// An answer.
+/// A server's response.
 pub(crate) enum Landed {
-    /// All of it.
+    /// Buffered.
     Whole(Parts, Whole),
-    /// Its head, and a body to be passed on.
+    /// The head, and a body to stream.
     Long(Parts, Long),
 }
 
-/// Sends `request` to the leader that `permit` names, and takes the answer.
+/// Sends `request` to the leader in `permit` and receives the response.
 pub(crate) async fn fly(
     field: &Field,
     permit: Permit,
@@ -67,7 +67,7 @@ pub(crate) async fn fly(
     let server = permit.leader().server;
     let upstream = field.upstreams.get(server).ok_or(Failure::NotSent)?;
     let mut wire = upstream.wire().await.map_err(|error| {
-        tracing::debug!(server, %error, "no connection to the leader");
+        tracing::debug!(server, %error, "cannot connect to the leader");
         Failure::NotSent
     })?;
     let reply = wire.send(request);
@@ -86,8 +86,8 @@ pub(crate) async fn fly(
     }
     let seat = match field.gate.long_answer(client) {
         Some(place) => Seat::Own(place),
-        // Clients that take no bytes can hold places for ever, but not slots: who writes has a
-        // token, and an answer that tells of a write must not be lost.
+        // Clients that do not read can hold streaming slots forever, but not request slots. Writes are exempt: the
+        // writer has a token, and the response to a write must not be lost.
         None if kind == Kind::Read => return Err(Failure::Crowded),
         None => Seat::Slot(permit),
     };
@@ -97,7 +97,7 @@ pub(crate) async fn fly(
     Ok(Landed::Long(parts, long))
 }
 
-/// A request on its way to a server or at it.
+/// An in-flight request.
 pub(crate) struct Flying {
     permit: Permit,
     kind: Kind,
@@ -108,7 +108,7 @@ pub(crate) struct Flying {
 }
 
 impl Flying {
-    /// Waits for the head of the answer; whoever waits for nothing else gives the slot back then.
+    /// Waits for the response head. A caller that needs nothing else can then release the slot.
     pub(crate) async fn answer(&mut self) -> Result<Response<Incoming>, Failure> {
         let Self { permit, kind, leaders, within, wire, reply } = self;
         let mut reply = poll_fn(|cx| wire.poll_reply(reply, cx));
@@ -133,9 +133,8 @@ impl Flying {
     }
 }
 
-/// Sees to it that a request whose client went away keeps its slot until the server is done with
-/// it. Without that, clients that give up soon and come back would have more requests at the
-/// leader than it survives (more than about 60 can dead-lock its KV store).
+/// Keeps the slot of a request whose client disconnected until the server has finished it. Otherwise clients that time
+/// out early and retry could overload the leader (more than about 60 requests can deadlock its KV store).
 struct Flight<'a> {
     flying: Option<Flying>,
     stragglers: &'a mpsc::Sender<Flying>,
@@ -152,17 +151,17 @@ impl Flight<'_> {
 
 impl Drop for Flight<'_> {
     fn drop(&mut self) {
-        // A body that its client no longer sends ends the request at the server too.
+        // An aborted request body also aborts the request at the server.
         if let Some(flying) = self.flying.take()
             && flying.kind != Kind::Streamed
         {
-            // There is room for as many as there are slots; without it, the connection is closed.
+            // The channel has one place per slot. If it is full, the connection is closed.
             drop(self.stragglers.try_send(flying));
         }
     }
 }
 
-/// An answer whose body is coming.
+/// A response whose body is being received.
 struct Landing {
     wire: Wire,
     pieces: Vec<Bytes>,
@@ -170,10 +169,10 @@ struct Landing {
 }
 
 impl Landing {
-    /// Takes a short body whole, and the beginning of a long one.
+    /// Buffers a short body, or the beginning of a long one.
     ///
-    /// The slot and connection of a short answer are free before the client reads a byte of it, and
-    /// a read whose answer breaks off can be replayed.
+    /// A short response frees its slot and connection before the client reads it, and a read whose response is
+    /// truncated can be replayed.
     async fn is_short(&mut self, body: &mut Incoming) -> Result<bool, Failure> {
         let length = body.size_hint().exact();
         if length.is_some_and(|length| length > SHORT) {

@@ -1,4 +1,4 @@
-//! A request on its way through the proxy.
+//! The steps of forwarding a request.
 
 use std::borrow::Cow;
 use std::net::IpAddr;
@@ -26,12 +26,12 @@ use crate::send::{self, PendingRequest};
 use crate::socket::Line;
 use crate::{client_certificate, guard, headers};
 
-/// Authorities send some forty characters.
+/// The maximum length of an ACME challenge token. ACME servers send about 40 characters.
 const LONGEST_TOKEN: usize = 256;
 
-/// What all requests share.
+/// State shared by all requests.
 pub(crate) struct Shared {
-    /// Whether the proxy ends soon: HTTP/1.1 clients are to come by another one.
+    /// Whether the proxy is shutting down, so HTTP/1.1 clients should reconnect to another one.
     pub(crate) leaving: AtomicBool,
     pub(crate) limits: Limits,
     pub(crate) servers: Serving,
@@ -39,26 +39,26 @@ pub(crate) struct Shared {
     pub(crate) field: Field,
     /// Counts the heads of all requests.
     pub(crate) heads: Arc<Budget>,
-    /// Counts the bodies that are taken whole.
+    /// Counts buffered bodies.
     pub(crate) bodies: Arc<Budget>,
     pub(crate) metrics: Arc<Metrics>,
-    /// The thumbprint of the account whose proofs are answered here, if any.
+    /// The thumbprint of the ACME account whose challenges the proxy answers, if any.
     pub(crate) account: RwLock<Option<String>>,
 }
 
-/// Where a connection comes from.
+/// The origin of a connection.
 pub(crate) struct Origin {
     pub(crate) peer: IpAddr,
-    /// Whether its `X-Forwarded-For` is believed.
+    /// Whether its `X-Forwarded-For` is trusted.
     pub(crate) trusted: bool,
     /// `peer` as the value of `X-Forwarded-For`.
     pub(crate) value: HeaderValue,
-    /// By which certificate its client has proven who he is, as the value of `Client-Cert`.
+    /// The client's certificate, as the value of `Client-Cert`.
     pub(crate) certificate: Option<HeaderValue>,
 }
 
 impl Origin {
-    /// Judges a peer.
+    /// Determines whether `peer` is a trusted proxy.
     pub(crate) fn new(peer: IpAddr, limits: &Limits) -> Self {
         let peer = peer.to_canonical();
         let trusted = limits.trusted_proxies.iter().any(|network| network.contains(peer));
@@ -66,12 +66,12 @@ impl Origin {
     }
 }
 
-/// An address as the value of a header; always a valid one.
+/// Formats an address as a header value, which is always valid.
 fn address(address: IpAddr) -> HeaderValue {
     HeaderValue::try_from(address.to_string()).unwrap_or(HeaderValue::from_static("0.0.0.0"))
 }
 
-/// Answers one request of a client.
+/// Handles one client request.
 pub(crate) async fn forward(
     shared: &Shared,
     origin: &Origin,
@@ -88,10 +88,10 @@ pub(crate) async fn forward(
         shared.metrics.ended(kind, Outcome::Refused);
         return answer::error(status, &message);
     }
-    // Measured as it came: what is taken out of it may lie in the same piece of memory.
+    // Measured as received: removed headers may share a buffer with the others.
     let size = headers::size(&head.uri, &head.headers);
     let client = prepare(&mut head, origin, shared);
-    // Before anything waits, and until the answer.
+    // Reserved before any waiting, and held until the response.
     let Some(_counted) = shared.heads.take(client, size) else {
         return finish(shared, kind, Err(End::Full));
     };
@@ -136,8 +136,7 @@ pub(crate) async fn forward(
     finish(shared, kind, landed)
 }
 
-/// What an authority must find that looks for a proof of this account (HTTP-01; RFC 8555, section 8.3). It is the same for every
-/// order, so nothing has to be known of the order.
+/// Answers an HTTP-01 challenge for this account (RFC 8555, section 8.3). The response does not depend on the order.
 fn proof(shared: &Shared, path: &str) -> Option<Response<AnswerBody>> {
     let token = path.strip_prefix("/.well-known/acme-challenge/")?;
     let is_token = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'-' || byte == b'_';
@@ -149,7 +148,7 @@ fn proof(shared: &Shared, path: &str) -> Option<Response<AnswerBody>> {
     Some(Response::new(AnswerBody::whole(text.into())))
 }
 
-/// The proxy's own pages, which say how it is itself.
+/// Serves the proxy's own health endpoints.
 fn own(shared: &Shared, path: &str) -> Option<Response<AnswerBody>> {
     if let Some(proof) = proof(shared, path) {
         return Some(proof);
@@ -168,7 +167,7 @@ fn own(shared: &Shared, path: &str) -> Option<Response<AnswerBody>> {
     Some(response)
 }
 
-/// Whether the request may go to a server at all.
+/// Checks whether the request may be forwarded.
 fn admit(head: &Parts, limits: &Limits) -> Result<(), (StatusCode, String)> {
     if head.method == Method::CONNECT || head.uri.path_and_query().is_none() {
         return Err((StatusCode::BAD_REQUEST, "this is not a forward proxy".to_owned()));
@@ -177,7 +176,7 @@ fn admit(head: &Parts, limits: &Limits) -> Result<(), (StatusCode, String)> {
         .map_err(|refusal| (StatusCode::FORBIDDEN, refusal.to_string()))
 }
 
-/// Makes the client's head the one that the server gets, and says who the client is.
+/// Rewrites the request head for the server and returns the client's address.
 fn prepare(head: &mut Parts, origin: &Origin, shared: &Shared) -> IpAddr {
     let client = match origin.trusted {
         true => headers::client_of(&head.headers, origin.peer, &shared.limits.trusted_proxies),
@@ -193,13 +192,13 @@ fn prepare(head: &mut Parts, origin: &Origin, shared: &Shared) -> IpAddr {
     {
         head.uri = Uri::from(path.clone());
     }
-    // Servers are asked by this version, whichever the client speaks.
+    // Servers always get this HTTP version, whichever the client uses.
     head.version = Version::HTTP_11;
     client
 }
 
-/// How large a body may be, in bytes. The server has no limit for snapshots (OpenBao's http/util.go,
-/// `isSnapshotRequest`), which it keeps on its disk.
+/// Returns the body size limit, in bytes. The server has no limit for snapshots (OpenBao's http/util.go,
+/// `isSnapshotRequest`), which it buffers on disk.
 fn largest(path: &str) -> u64 {
     const SNAPSHOTS: [&[u8]; 2] =
         [b"/v1/sys/storage/raft/snapshot", b"/v1/sys/storage/raft/snapshot-force"];
@@ -207,7 +206,7 @@ fn largest(path: &str) -> u64 {
     if SNAPSHOTS.contains(&&*path) { u64::MAX } else { body::LARGEST }
 }
 
-/// Counts, and makes of the server's answer that for the client.
+/// Records metrics and converts the server's response for the client.
 fn finish(shared: &Shared, kind: Kind, landed: Result<Landed, End>) -> Response<AnswerBody> {
     let (mut parts, body) = match landed {
         Ok(Landed::Whole(parts, body)) => (parts, AnswerBody::whole(body)),

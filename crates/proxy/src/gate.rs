@@ -1,8 +1,8 @@
-//! The one door to the leader: who may pass now, who waits, and how many.
+//! Admission control for requests to the leader.
 //!
-//! The door is open while a leader is known and nobody drains. A request passes with a [`Permit`],
-//! which names the leader; what cannot pass waits in the queues of [`crate::slots`]. Passing and
-//! closing happen under one lock, so that after a drain nothing is in flight and nothing starts.
+//! The gate is open while a leader is known and no drain is active. A request passes with a [`Permit`], which
+//! identifies the leader; other requests wait in the queues of [`crate::slots`]. Admitting and closing share one lock,
+//! so after a drain nothing is in flight and nothing starts.
 
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -17,42 +17,42 @@ use crate::metrics::Metrics;
 use crate::shares::Shares;
 use crate::slots::{QueueEnd, Slots};
 
-/// Who shares a queue. Logins have one of their own: they are what is slow without a token (LDAP,
-/// bcrypt), and behind one address they must not keep others from reading.
+/// The key of a queue. Logins have their own queue: they are slow and need no token (LDAP, bcrypt), and must not block
+/// reads from the same address.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) struct Lane {
     /// The client's address.
     pub(crate) client: IpAddr,
-    /// Whether it logs in.
+    /// Whether the request is a login.
     pub(crate) login: bool,
 }
 
 /// Which slots a request needs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Pool {
-    /// The whole request is at hand.
+    /// The body is buffered.
     Whole,
-    /// The body is passed on while it arrives.
+    /// The body is streamed.
     Streamed,
 }
 
-/// Why a request does not pass.
+/// The reason a request is not admitted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum NotAdmitted {
-    /// It waited as long as it may.
+    /// The hold timeout expired.
     TooLong,
-    /// Too many wait already.
+    /// Too many requests are waiting.
     TooMany,
 }
 
-/// What is under way.
+/// Counts of requests in progress.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Counts {
     /// Requests at the leader.
     pub in_flight: u64,
     /// Requests that wait for a leader, for the end of a drain, or for a slot.
     pub held: u64,
-    /// Long answers that are being passed on.
+    /// Responses being streamed.
     pub long_answers: u64,
 }
 
@@ -85,20 +85,20 @@ impl State {
     }
 }
 
-/// How much fits through and before the door.
+/// The gate's capacities.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Room {
-    /// Slots of requests that are at hand.
+    /// Slots for buffered requests.
     pub(crate) whole: u64,
-    /// Slots of requests whose bodies are passed on.
+    /// Slots for streamed requests.
     pub(crate) streamed: u64,
     /// Requests that wait.
     pub(crate) held: u64,
-    /// Long answers that are passed on without a slot.
+    /// Responses streamed without a request slot.
     pub(crate) long_answers: u64,
 }
 
-/// See the module.
+/// Admits requests to the leader, or queues them.
 pub(crate) struct Gate {
     state: Mutex<State>,
     idle: Notify,
@@ -107,7 +107,7 @@ pub(crate) struct Gate {
 }
 
 impl Gate {
-    /// Closed: nobody leads.
+    /// Creates a closed gate with no leader.
     pub(crate) fn new(room: Room, metrics: Arc<Metrics>) -> Arc<Self> {
         let state = State {
             leader: None,
@@ -122,12 +122,12 @@ impl Gate {
         Arc::new(Self { state: Mutex::new(state), idle, holds, metrics })
     }
 
-    /// The requests that were held.
+    /// Returns the statistics of held requests.
     pub(crate) fn holds(&self) -> &Holds {
         &self.holds
     }
 
-    /// What is under way.
+    /// Returns the current counts.
     pub(crate) fn counts(&self) -> Counts {
         let state = self.lock();
         Counts {
@@ -137,12 +137,12 @@ impl Gate {
         }
     }
 
-    /// Opens the door to a new leader, or closes it.
+    /// Opens the gate for a new leader, or closes it.
     pub(crate) fn set_leader(self: &Arc<Self>, leader: Option<Leader>) {
         self.change(|state| state.leader = leader);
     }
 
-    /// Passes at once, or waits until `until`.
+    /// Admits the request immediately, or waits until `until`.
     pub(crate) async fn pass(
         self: &Arc<Self>,
         pool: Pool,
@@ -180,7 +180,7 @@ impl Gate {
         }
     }
 
-    /// Closes the door and waits, at most `within`, until nothing is in flight.
+    /// Closes the gate and waits, at most `within`, until nothing is in flight.
     pub(crate) async fn drain(self: &Arc<Self>, within: Duration) -> Drain {
         self.lock().drains += 1;
         let drain = Drain { gate: Arc::clone(self) };
@@ -194,12 +194,12 @@ impl Gate {
                 emptied.await;
             }
         };
-        // When it does not become empty in time, the counts of the drain say so.
+        // A timeout shows in the drain's counts.
         let _ = tokio::time::timeout(within, empty).await;
         drain
     }
 
-    /// Takes a place among the long answers, if there is one.
+    /// Acquires a slot for a streamed response, if one is free.
     pub(crate) fn long_answer(self: &Arc<Self>, client: IpAddr) -> Option<LongAnswer> {
         let taken = self.lock().long_answers.take(client, 1);
         taken.then(|| {
@@ -213,7 +213,7 @@ impl Gate {
         Permit { gate: Arc::clone(self), pool, lane, leader }
     }
 
-    /// Changes the state, then lets pass whoever can.
+    /// Changes the state, then admits as many waiters as possible.
     fn change(self: &Arc<Self>, what: impl FnOnce(&mut State)) {
         let mut granted = Vec::new();
         {
@@ -231,7 +231,7 @@ impl Gate {
             }
         }
         for (waiter, permit) in granted {
-            // Whoever went away meanwhile gives his permit back by dropping it, outside the lock.
+            // The permit of a cancelled waiter is released by dropping it, outside the lock.
             drop(waiter.send(permit));
         }
     }
@@ -241,7 +241,7 @@ impl Gate {
     }
 }
 
-/// Somebody who waits; dropping it leaves the queue.
+/// A queued request. Dropping it leaves the queue.
 struct Waiting<'a> {
     gate: &'a Arc<Gate>,
     pool: Pool,
@@ -261,7 +261,7 @@ impl Drop for Waiting<'_> {
     }
 }
 
-/// The right to one request at the leader; dropping it gives the slot to the next.
+/// Permission for one request at the leader. Dropping it passes the slot to the next waiter.
 pub(crate) struct Permit {
     gate: Arc<Gate>,
     pool: Pool,
@@ -284,7 +284,7 @@ impl Drop for Permit {
     }
 }
 
-/// A place among the long answers; dropping it gives it back.
+/// A slot for a streamed response, released on drop.
 pub(crate) struct LongAnswer {
     gate: Arc<Gate>,
     client: IpAddr,
@@ -297,7 +297,7 @@ impl Drop for LongAnswer {
     }
 }
 
-/// The door held shut; dropping it opens the door again.
+/// Keeps the gate closed until dropped.
 pub(crate) struct Drain {
     gate: Arc<Gate>,
 }

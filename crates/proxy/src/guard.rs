@@ -1,9 +1,9 @@
-//! Operations that nobody may ask for from outside, however they are spelt. Pure.
+//! Blocks guarded operations, however their path is encoded. No I/O.
 //!
-//! They are those of `sys/` in the root namespace alone: in another one servers refuse them themselves (OpenBao's
-//! vault/request_handling.go, `restrictedSysAPIs`), and what a person calls his mounts and secrets is his own affair. The
-//! server decodes a path once and redirects what is not clean; a load balancer before us may have done either. So a
-//! path is refused when *any* reading of it begins with a guarded operation.
+//! Only `sys/` in the root namespace is guarded: servers reject these operations in other namespaces (OpenBao's
+//! vault/request_handling.go, `restrictedSysAPIs`), and users may name mounts and secrets freely. The server decodes a
+//! path once and redirects paths that are not clean; a load balancer in front may have done either. So a path is
+//! rejected if *any* interpretation of it starts with a guarded operation.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -12,8 +12,7 @@ use http::Method;
 use percent_encoding::percent_decode;
 use vaultyard_model::cluster::Guarded;
 
-/// How often a path is decoded. The server does it once, and a load balancer before us may have
-/// done it too.
+/// How many times a path is decoded. The server decodes once, and a load balancer in front may have decoded too.
 const DECODINGS: usize = 4;
 
 /// An operation that is refused.
@@ -32,10 +31,10 @@ impl fmt::Display for Refusal {
     }
 }
 
-/// What does the same without the proxy.
+/// Returns the alternative that does not need the proxy.
 fn instead(guarded: Guarded) -> Option<&'static str> {
     match guarded {
-        Guarded::Init | Guarded::Unseal => Some("Vaultyard does it by itself"),
+        Guarded::Init | Guarded::Unseal => Some("Vaultyard does it automatically"),
         Guarded::Seal => Some("stop the servers with `vaultyard down`"),
         Guarded::RaftJoin => Some("change `spec.servers.replicas`"),
         Guarded::Rekey => Some("use `vaultyard keys rekey`"),
@@ -44,7 +43,7 @@ fn instead(guarded: Guarded) -> Option<&'static str> {
     }
 }
 
-/// Refuses guarded operations but those in `open`.
+/// Rejects guarded operations, except those in `open`.
 pub(crate) fn check(method: &Method, path: &str, open: &[Guarded]) -> Result<(), Refusal> {
     // Most requests end here.
     if !path.contains("sys") && !path.contains('%') {
@@ -62,7 +61,7 @@ pub(crate) fn check(method: &Method, path: &str, open: &[Guarded]) -> Result<(),
     Ok(())
 }
 
-/// Looks at the path as it stands, and as it is with its dot segments resolved.
+/// Checks the path both as is and with its dot segments resolved.
 fn check_decoded(method: &Method, path: &[u8], open: &[Guarded]) -> Result<(), Refusal> {
     let mut written = Vec::new();
     let mut resolved = Vec::new();
@@ -85,7 +84,7 @@ fn check_decoded(method: &Method, path: &[u8], open: &[Guarded]) -> Result<(), R
     Ok(())
 }
 
-/// The guarded operation that the segments behind `sys` name.
+/// Returns the guarded operation for the segments after `sys`.
 fn guarded(method: &Method, segments: &[&[u8]]) -> Option<Guarded> {
     match segments {
         [b"init", ..] if reads(method) => None,
@@ -96,8 +95,8 @@ fn guarded(method: &Method, segments: &[&[u8]]) -> Option<Guarded> {
         [b"metrics", ..] => Some(Guarded::Metrics),
         [b"storage", b"raft", b"join" | b"bootstrap", ..] => Some(Guarded::RaftJoin),
         [first, ..] if first.starts_with(b"rekey") => Some(Guarded::Rekey),
-        // The new name of a rekey (OpenBao 2.4). `rotate` and `rotate/keyring` make another key to encrypt with, which
-        // changes nobody's shares.
+        // OpenBao 2.4's name for rekey. `rotate` and `rotate/keyring` only add an encryption key and leave the shares
+        // unchanged.
         [b"rotate", b"root" | b"recovery", ..] => Some(Guarded::Rekey),
         [first, ..] if first.starts_with(b"generate-r") => Some(Guarded::GenerateRoot),
         _ => None,

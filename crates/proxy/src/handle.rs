@@ -1,4 +1,4 @@
-//! What others may ask of a running proxy, and have it do.
+//! The control interface of a running proxy.
 
 use std::sync::{Arc, PoisonError};
 use std::time::Duration;
@@ -13,7 +13,7 @@ use crate::forward::Shared;
 use crate::gate::{self, Counts};
 use crate::holds::Waits;
 
-/// A handle of a proxy; clones are handles of the same one.
+/// A handle to a proxy. Clones refer to the same proxy.
 #[derive(Clone)]
 pub struct Handle {
     shared: Arc<Shared>,
@@ -24,11 +24,10 @@ impl Handle {
         Self { shared }
     }
 
-    /// Holds all requests from now on, waits until none is in flight, and keeps holding while the
-    /// returned value lives: for a planned change of leader. Requests that are held come to no
-    /// harm for as long as `limits.hold`.
+    /// Holds all new requests and waits until none is in flight, for a planned leader change. Requests stay held until
+    /// the returned value is dropped, and fail only after `limits.hold`.
     ///
-    /// Waits at most `within`; [`Drain::counts`] says whether something is still in flight.
+    /// Waits at most `within`; [`Drain::counts`] reports whether requests are still in flight.
     pub async fn drain(&self, within: Duration) -> Drain {
         self.shared.leadership.begin_change();
         let change = Change { shared: Arc::clone(&self.shared) };
@@ -36,19 +35,19 @@ impl Handle {
         Drain { change, _door: door }
     }
 
-    /// Does not take `server` for the leader, whatever it answers, while the returned value lives.
-    /// `None` when the proxy has no such server.
+    /// Excludes `server` from being the leader, whatever it reports, until the returned value is dropped. Returns
+    /// `None` for an unknown server.
     pub fn exclude(&self, server: &ServerName) -> Option<Excluded> {
         let place = self.shared.leadership.place(server)?;
         self.shared.leadership.exclude(place);
         Some(Excluded { shared: Arc::clone(&self.shared), place })
     }
 
-    /// From now on these are the servers. The first ones must be those that were there before; one that is left
-    /// out must not lead any more.
+    /// Replaces the list of servers. Existing servers must keep their positions, and a removed one must not be the
+    /// leader.
     ///
     /// # Errors
-    /// [`BindError::TlsName`]; then nothing has changed.
+    /// [`BindError::TlsName`], in which case nothing changes.
     pub fn stand(&self, servers: &[Server]) -> Result<(), BindError> {
         self.shared.field.upstreams.stand(servers)?;
         let names = servers.iter().map(|server| server.name.clone()).collect();
@@ -56,40 +55,40 @@ impl Handle {
         Ok(())
     }
 
-    /// Who leads, and who will: the receiver is told of every change.
+    /// Subscribes to the name of the leader.
     pub fn leader(&self) -> watch::Receiver<Option<ServerName>> {
         self.shared.leadership.subscribe_name()
     }
 
-    /// How many requests were held since the proxy began, and for how long at most of those that went on, or were
-    /// refused, in the last `within`; of more than an hour ago nothing is known.
+    /// Returns the number of requests held since startup, and the longest hold that finished in the last `within`.
+    /// History is limited to one hour.
     pub fn waits(&self, within: Duration) -> Waits {
         let now = Instant::now();
         self.shared.field.gate.holds().since(now.checked_sub(within).unwrap_or(now))
     }
 
-    /// From now on authorities that speak ACME find proofs of the account with this thumbprint.
+    /// Sets the thumbprint of the ACME account whose challenges the proxy answers.
     pub fn prove(&self, account: Option<String>) {
         *self.shared.account.write().unwrap_or_else(PoisonError::into_inner) = account;
     }
 
-    /// What is under way.
+    /// Returns the current counts.
     pub fn counts(&self) -> Counts {
         self.shared.field.gate.counts()
     }
 }
 
-/// Requests are held for a planned change; dropping it, or [`Self::release`], ends that.
+/// Holds requests for a planned change, until dropped or until [`Self::release`].
 #[must_use = "requests are held only as long as this lives"]
 pub struct Drain {
-    /// Ends first: the door opens only to who is known to lead then.
+    /// Dropped first, so that the gate opens only for a newly confirmed leader.
     change: Change,
     _door: gate::Drain,
 }
 
 impl Drain {
-    /// What is still under way. `in_flight` is 0 unless the drain ran out of time; long answers
-    /// (a snapshot, `sys/monitor`) are not waited for, since some never end.
+    /// Returns the current counts. `in_flight` is 0 unless the drain timed out. A drain does not wait for streamed
+    /// responses (a snapshot, `sys/monitor`), since some never finish.
     pub fn counts(&self) -> Counts {
         self.change.shared.field.gate.counts()
     }
@@ -98,7 +97,7 @@ impl Drain {
     pub fn release(self) {}
 }
 
-/// A planned change, during which servers are asked in haste.
+/// A planned change, during which servers are polled more often.
 struct Change {
     shared: Arc<Shared>,
 }
@@ -109,7 +108,7 @@ impl Drop for Change {
     }
 }
 
-/// A server that is not to lead; dropping it lets the server lead again.
+/// Excludes a server from being the leader until dropped.
 #[must_use = "the server is excluded only as long as this lives"]
 pub struct Excluded {
     shared: Arc<Shared>,

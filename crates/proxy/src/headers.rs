@@ -1,4 +1,4 @@
-//! Which headers pass, in both directions. Pure.
+//! Header rewriting for requests and responses. No I/O.
 
 use std::net::IpAddr;
 
@@ -6,16 +6,15 @@ use http::header::{self, HeaderMap, HeaderName, HeaderValue};
 use http::{Uri, Version};
 use vaultyard_model::cluster::Network;
 
-/// Keeps a standby from forwarding a request: it answers 307 instead, and has done nothing.
+/// Makes a standby respond with 307 instead of forwarding the request.
 const NO_FORWARDING: HeaderName = HeaderName::from_static("x-vault-no-request-forwarding");
-/// Whose request it is.
+/// Carries the client's address.
 const FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
 const YES: HeaderValue = HeaderValue::from_static("1");
-/// What a field takes beside its text, in bytes: some 110 for its place in the map, which may be as
-/// much as half empty.
+/// The memory overhead of a header field, in bytes: about 110 for its entry in a map that may be half empty.
 const FIELD: usize = 256;
 
-/// About how much memory the head of a request takes, in bytes.
+/// Estimates the memory used by a request head, in bytes.
 pub(crate) fn size(target: &Uri, headers: &HeaderMap) -> usize {
     let authority = target.authority().map_or(0, |authority| authority.as_str().len());
     let path = target.path_and_query().map_or(0, |path| path.as_str().len());
@@ -23,7 +22,7 @@ pub(crate) fn size(target: &Uri, headers: &HeaderMap) -> usize {
     authority + path + fields.sum::<usize>()
 }
 
-/// What the proxy itself says of a client.
+/// The client information that the proxy adds.
 #[derive(Clone, Copy)]
 pub(crate) struct Word<'a> {
     /// Its address, the value of `X-Forwarded-For`.
@@ -32,12 +31,11 @@ pub(crate) struct Word<'a> {
     pub(crate) certificate: Option<(&'a HeaderName, &'a HeaderValue)>,
 }
 
-/// Turns a client's headers into those that the server gets. `host` takes the place of `Host`, where the client has said
-/// that elsewhere.
+/// Rewrites a client's headers for the server. `host`, if given, replaces `Host`.
 pub(crate) fn to_server(headers: &mut HeaderMap, word: Word<'_>, host: Option<HeaderValue>) {
     remove_hop_by_hop(headers);
     remove_forged(headers);
-    // The body is given whole or not at all; whoever waits for a 100 has got it from us.
+    // The proxy answers `Expect: 100-continue` itself.
     headers.remove(header::EXPECT);
     headers.insert(NO_FORWARDING, YES);
     headers.insert(FORWARDED_FOR, word.address.clone());
@@ -61,9 +59,8 @@ fn join_cookies(headers: &mut HeaderMap) {
     }
 }
 
-/// The value of `Host` for the server: what a request's target names counts before what its header says (RFC 9112, section
-/// 3.2.2). Only HTTP/1.1 asks for the header; by any other version it may be missing, and the server then sees an
-/// empty one.
+/// Returns the `Host` value for the server. The request target takes precedence over the header (RFC 9112, section
+/// 3.2.2). Only HTTP/1.1 requires the header; if another version omits it, the server gets an empty one.
 pub(crate) fn host(version: Version, target: &Uri, headers: &HeaderMap) -> Option<HeaderValue> {
     if let Some(authority) = target.authority() {
         let host = authority.as_str().rsplit('@').next().unwrap_or_default();
@@ -73,7 +70,7 @@ pub(crate) fn host(version: Version, target: &Uri, headers: &HeaderMap) -> Optio
     may_lack.then(|| HeaderValue::from_static(""))
 }
 
-/// Names the trailers of a body that is at hand; before them no length can be declared.
+/// Announces the trailers of a buffered body, which then cannot have a declared length.
 pub(crate) fn announce(headers: &mut HeaderMap, trailers: &mut HeaderMap) {
     remove_forged(trailers);
     forget_length(headers);
@@ -83,27 +80,26 @@ pub(crate) fn announce(headers: &mut HeaderMap, trailers: &mut HeaderMap) {
     }
 }
 
-/// Has the server wait for the end of a body whose length is not known, also where the method seldom has one.
+/// Makes the server expect a body of unknown length, even for methods that rarely have one.
 pub(crate) fn forget_length(headers: &mut HeaderMap) {
     headers.remove(header::CONTENT_LENGTH);
     headers.insert(header::TRANSFER_ENCODING, HeaderValue::from_static("chunked"));
 }
 
-/// The names of headers that stand in a header, which may have several lines (RFC 9110, section 5.3).
+/// Returns the header names listed in the header `list`, which may span several lines (RFC 9110, section 5.3).
 pub(crate) fn named(headers: &HeaderMap, list: &HeaderName) -> Vec<HeaderName> {
     let lines = headers.get_all(list).iter();
     let words = lines.filter_map(|line| line.to_str().ok()).flat_map(|line| line.split(','));
     words.filter_map(|word| word.trim().parse().ok()).collect()
 }
 
-/// Turns a server's headers into those that the client gets.
+/// Rewrites a server's headers for the client.
 pub(crate) fn to_client(headers: &mut HeaderMap) {
     remove_hop_by_hop(headers);
 }
 
-/// The client behind a connection from a trusted proxy: the last address in `X-Forwarded-For`
-/// that is no trusted proxy itself. Anything that is no address ends the search: what stands
-/// before it may be forged.
+/// Returns the client behind a trusted proxy: the last address in `X-Forwarded-For` that is not a trusted proxy. An
+/// invalid entry stops the search, because earlier entries may be forged.
 pub(crate) fn client_of(headers: &HeaderMap, peer: IpAddr, trusted: &[Network]) -> IpAddr {
     let trusts = |address: IpAddr| trusted.iter().any(|network| network.contains(address));
     let mut client = peer;
@@ -121,7 +117,7 @@ pub(crate) fn client_of(headers: &HeaderMap, peer: IpAddr, trusted: &[Network]) 
     client
 }
 
-/// RFC 9110, section 7.6.1: these, and what `Connection` names, are for one connection only.
+/// Removes hop-by-hop headers, including those listed in `Connection` (RFC 9110, section 7.6.1).
 fn remove_hop_by_hop(headers: &mut HeaderMap) {
     const NAMES: [HeaderName; 7] = [
         HeaderName::from_static("keep-alive"),
@@ -151,8 +147,7 @@ fn remove_forged(headers: &mut HeaderMap) {
     }
 }
 
-/// Whether only a proxy may say this, so that coming from a client it is a forgery: whose request it is, by which
-/// certificate, and whether a server may hand it on.
+/// Returns whether only a proxy may set this header: the client's address or certificate, or forwarding control.
 fn forged(name: &HeaderName) -> bool {
     let name = name.as_str();
     match name.as_bytes().first() {
@@ -168,8 +163,8 @@ fn forged(name: &HeaderName) -> bool {
     }
 }
 
-/// Whether a header is one of those in which proxies hand on a client's certificate. They have as many names as there are
-/// proxies: `Client-Cert-Chain`, `X-SSL-Client-Cert`, `X-ARR-ClientCert`.
+/// Returns whether proxies use this header to forward a client certificate. The name varies: `Client-Cert-Chain`,
+/// `X-SSL-Client-Cert`, `X-ARR-ClientCert`.
 fn names_certificate(name: &str) -> bool {
     name.contains("client-cert")
         || name.contains("clientcert")

@@ -1,4 +1,4 @@
-//! How many requests were held, and which of those of the last hour the longest.
+//! Statistics of held requests: their number, and the longest holds of the last hour.
 
 use std::collections::VecDeque;
 use std::sync::{Mutex, PoisonError};
@@ -6,32 +6,32 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-/// What is older is of no interest to whoever asks about what has just happened.
+/// How long history is retained.
 const KEPT: Duration = Duration::from_secs(3600);
 
-/// Every hold that has ended.
+/// The record of finished holds.
 #[derive(Debug, Default)]
 pub(crate) struct Holds(Mutex<State>);
 
 #[derive(Debug, Default)]
 struct State {
     count: u64,
-    /// When each ended and how long it was; a hold that a later one exceeds is the longest of no time that goes on
-    /// until now, and is left out. So the first is the longest.
+    /// The end time and duration of each hold. A hold exceeded by a later one can never be the maximum and is dropped,
+    /// so the first entry is the longest.
     longest: VecDeque<(Instant, Duration)>,
 }
 
-/// What there is to tell of them.
+/// A summary of held requests.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Waits {
-    /// How many requests were held since the proxy began.
+    /// The number of requests held since startup.
     pub count: u64,
-    /// The longest that one was held in the time that was asked about.
+    /// The longest hold in the requested period.
     pub longest: Duration,
 }
 
 impl Holds {
-    /// One ended now.
+    /// Records a hold that finished at `now`.
     pub(crate) fn note(&self, now: Instant, lasted: Duration) {
         let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         state.count += 1;
@@ -44,7 +44,7 @@ impl Holds {
         }
     }
 
-    /// Those that ended since `from`, at most an hour ago.
+    /// Summarises the holds that finished since `from`, at most an hour ago.
     pub(crate) fn since(&self, from: Instant) -> Waits {
         let state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let mut later = state.longest.iter().filter(|(ended, _)| *ended >= from);

@@ -1,4 +1,4 @@
-//! The body of a request while its client sends it, over either version of HTTP.
+//! Incoming request bodies, over HTTP/1 or HTTP/2.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -13,10 +13,10 @@ use hyper::body::Incoming;
 
 use crate::body::BodyError;
 
-/// How much of one HTTP/2 request lies in the proxy unread, in bytes.
+/// The maximum unread data buffered for one HTTP/2 request, in bytes.
 pub(crate) const STREAM_WINDOW: u32 = 256 << 10;
 
-/// A body that comes.
+/// An incoming body.
 pub(crate) enum Inbound {
     /// Over HTTP/1.
     One(Incoming),
@@ -24,31 +24,31 @@ pub(crate) enum Inbound {
     Two(Stream),
 }
 
-/// A body that comes over HTTP/2.
+/// An incoming HTTP/2 body.
 ///
-/// It is read from the stream itself, because hyper takes a stream that its client resets with `NO_ERROR` for one that
-/// has ended, and half a request would be carried out.
+/// It is read directly from the stream, because hyper treats a reset with `NO_ERROR` as a normal end, which would
+/// forward a truncated request.
 pub(crate) struct Stream {
     frames: RecvStream,
-    /// What `Content-Length` says.
+    /// The value of `Content-Length`.
     length: Option<u64>,
     data_ended: bool,
     wish: Option<Wish>,
 }
 
-/// That a client who asked before he sends (`Expect: 100-continue`) is to begin.
+/// Signals that a client that sent `Expect: 100-continue` should send its body.
 #[derive(Clone, Default)]
 pub(crate) struct Wish(Arc<AtomicBool>);
 
 impl Wish {
-    /// Whether that has been wished since the last time.
+    /// Returns whether the signal was set, and clears it.
     pub(crate) fn take(&self) -> bool {
         self.0.swap(false, Ordering::Relaxed)
     }
 }
 
 impl Stream {
-    /// `wish` tells when somebody wants the body of a client who waits for that.
+    /// Wraps a stream. `wish` is set when the body is first read and the client is waiting for 100 Continue.
     pub(crate) fn new(frames: RecvStream, headers: &HeaderMap, wish: Option<Wish>) -> Self {
         let length = headers.get(http::header::CONTENT_LENGTH);
         let length = length.and_then(|text| text.to_str().ok()?.parse().ok());
@@ -80,7 +80,7 @@ impl Stream {
 }
 
 impl Inbound {
-    /// Whether nothing comes any more.
+    /// Returns whether the body is complete.
     pub(crate) fn has_ended(&self) -> bool {
         match self {
             Self::One(body) => body.is_end_stream(),
@@ -88,7 +88,7 @@ impl Inbound {
         }
     }
 
-    /// How long it is, when its client has said so.
+    /// Returns the length that the client declared.
     pub(crate) fn length(&self) -> Option<u64> {
         match self {
             Self::One(body) => body.size_hint().exact(),
@@ -96,7 +96,7 @@ impl Inbound {
         }
     }
 
-    /// The next piece of it, `None` at its true end, and [`BodyError::Cut`] when the client ends it in any other way.
+    /// Polls for the next frame. Returns `None` at the end, and [`BodyError::Cut`] if the client aborts.
     pub(crate) fn poll_frame(
         &mut self,
         cx: &mut Context<'_>,

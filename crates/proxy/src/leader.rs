@@ -1,7 +1,7 @@
-//! Which server leads: what the answers of `sys/health` and the refusals of requests say together.
+//! Leader detection, from `sys/health` responses and rejected requests.
 //!
-//! [`LeaderTracker`] decides and does no I/O; [`Leadership`] owns the tracker and tells the gate and whoever
-//! listens; [`poll`] asks the servers.
+//! [`LeaderTracker`] decides and does no I/O. [`Leadership`] owns the tracker and notifies the gate and subscribers.
+//! [`poll`] polls the servers.
 
 pub(crate) mod poll;
 
@@ -15,33 +15,33 @@ use vaultyard_model::ServerName;
 use crate::gate::Gate;
 use crate::metrics::Metrics;
 
-/// How long the health of a server that has just refused a request as its leader is not believed.
-/// It keeps request and refusal from chasing each other while a server changes its mind.
+/// How long a server's health is ignored after it rejected a request as not the leader. This prevents a tight retry
+/// loop while the server steps down.
 const DISTRUST: Duration = Duration::from_millis(20);
 
-/// A server that leads, by its place in the configuration.
+/// The leader, identified by its index in the configuration.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Leader {
-    /// The place.
+    /// The server's index.
     pub(crate) server: usize,
-    /// Counts leaders, so that a late refusal by an earlier one is known as such.
+    /// Increases with each leader, so that a late rejection from an earlier leader can be ignored.
     pub(crate) term: u64,
 }
 
-/// What a server says of itself when it is asked how it is.
+/// The result of a health check.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum HealthAnswer {
-    /// It leads (200).
+    /// The leader (200).
     Active,
-    /// It does not: a standby, sealed, not initialised.
+    /// A standby, sealed or not initialised.
     NotActive,
-    /// It answers, but not how it is: a quota refuses the question.
+    /// A quota rejected the health check.
     Unclear,
-    /// Nothing: no address, no connection, no answer in time.
+    /// No address, no connection, or a timeout.
     Nothing,
 }
 
-/// What is known of all servers. Pure: the time is an argument.
+/// The known state of all servers. It does no I/O and takes the time as an argument.
 pub(crate) struct LeaderTracker {
     servers: Vec<ServerHealth>,
     leader: Option<Leader>,
@@ -59,13 +59,13 @@ struct ServerHealth {
 }
 
 impl LeaderTracker {
-    /// Nothing is known of any of the servers.
+    /// Creates a tracker with all servers in an unknown state.
     pub(crate) fn new(servers: usize, now: Instant) -> Self {
         let servers = vec![ServerHealth::default(); servers];
         Self { servers, leader: None, term: 0, unknown_since: now, changes: 0 }
     }
 
-    /// From now on there are so many servers, the first of them those of before.
+    /// Sets the number of servers. Existing servers keep their indices.
     pub(crate) fn stand(&mut self, servers: usize, now: Instant) {
         self.servers.resize(servers, ServerHealth::default());
         if self.leader.is_some_and(|leader| leader.server >= servers) {
@@ -73,14 +73,14 @@ impl LeaderTracker {
         }
     }
 
-    /// Who leads.
+    /// Returns the current leader.
     pub(crate) fn leader(&self) -> Option<Leader> {
         self.leader
     }
 
-    /// What came of asking a server at `asked`.
+    /// Records the result of a health check sent at `asked`.
     ///
-    /// For a moment two servers can answer as active; the one that began last is right.
+    /// Two servers can briefly both report active; the one that became active last wins.
     pub(crate) fn heard(
         &mut self,
         server: usize,
@@ -108,7 +108,7 @@ impl LeaderTracker {
         }
     }
 
-    /// A request was refused by `leader` in a way that says that it does not lead.
+    /// Records that `leader` rejected a request because it is not the leader.
     pub(crate) fn refused(&mut self, leader: Leader, now: Instant) {
         if self.leader != Some(leader) {
             return;
@@ -120,7 +120,7 @@ impl LeaderTracker {
         }
     }
 
-    /// The server is not to lead, whatever it answers, until it is included as often.
+    /// Excludes the server from being the leader. Each call needs a matching [`Self::include`].
     pub(crate) fn exclude(&mut self, server: usize, now: Instant) {
         let Some(seen) = self.servers.get_mut(server) else { return };
         seen.excluded += 1;
@@ -137,12 +137,13 @@ impl LeaderTracker {
         }
     }
 
-    /// A planned change is under way: no request will tell that the leader left, so polls must.
+    /// Starts a planned change. No requests are sent during it, so only polling can detect that the leader stepped
+    /// down.
     pub(crate) fn begin_change(&mut self) {
         self.changes += 1;
     }
 
-    /// It is over. Whoever led before may lead no more, so nobody does until he says so again.
+    /// Finishes a planned change. The previous leader may have stepped down, so there is none until a server confirms.
     pub(crate) fn end_change(&mut self, now: Instant) {
         self.changes = self.changes.saturating_sub(1);
         self.depose(now);
@@ -154,12 +155,11 @@ impl LeaderTracker {
         self.unknown_since = now;
     }
 
-    /// How long to wait before `server` is asked again.
+    /// Returns the delay before `server` is polled again.
     ///
-    /// An election takes a second or less when it goes well, and every poll too late is a longer
-    /// gap for all clients; after ten seconds something else is wrong, and haste helps nobody. A
-    /// server that cannot be reached has to start, and be unsealed, before it can lead: it is asked
-    /// less often, since each try at a name that does not resolve is several questions of DNS.
+    /// A healthy election takes a second or less, and a late poll extends the outage for all clients. After ten seconds
+    /// something else is wrong, and fast polling does not help. An unreachable server must start and be unsealed before
+    /// it can lead, so it is polled less often: each attempt on a name that does not resolve costs several DNS queries.
     pub(crate) fn pause(&self, server: usize, now: Instant) -> Duration {
         let silent = self.servers.get(server).is_some_and(|seen| seen.silent);
         let recent = now.duration_since(self.unknown_since) < Duration::from_secs(10);
@@ -176,7 +176,7 @@ impl LeaderTracker {
     }
 }
 
-/// The tracker, its owner's lock, and those who are told.
+/// The tracker behind a lock, and its subscribers.
 pub(crate) struct Leadership {
     known: Mutex<Known>,
     gate: Arc<Gate>,
@@ -193,7 +193,7 @@ struct Known {
 }
 
 impl Leadership {
-    /// Nobody leads yet.
+    /// Starts with no leader.
     pub(crate) fn new(names: Vec<ServerName>, gate: Arc<Gate>, metrics: Arc<Metrics>) -> Self {
         Self {
             known: Mutex::new(Known {
@@ -208,22 +208,22 @@ impl Leadership {
         }
     }
 
-    /// Follows the leader from now on.
+    /// Subscribes to leader changes.
     pub(crate) fn subscribe(&self) -> watch::Receiver<Option<Leader>> {
         self.told.subscribe()
     }
 
-    /// The same, by name.
+    /// Subscribes to the leader's name.
     pub(crate) fn subscribe_name(&self) -> watch::Receiver<Option<ServerName>> {
         self.told_name.subscribe()
     }
 
-    /// The place of a server in the configuration.
+    /// Returns a server's index in the configuration.
     pub(crate) fn place(&self, name: &ServerName) -> Option<usize> {
         self.lock().names.iter().position(|known| known == name)
     }
 
-    /// From now on these are the servers; those at the same places as before are the same ones.
+    /// Replaces the list of servers. Existing servers keep their indices.
     pub(crate) fn stand(&self, names: Vec<ServerName>) {
         self.change(|tracker, now| tracker.stand(names.len(), now));
         self.lock().names = names;
@@ -235,7 +235,7 @@ impl Leadership {
         self.change(|tracker, now| tracker.heard(server, answer, asked, now));
     }
 
-    /// See [`LeaderTracker::refused`]. All servers are asked at once.
+    /// Calls [`LeaderTracker::refused`] and polls all servers immediately.
     pub(crate) fn refused(&self, leader: Leader) {
         self.change(|tracker, now| tracker.refused(leader, now));
         self.ask_now();
@@ -265,16 +265,16 @@ impl Leadership {
         self.ask_now();
     }
 
-    /// Asks all servers now: something happened that may be a change of leader.
+    /// Polls all servers immediately, because the leader may have changed.
     pub(crate) fn ask_now(&self) {
         self.wake.notify_waiters();
     }
 
-    /// Returns when `server` is to be asked again.
+    /// Waits until `server` should be polled again.
     pub(crate) async fn pause(&self, server: usize) {
         let woken = self.wake.notified();
         let pause = self.lock().tracker.pause(server, Instant::now());
-        // Either way it is time to ask.
+        // Either way it is time to poll.
         let _ = tokio::time::timeout(pause, woken).await;
     }
 
@@ -287,7 +287,7 @@ impl Leadership {
         if before == after {
             return;
         }
-        // Told under the lock, so that the gate hears of leaders in their order.
+        // Notify under the lock, so that the gate sees leaders in order.
         self.gate.set_leader(after);
         self.told.send_replace(after);
         let name = after.and_then(|leader| names.get(leader.server));
@@ -296,7 +296,7 @@ impl Leadership {
             self.metrics.leader_changes.inc();
         }
         match name {
-            Some(name) => tracing::info!(server = name.as_str(), "a leader is known"),
+            Some(name) => tracing::info!(server = name.as_str(), "found the leader"),
             None => tracing::info!("no leader is known"),
         }
     }

@@ -1,32 +1,30 @@
-//! The leader-aware TLS reverse proxy: the one address of a cluster for its clients.
+//! The leader-aware TLS reverse proxy that gives clients a single address for a cluster.
 //!
-//! It sends every request to the server that leads, holds requests while none does, sends once more
-//! what is known not to have been carried out, and never has more requests at the leader than it
-//! survives. It knows servers by address and health, and nothing of processes or Kubernetes.
+//! It sends every request to the leader, holds requests while there is none, retries requests that are known not to
+//! have been executed, and limits concurrency to what the leader can handle. It knows servers only by address and
+//! health, and nothing about processes or Kubernetes.
 //!
-//! The way of a request: `accept` (connections, TLS) → `serve` and `two` (HTTP) → `forward` (its steps in
-//! order) → `guard` (what is refused) → `headers` → `budget` (room for it) → `body` (taken whole, or
-//! passed on) → `send` → `gate` (a slot at the leader, or a wait) → `flight` (one try, over
-//! `upstream`) → `replay` (once more, or to the client). `leader` tells the gate who leads. Decisions
-//! are pure and stand apart: `guard`, `headers`, `replay`, `shares`, `slots` and `leader::LeaderTracker`.
+//! A request passes through `accept` (connections, TLS) → `serve` and `two` (HTTP) → `forward` (the sequence of steps)
+//! → `guard` (blocked operations) → `headers` → `budget` (memory) → `body` (buffered or streamed) → `send` → `gate`
+//! (a slot at the leader, or a queue) → `flight` (one attempt, over `upstream`) → `replay` (retry or respond).
+//! `leader` reports the leader to the gate. Decisions are made without I/O, in `guard`, `headers`, `replay`, `shares`,
+//! `slots` and `leader::LeaderTracker`.
 //!
 //! # Why hyper
 //!
-//! hyper with a small pool of our own was chosen over pingora and over hyper-util's client with
-//! tower. Pingora brings a server with its own runtimes, signals and configuration, where this
-//! proxy is a part of a process that has them; its rustls support is the younger of its TLS
-//! libraries, and `OpenSSL` or `BoringSSL` beside rustls would be a second one in the program; what it
-//! would save us (health checks, pools, retries) is what must be decided differently here: retries
-//! by proof that nothing was done, one leader in place of a balanced set, and one cap for all.
-//! hyper-util's pool costs a task and two switches for each request; here the request itself polls
-//! its connection, and sees before it sends whether the connection died. Tower's layers would
-//! hide the one thing that matters, which is the order of the steps.
+//! The proxy uses hyper with a small custom pool, rather than pingora or hyper-util's client with tower. Pingora has
+//! its own runtimes, signal handling and configuration, which the host process already provides. Its rustls support is
+//! less mature than its other backends, and `OpenSSL` or `BoringSSL` would add a second TLS library. Its health checks,
+//! pools and retries do not fit either: this proxy retries only when nothing was executed, targets one leader instead
+//! of a balanced set, and has one global limit. hyper-util's pool costs a task and two task switches per request; here
+//! the request polls its own connection and detects a dead one before sending. Tower's layers would obscure the order
+//! of the steps.
 //!
 //! # Running it
 //!
-//! All tasks belong to [`Proxy::run`] and end with it. Best give it a runtime of its own with one thread
-//! (`new_current_thread`): no request then wakes another thread, which was measured to cost a
-//! fifth less, and one core carries several times what a leader does.
+//! All tasks belong to [`Proxy::run`] and stop with it. Prefer a dedicated single-threaded runtime
+//! (`new_current_thread`): requests then wake no other thread, which measured a fifth cheaper, and one core handles
+//! several times a leader's throughput.
 
 mod accept;
 mod activity;
@@ -86,31 +84,30 @@ use gate::Gate;
 use leader::Leadership;
 use upstreams::Upstreams;
 
-/// Connections that the kernel keeps until they are accepted.
+/// The listen backlog.
 const BACKLOG: u32 = 1024;
 
-/// How a proxy ends after it was told to.
+/// The timing of a graceful shutdown.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Ending {
-    /// For how long it goes on with what comes, on new and old connections, and asks HTTP/1.1 clients
-    /// with every answer to come by another one (`Connection: close`, RFC 9112, section 9.6). A
-    /// connection that is closed while it rests can meet a request that is on its way already.
+    /// How long to keep serving new and existing connections, while asking HTTP/1.1 clients to reconnect
+    /// (`Connection: close`, RFC 9112, section 9.6). Closing an idle connection can race with a request.
     pub linger: Duration,
-    /// How long requests may then take to end.
+    /// How long requests then have to finish.
     pub grace: Duration,
 }
 
 impl Default for Ending {
-    /// At once, for a proxy that no other one takes over from.
+    /// Stops without lingering, for a proxy that has no successor.
     fn default() -> Self {
         Self { linger: Duration::ZERO, grace: Duration::from_secs(10) }
     }
 }
 
-/// Why a proxy cannot be made.
+/// An error creating a proxy.
 #[derive(Debug, thiserror::Error)]
 pub enum BindError {
-    /// The address is in use, foreign, or not allowed.
+    /// The address is in use, not local, or not permitted.
     #[error("the proxy cannot listen on {address}")]
     Listen {
         /// The address.
@@ -118,11 +115,11 @@ pub enum BindError {
         /// The system's reason.
         source: io::Error,
     },
-    /// The listener is none, or there is no room for it.
+    /// The socket is not a listener, or resources are exhausted.
     #[error("the proxy cannot use its listener")]
     Taken(#[source] io::Error),
-    /// A name that no certificate can have.
-    #[error("{tls_name:?} is neither a DNS name nor an address, so {server} cannot be verified")]
+    /// A server's TLS name is invalid.
+    #[error("cannot verify {server}: {tls_name:?} is neither a DNS name nor an IP address")]
     TlsName {
         /// The server.
         server: ServerName,
@@ -130,7 +127,7 @@ pub enum BindError {
         tls_name: String,
     },
     /// TLS cannot be set up.
-    #[error("TLS for clients cannot be set up")]
+    #[error("cannot set up TLS for clients")]
     Tls(#[source] rustls::Error),
 }
 
@@ -141,7 +138,7 @@ pub struct Proxy {
     shared: Arc<Shared>,
 }
 
-/// Listens for clients. Whoever keeps a clone of this has them wait in it from one proxy to the next.
+/// Binds the client socket. While a clone of it stays open, clients queue in it between one proxy and the next.
 ///
 /// # Errors
 /// [`BindError`]
@@ -151,8 +148,7 @@ pub fn listen(address: SocketAddr) -> Result<std::net::TcpListener, BindError> {
             SocketAddr::V4(_) => TcpSocket::new_v4()?,
             SocketAddr::V6(_) => TcpSocket::new_v6()?,
         };
-        // A proxy that starts again must not wait for the connections of its predecessor to be
-        // forgotten.
+        // A restarted proxy must not wait for its predecessor's connections to leave TIME_WAIT.
         socket.set_reuseaddr(true)?;
         socket.bind(address)?;
         socket.listen(BACKLOG)?.into_std()
@@ -161,9 +157,8 @@ pub fn listen(address: SocketAddr) -> Result<std::net::TcpListener, BindError> {
 }
 
 impl Proxy {
-    /// Serves the clients of `listener`. `certificate` is asked at every handshake with one, so that a renewed one is
-    /// used at once; `servers` says which certificates of servers are believed. Must be called
-    /// within a tokio runtime.
+    /// Creates a proxy on `listener`. `certificate` is resolved at every handshake, so a renewal takes effect
+    /// immediately. `servers` specifies which server certificates are trusted. Must be called within a tokio runtime.
     ///
     /// # Errors
     /// [`BindError`].
@@ -205,11 +200,10 @@ impl Proxy {
         Ok(Self { address, acceptor, shared })
     }
 
-    /// Takes at most so many connections of clients at one time, instead of [`Limits::CONNECTIONS`].
+    /// Sets the maximum number of concurrent client connections. The default is [`Limits::CONNECTIONS`].
     ///
-    /// Each takes a file descriptor and [`Limits::CONNECTION_BYTES`] of memory. The number must lie
-    /// below the limit of open files by some 200, or else clients that do nothing can take the
-    /// descriptors that connections to the servers need.
+    /// Each uses a file descriptor and [`Limits::CONNECTION_BYTES`] of memory. Keep the number about 200 below the open
+    /// file limit, or idle clients can use up the descriptors needed for server connections.
     ///
     /// [`Limits::CONNECTIONS`]: vaultyard_model::cluster::Proxy::CONNECTIONS
     /// [`Limits::CONNECTION_BYTES`]: vaultyard_model::cluster::Proxy::CONNECTION_BYTES
@@ -219,7 +213,7 @@ impl Proxy {
         self
     }
 
-    /// Where it listens.
+    /// Returns the listening address.
     pub fn address(&self) -> SocketAddr {
         self.address
     }
@@ -229,7 +223,7 @@ impl Proxy {
         Handle::new(Arc::clone(&self.shared))
     }
 
-    /// Serves until `shutdown` completes, ends as that says, and returns.
+    /// Serves until `shutdown` completes, then shuts down as its result specifies.
     pub async fn run(self, shutdown: impl Future<Output = Ending>) {
         let Self { acceptor, shared, .. } = self;
         let polls = leader::poll::all(&shared.leadership, &shared.field.upstreams);
@@ -255,7 +249,7 @@ fn public_tls(
         .with_client_cert_verifier(owners)
         .with_cert_resolver(certificate);
     tls.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
-    // Sessions are kept by the clients, not here, where ten thousand of them would cost memory.
+    // Clients store the TLS sessions; ten thousand of them would cost memory here.
     tls.session_storage = Arc::new(rustls::server::NoServerSessionStorage {});
     tls.ticketer = rustls::crypto::aws_lc_rs::Ticketer::new()?;
     tls.send_tls13_tickets = 1;

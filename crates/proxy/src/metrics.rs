@@ -1,4 +1,4 @@
-//! What the proxy counts. Labels are fixed words; nothing that a client sends becomes one.
+//! Proxy metrics. Label values are fixed and never come from clients.
 
 use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::counter::Counter;
@@ -12,13 +12,13 @@ use crate::replay::{Kind, Reason};
 /// How a request ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Outcome {
-    /// The server's answer was given, below 500.
+    /// The server responded with a status below 500.
     Answered,
-    /// The server's answer was given, 500 or above.
+    /// The server responded with a status of 500 or above.
     ServerError,
     /// The proxy refused it: a guarded operation or a malformed request.
     Refused,
-    /// The body was larger than the server takes, or did not come.
+    /// The body was too large or did not arrive.
     Body,
     /// Held too long, or too many held.
     Unavailable,
@@ -63,8 +63,7 @@ struct ReplayLabels {
     reason: &'static str,
 }
 
-/// The counters of one proxy, registered under the prefix `proxy_`; the
-/// registry brings the program's own.
+/// The metrics of one proxy, registered under the prefix `proxy_`. The registry adds the binary's prefix.
 pub struct Metrics {
     requests: [[Counter; Outcome::ALL.len()]; Kind::ALL.len()],
     replays: [Counter; Reason::ALL.len()],
@@ -79,7 +78,7 @@ pub struct Metrics {
 }
 
 impl Metrics {
-    /// Registers all of them.
+    /// Registers all metrics.
     pub fn register(registry: &mut Registry) -> Self {
         let registry = registry.sub_registry_with_prefix("proxy");
         let requests = Family::<RequestLabels, Counter>::default();
@@ -103,30 +102,30 @@ impl Metrics {
             leader_changes: Counter::default(),
             hold_seconds: Histogram::new([0.01, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 5.0, 10.0, 30.0]),
         };
-        registry.register("requests", "Requests by kind and how they ended", requests);
-        registry.register("replays", "Requests sent once more, by reason", replays);
+        registry.register("requests", "Requests by kind and outcome", requests);
+        registry.register("replays", "Retried requests, by reason", replays);
         let own = &by_label;
         registry.register("in_flight", "Requests at the leader", own.in_flight.clone());
         registry.register("held", "Requests that wait for a leader or a slot", own.held.clone());
         registry.register(
             "long_answers",
-            "Long answers that are being passed on",
+            "Responses being streamed",
             own.long_answers.clone(),
         );
-        registry.register("connections", "Open connections of clients", own.connections.clone());
+        registry.register("connections", "Open client connections", own.connections.clone());
         registry.register(
             "connections_refused",
-            "Connections beyond what one client or all may have",
+            "Connections rejected by the per-client or total limit",
             own.connections_refused.clone(),
         );
         registry.register(
             "handshakes_failed",
-            "Connections that never became TLS",
+            "Connections whose TLS handshake failed",
             own.handshakes_failed.clone(),
         );
         registry.register(
             "leader_changes",
-            "How often another server became known as the leader",
+            "Leader changes seen by the proxy",
             own.leader_changes.clone(),
         );
         registry.register(

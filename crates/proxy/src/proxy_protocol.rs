@@ -1,4 +1,4 @@
-//! The PROXY protocol, versions 1 and 2: a load balancer's word on who the client is.
+//! The PROXY protocol, versions 1 and 2, with which a load balancer reports the client's address.
 
 use std::io;
 use std::net::IpAddr;
@@ -6,18 +6,17 @@ use std::net::IpAddr;
 use ppp::{HeaderResult, v1, v2};
 use tokio::io::{AsyncRead, AsyncReadExt};
 
-/// How version 2 begins; version 1 is longer than this too.
+/// The version 2 signature. Every version 1 header is longer than this.
 const SIGNATURE: [u8; 12] = *b"\r\n\r\n\0\r\nQUIT\n";
 /// The longest line of version 1, with its end, in bytes.
 const LONGEST_LINE: usize = 107;
 /// The longest header of version 2 that is read, in bytes.
 const LONGEST_BLOCK: usize = 4 << 10;
 
-/// Reads the header, and not a byte more. `None` when it names nobody (a health check of the load
-/// balancer itself).
+/// Reads exactly the header. Returns `None` if it has no client address (a load balancer's health check).
 ///
 /// # Errors
-/// The connection's, and [`io::ErrorKind::InvalidData`] for what is no header.
+/// Connection errors, and [`io::ErrorKind::InvalidData`] for an invalid header.
 pub(crate) async fn read(stream: &mut (impl AsyncRead + Unpin)) -> io::Result<Option<IpAddr>> {
     let mut header = vec![0; SIGNATURE.len()];
     stream.read_exact(&mut header).await?;
@@ -56,7 +55,7 @@ async fn read_block(stream: &mut (impl AsyncRead + Unpin), into: &mut Vec<u8>) -
     Ok(())
 }
 
-/// Byte by byte: what comes behind the line is TLS, and not ours to take.
+/// Reads byte by byte, so as not to consume the TLS data after the line.
 async fn read_line(stream: &mut (impl AsyncRead + Unpin), into: &mut Vec<u8>) -> io::Result<()> {
     while !into.ends_with(b"\r\n") {
         if into.len() == LONGEST_LINE || !into.starts_with(b"PROXY ") {

@@ -1,16 +1,16 @@
-//! Whether a request that failed may be sent once more. Pure: one table, measured on real servers.
+//! Decides whether a failed request may be retried. No I/O; the rules were measured on real servers.
 
 use http::{Method, StatusCode};
 
-/// What a request does, as far as that decides what may be repeated.
+/// The kind of a request, for the purpose of retries.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Kind {
-    /// It changes nothing: twice is as good as once.
+    /// Changes nothing, so it is safe to repeat.
     Read,
-    /// It may change something. Reads that make something (a database login, a wrapped answer)
-    /// are of this kind too: a second one would leave a first that nobody knows of.
+    /// May change state. This includes reads that create something (database credentials, a wrapped response), where a
+    /// retry would orphan the first result.
     Write,
-    /// A body that is passed on while it arrives, and so is not there any more.
+    /// Has a streamed body, which cannot be sent again.
     Streamed,
 }
 
@@ -25,8 +25,7 @@ impl Kind {
         }
     }
 
-    /// The kind of a request that is wholly at hand; `wrapped` when its answer is to be wrapped
-    /// into a token of its own.
+    /// Classifies a buffered request. `wrapped` is true if it asks for response wrapping.
     pub(crate) fn of(method: &Method, path: &str, wrapped: bool) -> Self {
         let lists = method.as_str() == "LIST" || method == Method::HEAD;
         let reads = lists || method == Method::GET || method == Method::OPTIONS;
@@ -38,10 +37,10 @@ impl Kind {
     }
 }
 
-/// Whether a GET of this path makes something anew at each call, judged by the words that the
-/// secret engines of `OpenBao` and Vault use. What comes behind `data` or `metadata` is the name of a
-/// KV secret, and what comes behind `auth` looks up or logs in. A word too many costs a read that fails once when a server dies; a
-/// word too few, a lease too many, which ends by itself.
+/// Returns whether a GET of this path creates something on each call, judging by the path segments that the secrets
+/// engines of `OpenBao` and Vault use. Segments after `data` or `metadata` name a KV secret, and those after `auth` are
+/// lookups or logins. A false positive costs one failed read when a server dies; a false negative costs an extra lease,
+/// which expires.
 fn makes_something(path: &str) -> bool {
     const WORDS: [&str; 8] =
         ["creds", "sts", "cubbyhole", "wrapping", "rotate", "rotate-delta", "token", "key"];
@@ -53,27 +52,27 @@ fn makes_something(path: &str) -> bool {
         .any(|segment| WORDS.contains(&segment))
 }
 
-/// Whether a server does this write as a whole or not at all: one transaction, and nothing behind it. So it is with the
-/// secrets of KV version 2 (OpenBao's builtin/logical/kv/path_data.go), unless the answer is to be `wrapped`, which
-/// makes a token afterwards. What is not known to be so may have been begun.
+/// Returns whether the server applies this write atomically, in one transaction with no further steps. That holds for
+/// KV version 2 secrets (OpenBao's builtin/logical/kv/path_data.go), unless the response is `wrapped`, which creates a
+/// token afterwards. Any other write may be partly applied.
 pub(crate) fn all_or_nothing(path: &str, wrapped: bool) -> bool {
     let mut segments = path.strip_prefix("/v1/").unwrap_or(path).split('/');
     let mount = segments.next().unwrap_or_default();
     !wrapped && !matches!(mount, "sys" | "auth") && segments.any(|segment| segment == "data")
 }
 
-/// How a try failed, or what it was answered.
+/// The result of an attempt.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Try<'a> {
     /// No connection or no TLS: nothing was sent.
     NotSent,
     /// The connection ended after the request, or a part of it, was sent.
     Broken,
-    /// No answer, and meanwhile another server leads.
+    /// No response, and another server has become the leader.
     Deposed,
     /// No answer in time.
     Silent,
-    /// A short answer; a long one is never a reason to try again.
+    /// A buffered response. Streamed responses are never retried.
     Answered {
         /// Its status.
         status: StatusCode,
@@ -85,14 +84,14 @@ pub(crate) enum Try<'a> {
     },
 }
 
-/// Why a request is sent once more.
+/// The reason for a retry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Reason {
     /// [`Try::NotSent`]
     NotSent,
     /// 503: the server is sealed.
     Sealed,
-    /// 500: the server does not lead, and knows nobody who does.
+    /// 500: the server is not the leader and knows of none.
     NotActive,
     /// 307 from a server that does not lead.
     Redirected,
@@ -127,34 +126,35 @@ impl Reason {
         }
     }
 
-    /// Whether it proves that the server does not lead, or cannot be reached.
+    /// Returns whether this shows that the server is not the leader or is unreachable.
     pub(crate) fn deposes(self) -> bool {
         !matches!(self, Self::Broken | Self::Deposed)
     }
 }
 
-/// What to do with a failed or answered try.
+/// The action to take after an attempt.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Decision {
-    /// Send it once more, to whoever leads then.
+    /// Retry at the current leader.
     Replay(Reason),
-    /// Give the client what there is. `Some` when the answer shows that the server does not lead:
-    /// it must not reach the client as it is (a 307 would send him around the proxy).
+    /// Return the result to the client. `Some` if the response shows that the server is not the leader; it must not be
+    /// forwarded unchanged, since a 307 would make the client bypass the proxy.
     Give(Option<Reason>),
-    /// Tell the client that the server lost its place, and that nobody knows what it did before.
+    /// Report that the server lost leadership and that the outcome is unknown.
     Unsure,
 }
 
-/// Reads whose connection broke this often are given up: the request itself may be what kills.
+/// A read is abandoned after this many broken connections, because the request itself may be crashing the server.
 const BREAKS: u32 = 3;
 
-/// Decides; `breaks` is how often this request's connection broke before.
+/// Decides whether to retry. `breaks` is the number of times this request's connection has broken.
 ///
-/// A 307 comes from a standby, which has done nothing with a request that carries `X-Vault-No-Request-Forwarding: 1`. But
-/// since 2.5 a leader of OpenBao that loses its place in the middle of a request answers the same (its http/handler.go,
-/// `request`), and the same 500 while no other leads. So for a write either proves that nothing was done only where
-/// `whole` says so. Never repeated, since it was seen applied: a write whose connection broke or that got no answer, 500
-/// "leadership lost while committing log", 500 "internal error" (the audit device failed, before or after the write).
+/// A standby returns 307 without acting on a request that carries `X-Vault-No-Request-Forwarding: 1`. But since 2.5, an
+/// OpenBao leader that loses leadership mid-request returns the same (its http/handler.go, `request`), or the same 500
+/// while there is no leader. So for a write, either response guarantees that nothing was applied only if `whole` is
+/// true. These writes are never retried, because they have been observed to be applied: a broken connection, no
+/// response, 500 "leadership lost while committing log", and 500 "internal error" (the audit device failed, before or
+/// after the write).
 pub(crate) fn decide(kind: Kind, whole: bool, attempt: Try<'_>, breaks: u32) -> Decision {
     let again = match attempt {
         Try::NotSent => Some(Reason::NotSent),
@@ -163,7 +163,7 @@ pub(crate) fn decide(kind: Kind, whole: bool, attempt: Try<'_>, breaks: u32) -> 
         Try::Broken | Try::Deposed | Try::Silent => None,
         Try::Answered { status, body, elsewhere } => {
             refusal(status, body, elsewhere).filter(|reason| {
-                // Not in the table of what proves that a write was not applied.
+                // This does not guarantee that a write was not applied.
                 kind != Kind::Write || *reason != Reason::NoActive
             })
         }
@@ -178,7 +178,7 @@ pub(crate) fn decide(kind: Kind, whole: bool, attempt: Try<'_>, breaks: u32) -> 
     }
 }
 
-/// Whether an answer is that of a server which does not lead.
+/// Recognises the responses of a server that is not the leader.
 fn refusal(status: StatusCode, body: &[u8], elsewhere: bool) -> Option<Reason> {
     let says = |text: &str| body.windows(text.len()).any(|part| part == text.as_bytes());
     match status {

@@ -1,4 +1,4 @@
-//! Sends a request to the leader, as often as that is safe.
+//! Sends a request to the leader, and retries while that is safe.
 
 use std::net::IpAddr;
 use std::ops::ControlFlow;
@@ -18,20 +18,19 @@ use crate::slots::QueueEnd;
 use crate::socket::Line;
 use crate::upstream::Failure;
 
-/// Questions about the present state: an answer after half a minute is of no use to anybody, yet a
-/// planned change of leader should not be seen by a monitor.
+/// Status endpoints. A response after half a minute is useless, but monitoring should not see a planned leader change.
 const STATE: [&str; 3] = ["/v1/sys/health", "/v1/sys/seal-status", "/v1/sys/leader"];
-/// How long such a question waits for a leader.
+/// How long a status request waits for a leader.
 const STATE_WITHIN: Duration = Duration::from_secs(2);
 
-/// Asks for an answer that is wrapped into a token of its own.
+/// The header that requests response wrapping.
 pub(crate) const WRAP: &str = "x-vault-wrap-ttl";
 
-/// A request, as far as it decides whether and how often it is sent.
+/// The properties of a request that determine whether it is retried.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct PendingRequest {
     kind: Kind,
-    /// Whether a leader that loses its place in the middle of it has done nothing of it.
+    /// Whether the request has no effect if the leader loses leadership while handling it.
     whole: bool,
     lane: Lane,
     until: Instant,
@@ -41,7 +40,7 @@ pub(crate) struct PendingRequest {
 }
 
 impl PendingRequest {
-    /// A request that begins to wait now.
+    /// Starts the hold timeout for a request.
     pub(crate) fn new(shared: &Shared, kind: Kind, client: IpAddr, head: &Parts) -> Self {
         let (limits, path) = (&shared.limits, head.uri.path());
         let hold = match STATE.contains(&path) {
@@ -63,7 +62,7 @@ impl PendingRequest {
     }
 }
 
-/// Sends a request that is at hand, until it has waited long enough.
+/// Sends a buffered request, retrying until the hold timeout.
 pub(crate) async fn whole(
     shared: &Shared,
     mut pending: PendingRequest,
@@ -87,8 +86,8 @@ pub(crate) async fn whole(
     }
 }
 
-/// Sends a request whose body still comes from the client: once, unless the client hangs up while
-/// it waits. Nobody reads the body meanwhile, who would see that otherwise.
+/// Sends a streamed request once, unless the client disconnects while it waits. The body is not read while waiting, so
+/// the disconnect must be detected separately.
 pub(crate) async fn streamed(
     shared: &Shared,
     pending: PendingRequest,
@@ -114,8 +113,7 @@ async fn pass(shared: &Shared, pending: PendingRequest) -> Result<Permit, End> {
     shared.field.gate.pass(pending.pool(), lane, place, until).await.map_err(End::Held)
 }
 
-/// Sends, and decides what the result means: an end, or one more try. The latter says whether the
-/// connection broke.
+/// Makes one attempt and decides whether to finish or retry. A retry includes whether the connection broke.
 async fn once(
     shared: &Shared,
     pending: PendingRequest,
@@ -152,7 +150,7 @@ async fn once(
     }
 }
 
-/// What happened, in the words of [`decide`]; `None` when there is nothing to decide.
+/// Converts a result to the input of [`decide`]. Returns `None` if there is nothing to decide.
 fn judge(landed: &Result<Landed, Failure>) -> Option<Try<'_>> {
     Some(match landed {
         Ok(Landed::Whole(parts, body)) => {

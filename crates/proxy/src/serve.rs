@@ -1,4 +1,4 @@
-//! HTTP/1 on one connection of a client, and what it shares with [`two`](crate::two).
+//! Serves HTTP/1 on a client connection, and holds the code shared with [`two`](crate::two).
 
 use std::convert::Infallible;
 use std::pin::Pin;
@@ -23,20 +23,20 @@ use crate::two;
 /// The largest head of a request, in bytes; a larger one is answered with 431.
 pub(crate) const HEAD: u32 = 64 << 10;
 
-/// How far a proxy has come on its way to its end.
+/// The stage of shutdown.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Stage {
-    /// It does not end.
+    /// Not shutting down.
     Serving,
-    /// It goes on, and asks clients to go.
+    /// Still serving, but asking clients to reconnect.
     Leaving,
-    /// It ends as soon as requests have.
+    /// Stopping as soon as requests finish.
     Closing,
 }
 
-/// Serves until the client is done, or the proxy ends and the last request is answered. An HTTP/2
-/// client is told at once: what it sends until it hears of that is still answered (RFC 9113,
-/// section 6.8). An HTTP/1.1 connection stays open while the proxy is only leaving.
+/// Serves until the client disconnects, or until the last response during shutdown. An HTTP/2 client gets GOAWAY
+/// immediately, and requests sent before it arrives are still served (RFC 9113, section 6.8). An HTTP/1.1 connection
+/// stays open during [`Stage::Leaving`].
 pub(crate) async fn serve(
     tls: TlsStream<Socket>,
     shared: Arc<Shared>,
@@ -57,7 +57,7 @@ pub(crate) async fn serve(
     let io = TokioIo::new(Patient::new(tls, Arc::clone(&activity), HEADERS).with_lines());
     let closed = async {
         reached(Stage::Closing).await;
-        // hyper closes a connection at once on which nothing was asked yet.
+        // hyper immediately closes a connection that has had no request yet.
         activity.has_settled().await;
     };
     // Bounds memory for each connection, and leaves deadlines to [`Patient`].
@@ -81,7 +81,7 @@ pub(crate) async fn serve(
 
 fn note<E: std::fmt::Display>(ended: Result<(), E>) {
     if let Err(error) = ended {
-        tracing::debug!(%error, "a connection of a client ended early");
+        tracing::debug!(%error, "a client connection closed early");
     }
 }
 
@@ -95,7 +95,7 @@ pub(crate) struct Session {
 }
 
 impl Session {
-    /// Answers one of them. It counts as being served until the body of the answer is dropped.
+    /// Handles one request. It counts as active until the response body is dropped.
     pub(crate) fn answer(
         &self,
         request: Request<Inbound>,
@@ -109,12 +109,12 @@ impl Session {
 impl Service<Request<Incoming>> for Session {
     type Response = Response<AnswerBody>;
     type Error = Infallible;
-    /// Boxed, since a connection would else keep room for a request while it rests.
+    /// Boxed, so that an idle connection does not reserve memory for a request.
     type Future = Pin<Box<dyn Future<Output = Result<Self::Response, Infallible>> + Send>>;
 
     fn call(&self, request: Request<Incoming>) -> Self::Future {
         if self.activity.target_was_cut() {
-            let message = "a # in what is asked for must be written as %23";
+            let message = "a # in the request target must be encoded as %23";
             let serving = self.activity.serve();
             let answer = error(StatusCode::BAD_REQUEST, message).map(|body| body.serving(serving));
             return Box::pin(std::future::ready(Ok(answer)));

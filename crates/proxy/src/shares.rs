@@ -1,16 +1,15 @@
-//! A capacity divided among clients so that none can take all of it. Pure.
+//! Divides a capacity among clients so that none can exhaust it. No I/O.
 
 use std::collections::HashMap;
 use std::hash::Hash;
 
-/// How many times what is still free one client may hold.
+/// The multiple of the free capacity that one client may hold.
 ///
-/// A client alone comes to 8/9 of the capacity, two greedy ones to 8/17 each, and so on: there is
-/// always something left for one who holds nothing yet, and nothing lies idle that is wanted, but
-/// for that reserve. (A dynamic threshold, as switches use it to share their buffers.)
+/// A single client can reach 8/9 of the capacity, two greedy ones 8/17 each, and so on. A reserve always remains for a
+/// new client, and the rest can be fully used. This is the dynamic threshold that switches use to share buffers.
 const GREED: u64 = 8;
 
-/// Who holds how much of a capacity.
+/// Each client's share of a capacity.
 pub(crate) struct Shares<K> {
     capacity: u64,
     used: u64,
@@ -18,13 +17,13 @@ pub(crate) struct Shares<K> {
 }
 
 impl<K: Eq + Hash + Copy> Shares<K> {
-    /// All free.
+    /// Creates an unused capacity.
     pub(crate) fn new(capacity: u64) -> Self {
         Self { capacity, used: 0, held: HashMap::new() }
     }
 
-    /// Takes `amount` for `client`, when there is room and it is this client's share: it holds
-    /// nothing yet, or holds afterwards at most [`GREED`] times what is then free.
+    /// Reserves `amount` for `client` if it fits, and the client either holds nothing yet or would hold at most
+    /// [`GREED`] times the remaining capacity.
     pub(crate) fn take(&mut self, client: K, amount: u64) -> bool {
         let held = self.held.get(&client).copied().unwrap_or(0);
         let Some(free) = self.capacity.checked_sub(self.used + amount) else {
@@ -38,7 +37,7 @@ impl<K: Eq + Hash + Copy> Shares<K> {
         true
     }
 
-    /// Gives back what was taken; more than was taken counts as all of it.
+    /// Releases `amount`, up to what the client holds.
     pub(crate) fn give_back(&mut self, client: K, amount: u64) {
         let Some(held) = self.held.get_mut(&client) else { return };
         let amount = amount.min(*held);

@@ -1,4 +1,4 @@
-//! Slots at the leader, and the queues of those who wait for one. Pure.
+//! Request slots at the leader, and the queues for them. No I/O.
 //!
 //! Each lane has a queue of its own; lanes take turns. So a lane with a thousand waiting requests
 //! costs another lane at most one turn for each request.
@@ -8,7 +8,7 @@ use std::hash::Hash;
 
 use crate::shares::Shares;
 
-/// At which end of its lane somebody waits.
+/// The end of the queue at which a request is inserted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum QueueEnd {
     /// A request on its first try.
@@ -25,17 +25,17 @@ pub(crate) struct Slots<K, W> {
 }
 
 impl<K: Eq + Hash + Copy, W> Slots<K, W> {
-    /// All free, nobody waits.
+    /// Creates free slots with empty queues.
     pub(crate) fn new(capacity: u64) -> Self {
         Self { shares: Shares::new(capacity), queues: HashMap::new(), turns: VecDeque::new() }
     }
 
-    /// Takes a slot at once, when one is free for this lane and nobody of the lane waits.
+    /// Acquires a slot if one is free for this lane and its queue is empty.
     pub(crate) fn take(&mut self, lane: K) -> bool {
         !self.queues.contains_key(&lane) && self.shares.take(lane, 1)
     }
 
-    /// Adds somebody to the lane's queue. `id` must be unlike that of all others who wait.
+    /// Adds a waiter to the lane's queue. `id` must be unique among waiters.
     pub(crate) fn wait(&mut self, lane: K, id: u64, waiter: W, place: QueueEnd) {
         let queue = self.queues.entry(lane).or_insert_with(|| {
             self.turns.push_back(lane);
@@ -47,7 +47,7 @@ impl<K: Eq + Hash + Copy, W> Slots<K, W> {
         }
     }
 
-    /// Takes somebody out of the queue, who may have left it already.
+    /// Removes a waiter, if it is still queued.
     pub(crate) fn forget(&mut self, lane: K, id: u64) {
         let Some(queue) = self.queues.get_mut(&lane) else { return };
         queue.retain(|(waiting, _)| *waiting != id);
@@ -57,12 +57,12 @@ impl<K: Eq + Hash + Copy, W> Slots<K, W> {
         }
     }
 
-    /// Gives a slot back; then [`Self::next`] says who gets it.
+    /// Releases a slot. Call [`Self::next`] to reassign it.
     pub(crate) fn give_back(&mut self, lane: K) {
         self.shares.give_back(lane, 1);
     }
 
-    /// Takes a slot for the next in turn whose lane may have one.
+    /// Acquires a slot for the next eligible waiter, in round-robin order.
     pub(crate) fn next(&mut self) -> Option<(K, W)> {
         for _ in 0..self.turns.len() {
             let lane = self.turns.pop_front()?;
@@ -140,7 +140,7 @@ mod tests {
     }
 
     proptest! {
-        /// Whoever waits gets a slot when all others give theirs back, whatever happened before.
+        /// Every waiter gets a slot once all others release theirs, whatever happened before.
         #[test]
         fn everybody_is_served(
             capacity in 1u64..12,

@@ -1,7 +1,6 @@
-//! A client's TCP connection, whose end is seen even while nobody reads from it.
+//! A client's TCP connection that detects a disconnect without reading.
 //!
-//! HTTP/1.1 reads no further while a request waits whose body is not wanted yet, and so does not
-//! come to the end of a connection that its client has given up.
+//! HTTP/1.1 stops reading while a request with an unread body waits, so it would not notice that the client has left.
 
 use std::io;
 use std::pin::Pin;
@@ -47,17 +46,15 @@ impl Socket {
     }
 }
 
-/// Knows whether the client is still there.
+/// Detects that the client has disconnected.
 #[derive(Clone)]
 pub(crate) struct Line(Arc<OwnedWriteHalf>);
 
 impl Line {
-    /// Completes when the client has ended its half of the connection, or all of it. What it sent
-    /// before and nobody has read does not matter, unless that is so much that the client's own
-    /// system still keeps a part of it, and the end behind that.
+    /// Completes when the client has half-closed or closed the connection. Unread data does not matter, unless there is
+    /// so much that the FIN is still queued behind it on the client's side.
     pub(crate) async fn hung_up(&self) {
-        // Urgent data is never asked for, which leaves of this interest the end of the input. An
-        // error means the same.
+        // Urgent data is never requested, so this interest only fires at end of input. An error means the same.
         let _ = self.0.ready(Interest::PRIORITY).await;
     }
 }
@@ -97,7 +94,7 @@ impl AsyncWrite for Socket {
         Poll::Ready(Ok(()))
     }
 
-    /// The end is sent when the last holder of the output drops it.
+    /// The FIN is sent when the last owner of the write half drops it.
     fn poll_shutdown(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<()>> {
         Poll::Ready(Ok(()))
     }

@@ -1,34 +1,34 @@
-//! Whether an HTTP/1 request asked for something with a `#` in it. Pure.
+//! Detects a `#` in an HTTP/1 request target. No I/O.
 //!
-//! The parser takes what stands behind one for a fragment and throws it away, so that another secret would be read or
-//! written than was asked for; servers take it for a part of the path. So the input is looked at as well: each line that
-//! begins after a rest is a request's first.
+//! The parser discards everything after a `#` as a fragment, whereas servers treat it as part of the path, so the wrong
+//! secret would be read or written. The raw input is therefore inspected too: the first line after an idle period is a
+//! request line.
 
-/// What was seen, as far as requests have not taken note of it; kept in one atomic number.
+/// Observations that no request has consumed yet, stored in one atomic integer.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct TargetFlags(pub(crate) u8);
 
-/// The first line of a request has come.
+/// A request line was received.
 const LINE: u8 = 1;
 /// There is a `#` in it.
 const CUT: u8 = 2;
-/// There was a `#` anywhere since the last rest.
+/// A `#` was received anywhere since the last idle period.
 const NEAR: u8 = 4;
 
-/// Looks at the input of one connection.
+/// Inspects the input of one connection.
 #[derive(Debug, Default)]
 pub(crate) struct Lines {
-    /// Whether the first line is being read, and whether any of it has come.
+    /// `Some` while the request line is being read; `true` once any of it has arrived.
     reading: Option<bool>,
 }
 
 impl Lines {
-    /// A rest is over: what comes now is a request's first line. Empty ones before it do not count (RFC 9112, section 2.2).
+    /// Expects a request line after an idle period. Leading empty lines are ignored (RFC 9112, section 2.2).
     pub(crate) fn begin(&mut self) {
         self.reading = Some(false);
     }
 
-    /// Looks at what has come.
+    /// Inspects received bytes.
     pub(crate) fn look(&mut self, mut bytes: &[u8], seen: TargetFlags) -> TargetFlags {
         let TargetFlags(mut seen) = seen;
         if bytes.contains(&b'#') {
@@ -51,8 +51,8 @@ impl Lines {
 }
 
 impl TargetFlags {
-    /// Whether the target of the next request may have been cut, and what is left to know. Of one that came before the last
-    /// one was answered only that is known: whether a `#` was near.
+    /// Returns whether the next request's target may be truncated, and the remaining flags. For a pipelined request, it
+    /// is only known whether a `#` was nearby.
     pub(crate) fn next(self) -> (bool, Self) {
         let Self(seen) = self;
         match seen & LINE {
@@ -66,7 +66,7 @@ impl TargetFlags {
 mod tests {
     use super::*;
 
-    /// Whether each of two requests counts as cut, when these pieces came after a rest.
+    /// Returns whether each of two requests counts as truncated, given these chunks after an idle period.
     fn cut(pieces: &[&str]) -> [bool; 2] {
         let (mut lines, mut seen) = (Lines::default(), TargetFlags::default());
         lines.begin();

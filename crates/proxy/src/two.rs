@@ -1,7 +1,7 @@
-//! HTTP/2 on one connection of a client.
+//! Serves HTTP/2 on a client connection.
 //!
-//! On h2 itself, which hyper is built on as well: hyper tells a request that its client broke off from a whole one only
-//! by the code of the reset, has no way to say 100, and answers HEAD with a body.
+//! This uses h2 directly, because hyper distinguishes an aborted request from a complete one only by the reset code,
+//! cannot send 100 Continue, and sends a body in response to HEAD.
 
 use std::future::poll_fn;
 use std::pin::Pin;
@@ -19,17 +19,15 @@ use crate::answer::AnswerBody;
 use crate::inbound::{Inbound, STREAM_WINDOW, Stream, Wish};
 use crate::serve::{HEAD, Session};
 
-/// Requests on one connection at one time. Fewer are not advised (RFC 9113, section
-/// 6.5.2), and clients take 100 for granted until they are told otherwise. What their heads take is
-/// bounded by a [`Budget`](crate::budget::Budget), not by this number.
+/// The maximum number of concurrent streams. Fewer are not recommended (RFC 9113, section 6.5.2), and clients assume
+/// 100 until they receive the settings. A [`Budget`](crate::budget::Budget) bounds the memory for heads.
 const STREAMS: u32 = 100;
-/// How much of all requests of one connection does, in bytes: as much as each of them may have, so that bodies that nobody
-/// reads yet keep no other request waiting.
+/// The connection window, in bytes. It covers all stream windows, so unread bodies never block other requests.
 const CONNECTION_WINDOW: u32 = STREAMS * STREAM_WINDOW;
-/// How much of one answer waits to be sent, in bytes.
+/// The send buffer per response, in bytes.
 const SEND_BUFFER: usize = 64 << 10;
 
-/// Serves until the client is done; once `leaving` has completed no new request is taken.
+/// Serves until the client disconnects. Accepts no new requests once `leaving` completes.
 pub(crate) async fn serve(
     io: impl AsyncRead + AsyncWrite + Unpin,
     session: Session,
@@ -49,7 +47,7 @@ pub(crate) async fn serve(
             accepted = connection.accept() => match accepted {
                 Some(asked) => {
                     let (request, respond) = asked?;
-                    // It ends with the connection, which it sees at its stream.
+                    // The task stops with the connection, which it detects on its stream.
                     tokio::spawn(answer(session.clone(), request, respond));
                 }
                 None => return Ok(()),
@@ -62,7 +60,7 @@ pub(crate) async fn serve(
     }
 }
 
-/// Answers one request, unless the client takes it back before.
+/// Handles one request, unless the client cancels it first.
 async fn answer(session: Session, request: Request<RecvStream>, mut respond: SendResponse<Bytes>) {
     let wish = Wish::default();
     let asks_for_head = request.method() == Method::HEAD;
@@ -86,7 +84,7 @@ async fn answer(session: Session, request: Request<RecvStream>, mut respond: Sen
     if let Some(answer) = answered.await
         && let Err(error) = send(respond, answer, asks_for_head).await
     {
-        tracing::debug!(%error, "an answer did not reach its client");
+        tracing::debug!(%error, "cannot send a response to the client");
     }
 }
 
@@ -116,7 +114,7 @@ async fn send_body(mut stream: SendStream<Bytes>, mut body: AnswerBody) -> Resul
         });
         let Some(frame) = next.await? else { return stream.send_data(Bytes::new(), true) };
         let Ok(frame) = frame else {
-            // The server broke off: the client must not take this for the end.
+            // The server aborted: the client must not mistake this for the end of the body.
             stream.send_reset(Reason::INTERNAL_ERROR);
             return Ok(());
         };
@@ -137,13 +135,13 @@ async fn send_body(mut stream: SendStream<Bytes>, mut body: AnswerBody) -> Resul
     }
 }
 
-/// Sends as the client takes it.
+/// Sends data as flow control allows.
 async fn pass(
     stream: &mut SendStream<Bytes>,
     mut data: Bytes,
     last: bool,
 ) -> Result<(), h2::Error> {
-    // h2 keeps what the client has no room for yet, so a short answer needs no waiting.
+    // h2 buffers data beyond the client's window, so a short response need not wait.
     if last && data.len() <= SEND_BUFFER {
         return stream.send_data(data, true);
     }

@@ -1,8 +1,7 @@
 //! Connections to one server.
 //!
-//! A connection is polled by the request that uses it, not by a task of its own: a request then
-//! costs no switch between tasks, and a connection that died in the pool is found out before
-//! anything is sent on it.
+//! A connection is polled by the request that uses it, not by its own task. This avoids task switches, and a
+//! connection that died in the pool is detected before anything is sent on it.
 
 use std::future::poll_fn;
 use std::io;
@@ -26,42 +25,42 @@ use vaultyard_model::Address;
 
 use crate::body::{BodyError, RequestBody};
 
-/// How long connecting and the TLS handshake may take together. A stopped process still accepts
-/// connections (its kernel does), so this is how such a leader is found out.
+/// The timeout for connecting plus the TLS handshake. The kernel still accepts connections for a stopped process, so
+/// this is how a stopped leader is detected.
 const CONNECT: Duration = Duration::from_secs(2);
-/// How long a connection may lie in the pool; the server closes it after five minutes.
+/// The idle timeout in the pool. The server closes connections after five minutes.
 const IDLE: Duration = Duration::from_secs(60);
 /// The largest head of an answer, in bytes.
 const HEAD: usize = 64 << 10;
 
-/// Why a connection was not made.
+/// An error connecting to a server.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum ConnectError {
     /// TCP or TLS.
-    #[error("no connection")]
+    #[error("cannot connect")]
     Io(#[from] io::Error),
     /// HTTP, before anything was sent.
-    #[error("no HTTP")]
+    #[error("the HTTP handshake failed")]
     Http(#[from] hyper::Error),
     /// Too slow.
     #[error("no connection within {} s", CONNECT.as_secs())]
     TooSlow,
 }
 
-/// Why there is no answer.
+/// The reason there is no response.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Failure {
     /// Nothing was sent.
     NotSent,
     /// The connection ended before the answer did.
     Broken,
-    /// Another server leads, and this one is silent.
+    /// Another server became the leader, and this one has not responded.
     Deposed,
     /// Too slow.
     Silent,
-    /// A read whose answer is long, while as many long answers are passed on as may be.
+    /// A read needs a streamed response, and no streaming slot is free.
     Crowded,
-    /// The client's body did not come as it should.
+    /// The request body could not be read.
     Body(BodyError),
 }
 
@@ -75,7 +74,7 @@ pub(crate) struct Upstream {
 }
 
 impl Upstream {
-    /// `name` is what its certificate must be valid for; `source`, from where it is asked.
+    /// Creates a pool. `name` is the expected TLS name, and `source` the local address to connect from.
     pub(crate) fn new(
         address: Address,
         source: Option<IpAddr>,
@@ -85,7 +84,7 @@ impl Upstream {
         Arc::new(Self { address, source, name, tls, pool: Mutex::default() })
     }
 
-    /// A connection that is ready: the one used last, or a new one.
+    /// Returns the most recently used connection that is ready, or a new one.
     pub(crate) async fn wire(&self) -> Result<Wire, ConnectError> {
         loop {
             let pooled = self.pool().pop();
@@ -97,8 +96,7 @@ impl Upstream {
         tokio::time::timeout(CONNECT, self.connect()).await.map_err(|_| ConnectError::TooSlow)?
     }
 
-    /// Takes a connection back whose answer has ended. Whether it can be used again is seen when
-    /// it is asked for.
+    /// Returns a connection to the pool after its response. It is checked when it is next used.
     pub(crate) fn keep(&self, mut wire: Wire) {
         if wire.connection.is_some() {
             wire.used = Instant::now();
@@ -106,7 +104,7 @@ impl Upstream {
         }
     }
 
-    /// Closes connections that have lain long; they lie at the bottom.
+    /// Closes connections that have been idle too long. They are at the bottom of the stack.
     pub(crate) fn prune(&self) {
         let mut pool = self.pool();
         let old = pool.iter().take_while(|wire| wire.used.elapsed() >= IDLE).count();
@@ -139,12 +137,12 @@ async fn from(source: IpAddr, to: &str) -> io::Result<TcpStream> {
     socket.connect(to.ok_or(io::ErrorKind::AddrNotAvailable)?).await
 }
 
-/// An answer that is awaited.
+/// A pending response.
 pub(crate) type Reply = Pin<
     Box<dyn Future<Output = Result<Response<Incoming>, TrySendError<Request<RequestBody>>>> + Send>,
 >;
 
-/// One connection. Whoever holds it polls it, by way of its methods.
+/// A server connection, driven by its owner through these methods.
 pub(crate) struct Wire {
     sender: SendRequest<RequestBody>,
     /// `None` once it has ended.
@@ -153,12 +151,12 @@ pub(crate) struct Wire {
 }
 
 impl Wire {
-    /// Hands a request over; it is on its way when the reply is polled.
+    /// Queues a request. It is sent when the reply is polled.
     pub(crate) fn send(&mut self, request: Request<RequestBody>) -> Reply {
         Box::pin(self.sender.try_send_request(request))
     }
 
-    /// Moves bytes both ways and looks for the head of the answer.
+    /// Drives the connection and polls for the response head.
     pub(crate) fn poll_reply(
         &mut self,
         reply: &mut Reply,
@@ -175,7 +173,7 @@ impl Wire {
         })
     }
 
-    /// Moves bytes and looks for the next piece of the answer's body.
+    /// Drives the connection and polls for the next body frame.
     pub(crate) fn poll_body(
         &mut self,
         body: &mut Incoming,

@@ -1,4 +1,4 @@
-//! The servers behind a proxy, which can become more and fewer while it runs.
+//! The servers behind a proxy. The set can change at run time.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -12,16 +12,16 @@ use crate::BindError;
 use crate::config::Server;
 use crate::upstream::Upstream;
 
-/// All of them, each at its place in the configuration.
+/// All servers, in configuration order.
 pub(crate) struct Upstreams {
     tls: TlsConnector,
-    /// From where they are asked.
+    /// The local address to connect from.
     source: Option<IpAddr>,
     all: watch::Sender<Vec<Arc<Upstream>>>,
 }
 
 impl Upstreams {
-    /// `trust` says which certificates are believed.
+    /// Creates the pools. `trust` specifies which certificates are trusted.
     pub(crate) fn new(
         servers: &[Server],
         source: Option<IpAddr>,
@@ -35,7 +35,7 @@ impl Upstreams {
         Ok(all)
     }
 
-    /// From now on these are the servers. Those at the same places as before keep their connections.
+    /// Replaces the list of servers. Those that keep their index keep their connections.
     pub(crate) fn stand(&self, servers: &[Server]) -> Result<(), BindError> {
         let kept = self.all.borrow().clone();
         let mut all: Vec<_> = kept.into_iter().take(servers.len()).collect();
@@ -49,12 +49,12 @@ impl Upstreams {
         Ok(())
     }
 
-    /// The one at this place.
+    /// Returns the server at this index.
     pub(crate) fn get(&self, place: usize) -> Option<Arc<Upstream>> {
         self.all.borrow().get(place).cloned()
     }
 
-    /// All of them, now and whenever that changes.
+    /// Subscribes to the list of servers.
     pub(crate) fn follow(&self) -> watch::Receiver<Vec<Arc<Upstream>>> {
         self.all.subscribe()
     }

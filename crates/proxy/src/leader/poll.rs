@@ -1,4 +1,4 @@
-//! Asks every server how it is, for as long as the proxy runs.
+//! Polls the health of every server while the proxy runs.
 
 use std::future::poll_fn;
 use std::time::{Duration, Instant};
@@ -14,17 +14,16 @@ use crate::headers::{self, Word};
 use crate::upstream::Upstream;
 use crate::upstreams::Upstreams;
 
-/// How long an answer may take. A server that does not answer this within a second answers nothing
-/// else either; one that is merely busy answers health in milliseconds.
+/// The health check timeout. Even a busy server responds in milliseconds, so one that takes a second is unresponsive.
 const DEADLINE: Duration = Duration::from_secs(1);
 
-/// So much of an answer is read, in bytes; it has some 300.
+/// The maximum number of bytes read from a response. A typical one has about 300.
 const LONGEST: usize = 4 << 10;
 
-/// Whom the server is told that this is for; an address, as it parses the header.
+/// The client address reported for health checks. The server requires a valid address in the header.
 const OURSELVES: HeaderValue = HeaderValue::from_static("127.0.0.1");
 
-/// Asks all servers, each at its own pace. Never returns.
+/// Polls all servers, each at its own interval. Never returns.
 pub(crate) async fn all(leadership: &Leadership, upstreams: &Upstreams) {
     let mut standing = upstreams.follow();
     loop {
@@ -49,7 +48,7 @@ async fn one(leadership: &Leadership, server: usize, upstream: &Upstream) {
     }
 }
 
-/// The answer to `GET /v1/sys/health`; `None` when there is none.
+/// Sends `GET /v1/sys/health`. Returns `None` if there is no response.
 async fn ask(upstream: &Upstream) -> Option<HealthAnswer> {
     let mut request = Request::new(RequestBody::EMPTY);
     *request.uri_mut() = Uri::from(PathAndQuery::from_static("/v1/sys/health"));
@@ -69,7 +68,7 @@ async fn ask(upstream: &Upstream) -> Option<HealthAnswer> {
     Some(read(parts.status, &text))
 }
 
-/// What an answer says. 429 is a standby's, and also that of a quota, once `sys/quotas/config` does not exempt this path.
+/// Interprets a response. 429 means a standby, or a quota if `sys/quotas/config` does not exempt this path.
 fn read(status: StatusCode, text: &[u8]) -> HealthAnswer {
     let is_standby = || serde_json::from_slice(text).is_ok_and(|Said { standby }| standby);
     match status {

@@ -1,4 +1,4 @@
-//! Clients who have a certificate of their own.
+//! Tests of client certificates.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -11,7 +11,7 @@ use vaultyard_proxy::Serving;
 use crate::play::{CERTIFICATE, Client, NAME, Play, limits, request};
 use crate::server::Role::Active;
 
-/// Connects with a certificate; returns it as a server is to be shown it.
+/// Connects with a certificate, and returns it in the form that the server should receive.
 async fn client(
     play: &Play,
     version: &'static rustls::SupportedProtocolVersion,
@@ -45,7 +45,7 @@ async fn who_cannot_log_in_by_his_certificate_here_is_told_why() {
     let (mut with, _) = client(&play, &rustls::version::TLS13).await;
     let seen = with.ask("PUT", "/v1/auth/cert/login", "{}").await;
     assert_eq!(seen.status, 400);
-    assert!(seen.text().contains("take none from the proxy"), "{}", seen.text());
+    assert!(seen.text().contains("not accept one from the proxy"), "{}", seen.text());
     play.servers[0].seen(|seen| assert!(!seen.headers.contains_key(CERTIFICATE)));
     let without = play.ask("PUT", "/v1/auth/cert/login", "{}").await;
     assert_eq!(without.text(), r#"{"errors":["no client certificate found"]}"#);

@@ -1,4 +1,4 @@
-//! Clients that are many, slow, greedy or gone do no harm to others.
+//! Numerous, slow, greedy or disconnected clients must not affect others.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -98,7 +98,7 @@ async fn a_client_that_closes_its_half_is_gone() {
     tls.write_all(b"GET /v1/a HTTP/1.1\r\nhost: x\r\n").await.unwrap();
     tls.shutdown().await.unwrap();
     let mut rest = Vec::new();
-    // Either way of ending is the end.
+    // A clean close and a reset both count.
     let _ = within(5, tls.read_to_end(&mut rest)).await;
     assert_eq!(play.handle.counts().in_flight, 0);
 }
@@ -131,7 +131,7 @@ async fn one_client_cannot_have_all_connections() {
     let mut ninth = TcpStream::connect(play.address).await.unwrap();
     assert_eq!(within(5, ninth.read(&mut [0])).await.unwrap(), 0);
     drop(idle.pop());
-    // The place is free as soon as the proxy has seen the end of the connection.
+    // The slot is free as soon as the proxy sees the connection close.
     until(|| play.metrics().contains("proxy_connections 7")).await;
     assert_eq!(play.ask("GET", "/v1/a", "").await.status, 200);
 }

@@ -1,4 +1,4 @@
-//! What a client sends is what the server gets, or the client is told no; half a request is never carried out.
+//! A request reaches the server unchanged or is rejected. A truncated request is never executed.
 
 use bytes::Bytes;
 use h2::Reason;
@@ -10,7 +10,7 @@ use crate::play::{Play, all, limits, until};
 use crate::server::{Got, Role::Active};
 use crate::wire::{Asked, Cut};
 
-/// A request that names itself, so that it is found at the server.
+/// Tags a request so that it can be identified at the server.
 fn named(mut asked: Asked, name: usize) -> Asked {
     asked.headers.insert("x-name", name.into());
     asked
@@ -81,7 +81,7 @@ async fn half_a_request_is_never_carried_out() {
         } else {
             two.break_off(&asked, Cut { after, reset }).await;
         }
-        // The next one on the same connection is none the worse for it.
+        // The next request on the same connection is unaffected.
         let next =
             named(Asked { body: Bytes::from_static(b"{}"), trailers: None, ..asked }, 2000 + at);
         check(&play, 2000 + at, &next, two.ask(&next).await, Version::HTTP_2);

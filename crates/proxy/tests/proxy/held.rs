@@ -1,4 +1,4 @@
-//! What waits is bounded in all its parts, and waits no longer than its client does.
+//! Held requests use bounded memory, and are dropped when their client disconnects.
 
 use std::convert::Infallible;
 use std::net::{IpAddr, Ipv4Addr, Shutdown, SocketAddr};
@@ -34,7 +34,7 @@ fn many_fields<B>(body: B) -> Request<B> {
     asked
 }
 
-/// A body of which nothing ever comes.
+/// Returns a body that never produces data.
 fn silence() -> StreamBody<Pending<Result<Frame<Bytes>, Infallible>>> {
     StreamBody::new(pending())
 }
@@ -78,7 +78,7 @@ async fn heads_whose_bodies_do_not_come_are_bounded_in_total() {
     let (mut sender, _tcp) = two(&play).await;
     let passes = async {
         let asked = || many_fields(Full::new(Bytes::new()));
-        // The server takes no heads like this, and says so.
+        // The server rejects such a head.
         while sender.send_request(asked()).await.unwrap().status() != 431 {}
     };
     within(10, passes).await;
@@ -101,7 +101,7 @@ async fn a_request_without_a_body_passes_when_bodies_have_no_room() {
     within(10, passes).await;
 }
 
-/// A request whose body is too large to be taken before there is a leader.
+/// Sends a request whose body is too large to buffer while there is no leader.
 async fn held_one(play: &Play, fields: &str, begun: usize) -> impl Sized + use<> {
     let mut tls = play.tls(&["http/1.1"]).await;
     let head = format!("PUT /v1/a HTTP/1.1\r\nhost: x\r\n{fields}content-length: 2097152\r\n\r\n");
@@ -130,7 +130,7 @@ async fn a_client_that_hangs_up_waits_no_longer() {
     }
 }
 
-/// A connection that speaks HTTP/2, and what it takes to break it.
+/// Opens an HTTP/2 connection, and returns its socket so that the test can break it.
 async fn two<B>(play: &Play) -> (SendRequest<B>, std::net::TcpStream)
 where
     B: Body<Data = Bytes, Error = Infallible> + Send + Unpin + 'static,

@@ -1,4 +1,4 @@
-//! What happens to requests when leaders come, go, refuse, cut and hang.
+//! Tests of requests when the leader changes, rejects them, disconnects or hangs.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -53,7 +53,7 @@ async fn a_leader_that_says_307_or_sealed_before_its_health_does_is_left() {
     }
 }
 
-/// A leader that loses its place in the middle of a request refuses it as if it had never begun.
+/// A leader that loses leadership mid-request rejects it as if it had never started.
 #[tokio::test]
 async fn what_a_leader_may_have_begun_before_it_lost_its_place_is_not_sent_to_the_next() {
     for refusal in [Standby, NotActive] {

@@ -1,4 +1,4 @@
-//! Requests as no client would think of them all. The end-to-end tests have them too.
+//! Generated requests, shared with the end-to-end tests.
 
 use http::{HeaderMap, HeaderValue, Method};
 use proptest::prelude::*;
@@ -7,13 +7,13 @@ use proptest::test_runner::TestRunner;
 
 use super::wire::Asked;
 
-/// Around the limits that the proxy goes by: of what is read at once, of windows, of what is taken whole.
+/// Sizes around the proxy's thresholds: read size, flow control windows and the buffering limit.
 const SIZES: [usize; 12] = [
     0, 1, 16_383, 16_384, 65_535, 65_536, 262_144, 262_145, 1_048_575, 1_048_576, 1_048_577,
     3_000_000,
 ];
 
-/// What a header may hold that no proxy has a word in.
+/// Generates headers that a proxy must pass unchanged.
 fn headers() -> impl Strategy<Value = HeaderMap> {
     const NAMES: [&str; 6] =
         ["x-vault-token", "x-vault-request", "x-client-request-id", "x-a", "accept", "te-x"];
@@ -56,7 +56,7 @@ pub(crate) fn asked() -> impl Strategy<Value = Asked> {
         )
 }
 
-/// The same ones in every run.
+/// Generates the same values in every run.
 pub(crate) fn some<T>(count: usize, strategy: impl Strategy<Value = T>) -> Vec<T> {
     let mut runner = TestRunner::deterministic();
     (0..count).map(|_| strategy.new_tree(&mut runner).unwrap().current()).collect()

@@ -1,6 +1,6 @@
-//! The proxy before servers that answer as real ones do, over TLS on loopback.
+//! Tests of the proxy in front of fake servers, over TLS on loopback.
 
-// A test that cannot go on fails there; clippy knows only `#[test]` functions for tests.
+// Test helpers may panic, but clippy treats only `#[test]` functions as test code.
 #![allow(clippy::unwrap_used)]
 
 mod certificates;

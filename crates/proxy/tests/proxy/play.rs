@@ -1,4 +1,4 @@
-//! A proxy before a few servers, and clients of it.
+//! The test fixture: a proxy, its servers and its clients.
 
 use std::net::SocketAddr;
 use std::num::NonZeroU16;
@@ -57,7 +57,7 @@ impl Play {
         Self::start_with(limits, roles, |proxy| proxy).await
     }
 
-    /// The same, with the proxy set as the test needs it.
+    /// Like `start`, with a customised proxy.
     pub(crate) async fn start_with(
         limits: Limits,
         roles: &[Role],
@@ -67,7 +67,7 @@ impl Play {
         Self::start_before(limits, roles, serving, set).await
     }
 
-    /// The same before servers that do these things.
+    /// Like `start_with`, with the given server behaviour.
     pub(crate) async fn start_before(
         limits: Limits,
         roles: &[Role],
@@ -161,12 +161,12 @@ impl Play {
         Client::over(self.tls(&["http/1.1"]).await).await
     }
 
-    /// One that says HTTP/1 as it is told to.
+    /// Opens a raw HTTP/1 connection.
     pub(crate) async fn one(&self) -> One {
         One(self.tls(&["http/1.1"]).await)
     }
 
-    /// The same with HTTP/2.
+    /// Opens a raw HTTP/2 connection.
     pub(crate) async fn two(&self) -> Two {
         Two::over(self.tls(&["h2"]).await).await
     }
@@ -240,12 +240,12 @@ pub(crate) fn request(method: &str, path: &str, body: Bytes) -> Request<Full<Byt
     request.body(Full::new(body)).unwrap()
 }
 
-/// Waits for what must happen within so many seconds.
+/// Awaits a future, and panics after `seconds`.
 pub(crate) async fn within<F: Future>(seconds: u64, future: F) -> F::Output {
     tokio::time::timeout(Duration::from_secs(seconds), future).await.expect("in time")
 }
 
-/// Waits until something is so.
+/// Waits until a condition holds.
 pub(crate) async fn until(mut so: impl FnMut() -> bool) {
     within(10, async {
         while !so() {

@@ -1,4 +1,4 @@
-//! What becomes of a request and its answer when all is well.
+//! Tests of requests and responses in normal operation.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -151,7 +151,7 @@ async fn the_redirect_to_the_web_page_is_given_as_it_is() {
     assert_eq!(play.ask("HEAD", "/v1/a", "").await.status, 200);
 }
 
-/// It was let in, so it may ask once.
+/// An accepted connection may send one request.
 #[tokio::test]
 async fn who_came_just_before_the_end_is_answered() {
     let play = Play::start(limits(), &[Active]).await;
@@ -262,8 +262,7 @@ async fn a_shutdown_lets_requests_end() {
     assert_eq!(asked.await.unwrap(), 200);
 }
 
-/// A client whose connection rests may send at the very moment at which it is closed, so it is asked to
-/// go before.
+/// A client may send just as its idle connection is closed, so the proxy asks it to reconnect first.
 #[tokio::test]
 async fn a_proxy_that_lingers_answers_what_comes_and_asks_to_come_by_another() {
     let ending = Ending { linger: Duration::from_secs(2), grace: Duration::from_secs(2) };
@@ -280,7 +279,7 @@ async fn a_proxy_that_lingers_answers_what_comes_and_asks_to_come_by_another() {
     .await;
     let last = rests.ask("GET", "/v1/a", "").await;
     assert_eq!((last.status, &last.headers["connection"]), (200, &"close".parse().unwrap()));
-    // It has been told in its own protocol's way, and still gets its answer if it is under way.
+    // The client has received GOAWAY, and still gets the response to a request in flight.
     assert!(within(2, two.ready()).await.is_err(), "told to go away");
     assert!(TcpStream::connect(address).await.is_ok(), "new ones are still taken");
     within(5, stopping).await.unwrap();

@@ -1,4 +1,4 @@
-//! A server as the proxy sees it: its health and its answers, with the texts that real ones use.
+//! A fake server with the health statuses and error texts of real ones.
 
 use std::collections::HashMap;
 use std::io;
@@ -20,7 +20,7 @@ use tokio_rustls::TlsAcceptor;
 
 use crate::tls::Authority;
 
-/// What a server does with requests, and what its health says.
+/// How a server responds to requests and health checks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Role {
     /// Answers.
@@ -46,7 +46,7 @@ pub(crate) struct Seen {
     pub(crate) headers: HeaderMap,
     /// The length of the last body.
     pub(crate) body: usize,
-    /// Each request that has come as a whole.
+    /// All requests that arrived complete.
     pub(crate) whole: Vec<Got>,
     /// Requests at this moment.
     pub(crate) now: usize,
@@ -230,10 +230,10 @@ fn redirect(to: &'static str) -> Answer {
     answer
 }
 
-/// Begins with an answer and goes away in the middle of it.
+/// Returns a response that is aborted midway.
 fn broken_off() -> Answer {
     let pieces = futures_util::stream::unfold(0, |at| async move {
-        // What was not sent by then would go with the connection.
+        // Data not yet sent would be lost with the connection.
         tokio::time::sleep(Duration::from_millis(50 * at)).await;
         let begins = Frame::data(Bytes::from(vec![b'x'; 100_000]));
         Some((if at == 0 { Ok(begins) } else { Err(io::Error::other("gone")) }, at + 1))

@@ -1,4 +1,4 @@
-//! An authority, what it signs, and who believes it.
+//! A test CA, its certificates, and TLS configurations that trust it.
 
 use std::sync::Arc;
 
@@ -24,12 +24,12 @@ impl Authority {
         Self { issuer: Issuer::new(params, key), roots }
     }
 
-    /// What a client needs; `protocols` are its ALPN protocols.
+    /// Returns a client configuration with these ALPN protocols.
     pub(crate) fn client(&self, protocols: &[&str]) -> Arc<ClientConfig> {
         self.client_by(rustls::DEFAULT_VERSIONS, protocols, None)
     }
 
-    /// The same for one that speaks these versions of TLS and may have a certificate of its own.
+    /// Returns a client configuration with these TLS versions and an optional certificate.
     pub(crate) fn client_by(
         &self,
         versions: &[&'static SupportedProtocolVersion],
@@ -48,7 +48,7 @@ impl Authority {
         Arc::new(tls)
     }
 
-    /// What a server with this name needs.
+    /// Returns a server configuration for this name.
     pub(crate) fn server(&self, name: &str) -> Arc<ServerConfig> {
         let tls = ServerConfig::builder_with_provider(provider())
             .with_safe_default_protocol_versions()

@@ -1,4 +1,4 @@
-//! What each version of HTTP lets clients do, and beginners.
+//! Tests of behaviour specific to each HTTP version, and of common client mistakes.
 
 use bytes::Bytes;
 use h2::client::SendRequest;
@@ -25,7 +25,7 @@ fn to(method: Method, path: &str) -> http::request::Builder {
     Request::builder().method(method).uri(format!("https://{NAME}{path}"))
 }
 
-/// HAProxy's `option httpchk` asks so by itself, and many a monitor.
+/// HAProxy's `option httpchk` does this by default, as do many monitors.
 #[tokio::test]
 async fn who_speaks_the_oldest_version_need_not_name_the_host() {
     let play = Play::start(limits(), &[Active]).await;
@@ -70,7 +70,7 @@ async fn who_waits_to_send_is_told_to_begin_by_both_versions() {
     assert_eq!(within(5, one.answer()).await, (200, "{}".into()));
 }
 
-/// Who is refused is told so, and sends nothing.
+/// A rejected client gets the error instead of 100 Continue, and sends no body.
 #[tokio::test]
 async fn who_waits_to_send_what_is_refused_is_not_told_to_begin() {
     let play = Play::start(limits(), &[Active]).await;
@@ -81,7 +81,7 @@ async fn who_waits_to_send_what_is_refused_is_not_told_to_begin() {
     assert_eq!(within(5, answer).await.unwrap().status(), 403);
 }
 
-/// A body there is an error of the protocol to some clients.
+/// Some clients treat a body in this response as a protocol error.
 #[tokio::test]
 async fn a_question_for_the_head_alone_gets_no_body() {
     let play = Play::start(limits(), &[Sealed]).await;

@@ -1,4 +1,4 @@
-//! Clients that say exactly what a test wants them to, and stop where it wants them to. The end-to-end tests have them too.
+//! Raw HTTP clients that send exact bytes and can abort at any point. Shared with the end-to-end tests.
 
 use std::future::poll_fn;
 use std::time::Duration;
@@ -31,7 +31,7 @@ pub(crate) struct Asked {
 pub(crate) struct Cut {
     /// So many bytes of the body have been sent.
     pub(crate) after: usize,
-    /// Of HTTP/2: the code of the reset. Without one the connection goes.
+    /// The HTTP/2 reset code. If `None`, the connection is closed instead.
     pub(crate) reset: Option<Reason>,
 }
 
@@ -52,11 +52,11 @@ impl One {
         tokio::time::timeout(WITHIN, self.answer()).await.unwrap()
     }
 
-    /// Sends a part of a request and goes.
+    /// Sends part of a request and disconnects.
     pub(crate) async fn break_off(mut self, asked: &Asked, cut: Cut) {
         let (head, body) = written(asked, Version::HTTP_11);
         self.0.write_all(&head).await.unwrap();
-        // A body that was refused meanwhile is not taken any more.
+        // The proxy may have rejected the body and stopped reading.
         let _ = self.0.write_all(&body[..cut.after.min(body.len() - 1)]).await;
         let _ = self.0.shutdown().await;
     }
@@ -142,7 +142,7 @@ impl Two {
         let (answer, mut stream) = sender.send_request(Self::request(asked), ends).unwrap();
         let sends = async {
             if !ends {
-                // Who is refused is not listened to any more.
+                // The proxy stops reading a rejected request.
                 let _ = send(&mut stream, asked.body.clone(), asked.trailers.is_none()).await;
             }
             if let Some(trailers) = &asked.trailers {
