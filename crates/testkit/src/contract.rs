@@ -1,4 +1,4 @@
-//! What every implementation of a port must keep. Each function panics where it is broken.
+//! Contract tests for implementations of the ports. Each function panics on a violation.
 
 use async_trait::async_trait;
 use vaultyard_model::Secret;
@@ -83,7 +83,7 @@ pub async fn snapshot_store(store: &dyn SnapshotStore) {
     assert_eq!(store.list().await, Ok(Vec::new()));
 }
 
-/// Bytes by which pieces are told apart.
+/// Test data in which every chunk is different.
 struct Made {
     bytes: Vec<u8>,
     at: usize,
@@ -160,7 +160,7 @@ pub async fn key_encryption(encryption: &dyn KeyEncryption) {
     refused(encryption.unwrap_key(&other, b"context").await, "another key");
 }
 
-/// The contract of a [`DnsZone`] that holds `below`. Nothing of what it writes is there before, nor afterwards.
+/// The contract of a [`DnsZone`] that holds `below`. The test records must not exist, and are removed afterwards.
 ///
 /// # Panics
 /// Where the contract is broken.

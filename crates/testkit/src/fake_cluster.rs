@@ -1,6 +1,5 @@
-//! A model of servers as they really behave when they are initialised, joined, sealed and lost:
-//! an initialisation whose answer is lost, or that leaves the server stuck, or that is refused
-//! and happened all the same.
+//! A model of how real servers behave when they are initialised, joined, sealed and lost. An initialisation can lose
+//! its response, leave the server stuck, or take effect despite an error.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -20,7 +19,7 @@ pub enum Initialising {
     Works,
     /// The server is initialised; the answer never arrives.
     LosesAnswer,
-    /// No answer; the server says 501 for ever and refuses every further initialisation.
+    /// No response. The server returns 501 forever and rejects further initialisation.
     GetsStuck,
     /// 400, and the server is initialised.
     RefusedButDone,
@@ -46,7 +45,7 @@ pub(crate) struct One {
 
 #[derive(Debug, Default)]
 pub(crate) struct Model {
-    /// Whether the servers have a seal that opens them.
+    /// Whether the servers auto-unseal.
     pub(crate) seal: bool,
     pub(crate) servers: BTreeMap<ServerName, One>,
     pub(crate) members: BTreeMap<ServerName, Serial>,
@@ -57,10 +56,10 @@ pub(crate) struct Model {
     pub(crate) wipes: Vec<Wipe>,
 }
 
-/// A wipe that somebody asked for, with what was lost by it.
+/// A requested wipe, and what it destroyed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Wipe {
-    /// Whose data.
+    /// The wiped server.
     pub server: ServerName,
     /// Which keys the data was under, when there was any.
     pub data: Option<Serial>,
@@ -70,7 +69,7 @@ pub struct Wipe {
     pub member: bool,
 }
 
-/// A server finds the one that it joins when it looks for the so-many-th time.
+/// The number of attempts that a server needs to find one to join.
 const LOOKS: u32 = 8;
 
 /// A cluster of fake servers.
@@ -89,7 +88,7 @@ impl FakeCluster {
         Self { name: name.clone(), model: Arc::new(Mutex::new(model)) }
     }
 
-    /// The same with a seal of their own, which opens them whenever they have data and run.
+    /// Like `new`, but the servers auto-unseal whenever they are running and have data.
     pub fn with_seal(name: &ClusterName, count: u8) -> Self {
         let cluster = Self::new(name, count);
         lock(&cluster.model).seal = true;
@@ -101,12 +100,12 @@ impl FakeCluster {
         FakeServer { name: self.name.server(ordinal), model: Arc::clone(&self.model) }
     }
 
-    /// What holds a server.
+    /// Returns the host of a server.
     pub fn host(&self, ordinal: u8) -> FakeHost {
         FakeHost { name: self.name.server(ordinal), model: Arc::clone(&self.model) }
     }
 
-    /// How the next initialisation ends; those after it work.
+    /// Sets the outcome of the next initialisation. Later ones succeed.
     pub fn next_initialisation(&self, how: Initialising) {
         lock(&self.model).next = Some(how);
     }
@@ -121,7 +120,7 @@ impl FakeCluster {
         });
     }
 
-    /// Ends a server and starts it again.
+    /// Restarts a server.
     pub fn restart(&self, ordinal: u8) {
         self.set_dead(ordinal, true);
         self.set_dead(ordinal, false);
@@ -149,7 +148,7 @@ impl FakeCluster {
         });
     }
 
-    /// How much room a server's disk has.
+    /// Sets the free space on a server's disk.
     pub fn set_free_bytes(&self, ordinal: u8, bytes: u64) {
         self.change(ordinal, |one| one.free_bytes = bytes);
     }
@@ -165,12 +164,12 @@ impl FakeCluster {
         model.servers.get(&self.name.server(ordinal)).is_some_and(|one| !one.dead && !one.sealed)
     }
 
-    /// Whether a server says that it is not initialised and refuses to be.
+    /// Returns whether a server reports that it is not initialised, yet rejects initialisation.
     pub fn is_stuck(&self, ordinal: u8) -> bool {
         lock(&self.model).servers.get(&self.name.server(ordinal)).is_some_and(|one| one.stuck)
     }
 
-    /// Takes a server out of the raft configuration, of which it does not hear itself.
+    /// Removes a server from the Raft configuration without notifying it.
     pub fn take_out(&self, ordinal: u8) {
         lock(&self.model).members.remove(&self.name.server(ordinal));
     }
@@ -211,7 +210,7 @@ impl Model {
         }
     }
 
-    /// The server's own seal opens it.
+    /// Auto-unseals the server.
     fn open(&mut self, name: &ServerName) {
         let one = self.servers.get_mut(name).filter(|one| !one.dead && one.data.is_some());
         let Some(serial) = one.and_then(|one| {
@@ -253,7 +252,7 @@ impl Model {
         })
     }
 
-    /// The first unsealed server leads.
+    /// Returns the leader, which is the first unsealed server.
     pub(crate) fn active(&self) -> Option<ServerName> {
         self.servers.iter().find(|(_, one)| !one.dead && !one.sealed).map(|(name, _)| name.clone())
     }

@@ -1,4 +1,4 @@
-//! A key encryption that hides nothing but keeps the contract.
+//! An insecure key encryption that satisfies the contract.
 
 use std::sync::Mutex;
 
@@ -8,7 +8,7 @@ use vaultyard_model::port::custody::{Custody, CustodyError, KeyEncryption, Wrapp
 
 use crate::lock::lock;
 
-/// Wraps by XOR, with the context beside the key. Can be told to fail.
+/// Wraps keys with XOR and stores the context with them. Supports failure injection.
 #[derive(Debug)]
 pub struct FakeEncryption {
     key_id: String,
@@ -22,12 +22,12 @@ impl Default for FakeEncryption {
 }
 
 impl FakeEncryption {
-    /// One with a key of this name, which opens nothing of others.
+    /// Creates an encryption with a named key, which cannot unwrap what other keys wrapped.
     pub fn called(name: &str) -> Self {
         Self { key_id: format!("fake/{name}"), failure: Mutex::default() }
     }
 
-    /// From now on every call fails so; `None`: every call works again.
+    /// Makes every call fail with `failure`. `None` clears the failure.
     pub fn fail(&self, failure: Option<CustodyError>) {
         *lock(&self.failure) = failure;
     }
@@ -39,7 +39,7 @@ impl FakeEncryption {
 
 const MASK: u8 = 0x5a;
 
-/// A sum that every changed bit changes, in place of an authentication tag.
+/// Returns a checksum that detects any flipped bit, in place of an authentication tag.
 fn tag(parts: [&[u8]; 2]) -> [u8; 8] {
     let mut sum = 0xcbf2_9ce4_8422_2325_u64;
     for byte in parts.into_iter().flatten() {

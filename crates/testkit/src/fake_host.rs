@@ -1,4 +1,4 @@
-//! What holds a server of a [`FakeCluster`](crate::fake_cluster::FakeCluster).
+//! The host of a server in a [`FakeCluster`](crate::fake_cluster::FakeCluster).
 
 use std::sync::{Arc, Mutex};
 

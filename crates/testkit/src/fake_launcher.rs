@@ -1,4 +1,4 @@
-//! A launcher whose processes live and die as a test says.
+//! A launcher whose processes are controlled by the test.
 
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -22,11 +22,11 @@ pub enum Asked {
     Signalled(u32, SignalKind),
     /// The data was removed.
     DataRemoved,
-    /// The audit file of this process was looked at.
+    /// The audit file of this process was checked.
     AuditChecked(u32),
 }
 
-/// Starts processes that exist only here.
+/// A launcher of simulated processes.
 pub struct FakeLauncher {
     free_bytes: AtomicU64,
     asked: Arc<Mutex<Vec<Asked>>>,
@@ -46,7 +46,7 @@ impl Default for FakeLauncher {
 }
 
 impl FakeLauncher {
-    /// So much is free on the disk from now on.
+    /// Sets the free disk space.
     pub fn set_free_bytes(&self, bytes: u64) {
         self.free_bytes.store(bytes, Ordering::Relaxed);
     }
@@ -56,12 +56,12 @@ impl FakeLauncher {
         locked(&self.refusals).push_back(error);
     }
 
-    /// Everything that was asked so far.
+    /// Returns all calls so far.
     pub fn asked(&self) -> Vec<Asked> {
         locked(&self.asked).clone()
     }
 
-    /// Ends the newest process in this way.
+    /// Makes the newest process exit with `exit`.
     pub fn end_newest(&self, exit: Exit) {
         if let Some(newest) = locked(&self.processes).last() {
             newest.exit.send_replace(Some(exit));
@@ -77,7 +77,7 @@ struct FakeRunning {
     exit: watch::Sender<Option<Exit>>,
 }
 
-/// The guarded value, also after a panic elsewhere: tests judge what was recorded until then.
+/// Locks the mutex, ignoring poisoning, so that tests can inspect what was recorded before a panic.
 fn locked<T>(mutex: &Mutex<T>) -> std::sync::MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
 }

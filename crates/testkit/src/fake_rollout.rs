@@ -1,4 +1,4 @@
-//! Servers that are replaced as soon as somebody asks for it.
+//! A rollout that replaces servers immediately.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Mutex;
@@ -16,15 +16,15 @@ use crate::lock::lock;
 pub enum Asked {
     /// A snapshot was taken.
     Snapshot,
-    /// This server was replaced; whether it was said to lead.
+    /// This server was replaced. The flag is whether it was reported as the leader.
     Replace(ServerName, bool),
-    /// This one was to stand too.
+    /// This server was added.
     Add(ServerName),
-    /// This one was to go for good.
+    /// This server was permanently removed.
     Remove(ServerName),
 }
 
-/// A rollout that exists only here.
+/// A simulated rollout.
 pub struct FakeRollout {
     standing: Mutex<Standing>,
     asked: Mutex<Vec<Asked>>,
@@ -32,7 +32,7 @@ pub struct FakeRollout {
 }
 
 impl FakeRollout {
-    /// These servers are wanted, in this version, to which some are to be changed.
+    /// Creates a rollout with the desired servers and version, and the servers that need a change.
     pub fn new(
         version: Version,
         servers: BTreeSet<ServerName>,
@@ -54,29 +54,29 @@ impl FakeRollout {
         }
     }
 
-    /// From now on no server may be ended, for this reason.
+    /// Blocks stopping any server, with this reason.
     pub fn hinder(&self, why: &str) {
         lock(&self.standing).hindrance = Some(why.to_owned());
     }
 
-    /// The next server that is to be replaced is not.
+    /// Makes the next replacement fail.
     pub fn refuse_next(&self) {
         self.refuses.store(true, Ordering::Relaxed);
     }
 
-    /// This one is as it is declared, and no other one can lead any more.
+    /// Marks this server as up to date, and all others as unable to lead.
     pub fn unfit_but(&self, fit: &ServerName) {
         let mut standing = lock(&self.standing);
         standing.stale.remove(fit);
         standing.unfit = standing.stale.keys().cloned().collect();
     }
 
-    /// A person asks for the same once more.
+    /// Simulates an operator repeating the request.
     pub fn ask_again(&self) {
         lock(&self.standing).generation += 1;
     }
 
-    /// Everything that was asked so far.
+    /// Returns all calls so far.
     pub fn asked(&self) -> Vec<Asked> {
         lock(&self.asked).clone()
     }

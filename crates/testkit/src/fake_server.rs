@@ -11,7 +11,7 @@ use vaultyard_model::{Secret, ServerName};
 use crate::fake_cluster::{Initialising, Model, refused, share};
 use crate::lock::lock;
 
-/// One fake server, asked without a token, or as an operator.
+/// The unauthenticated and operator API of a fake server.
 #[derive(Debug, Clone)]
 pub struct FakeServer {
     pub(crate) name: ServerName,
@@ -137,7 +137,7 @@ impl Server for FakeServer {
         if one.data.is_none() && !one.stuck {
             one.data = serial;
             one.sealed = true;
-            // With a seal nobody unseals; a cluster that others join is in use.
+            // With auto-unseal there is no unseal call, so a cluster counts as in use once others join it.
             if model.seal {
                 model.unsealed_ever.extend(serial);
             }

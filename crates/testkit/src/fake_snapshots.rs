@@ -1,4 +1,4 @@
-//! A place for snapshots in memory that can fail.
+//! An in-memory snapshot store with failure injection.
 
 use std::collections::BTreeMap;
 use std::sync::Mutex;
@@ -24,12 +24,12 @@ struct State {
 }
 
 impl FakeSnapshots {
-    /// From now on every call fails so; `None`: every call works again.
+    /// Makes every call fail with `failure`. `None` clears the failure.
     pub fn fail(&self, failure: Option<CustodyError>) {
         lock(&self.state).failure = failure;
     }
 
-    /// From now on this one is listed and cannot be read.
+    /// Makes an object unreadable. It is still listed.
     pub fn lock_away(&self, name: &str) {
         lock(&self.state).locked_away = Some(name.to_owned());
     }
@@ -39,7 +39,7 @@ impl FakeSnapshots {
         lock(&self.state).reads
     }
 
-    /// Puts an object there, in place of one that is there.
+    /// Stores an object, replacing any existing one.
     pub fn put(&self, name: &str, bytes: &[u8]) {
         lock(&self.state).objects.insert(name.to_owned(), bytes.to_vec());
     }

@@ -1,4 +1,4 @@
-//! A key store in memory that can fail, vanish, go back in time and lie.
+//! An in-memory key store that can fail, lose data, roll back and return wrong results.
 
 use std::collections::BTreeMap;
 use std::sync::Mutex;
@@ -8,14 +8,14 @@ use vaultyard_model::port::custody::{Create, CustodyError, KeyStore, Object, Obj
 
 use crate::lock::lock;
 
-/// How a store lies.
+/// A way in which the store violates its contract.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Lie {
-    /// It says that an object was created, and keeps nothing.
+    /// It reports that an object was created, but stores nothing.
     KeepsNothing,
-    /// It gives other bytes than it was given.
+    /// It returns different bytes than were stored.
     ReturnsOther,
-    /// It replaces objects that are there, and says that it created them.
+    /// It overwrites existing objects and reports them as created.
     Overwrites,
 }
 
@@ -37,22 +37,22 @@ struct State {
 pub struct Contents(BTreeMap<ObjectName, Vec<u8>>);
 
 impl FakeStore {
-    /// From now on every call fails so; `None`: every call works again.
+    /// Makes every call fail with `failure`. `None` clears the failure.
     pub fn fail(&self, failure: Option<CustodyError>) {
         lock(&self.state).failure = failure;
     }
 
-    /// From now on it lies so.
+    /// Sets or clears the contract violation.
     pub fn lie(&self, lie: Option<Lie>) {
         lock(&self.state).lie = lie;
     }
 
-    /// What it holds now.
+    /// Returns a copy of the contents.
     pub fn contents(&self) -> Contents {
         Contents(lock(&self.state).objects.clone())
     }
 
-    /// Goes back to what it held; to nothing with [`Contents::nothing`].
+    /// Restores earlier contents. [`Contents::nothing`] empties the store.
     pub fn roll_back(&self, contents: Contents) {
         lock(&self.state).objects = contents.0;
     }

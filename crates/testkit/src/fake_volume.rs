@@ -22,7 +22,7 @@ struct State {
 }
 
 impl FakeVolume {
-    /// From now on nothing can be written; `None`: it can again.
+    /// Makes every write fail with `failure`. `None` clears the failure.
     pub fn refuse_writes(&self, failure: Option<CustodyError>) {
         lock(&self.state).refuses_writes = failure;
     }

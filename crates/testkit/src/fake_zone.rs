@@ -8,7 +8,7 @@ use vaultyard_model::port::zone::{DnsZone, RecordName, RecordSet, ZoneChange, Zo
 
 use crate::lock::lock;
 
-/// A zone that is always there.
+/// A zone that is always available.
 #[derive(Debug, Default)]
 pub struct FakeZone(Mutex<BTreeSet<RecordSet>>);
 

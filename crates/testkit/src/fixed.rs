@@ -1,4 +1,4 @@
-//! Time and randomness that a test decides.
+//! Deterministic time and randomness.
 
 use std::sync::Mutex;
 use std::time::Duration;
@@ -8,7 +8,7 @@ use vaultyard_model::port::clock::{Clock, Random};
 
 use crate::lock::lock;
 
-/// A clock that stands still until it is moved.
+/// A clock that advances only when the test moves it.
 #[derive(Debug)]
 pub struct FixedClock(Mutex<Timestamp>);
 

@@ -1,4 +1,4 @@
-//! Fakes of the ports, the contract that fake and real parts keep, and fixed time and randomness.
+//! Fakes of the ports, contract tests for fake and real implementations, and deterministic time and randomness.
 //! For tests only.
 
 pub mod contract;

@@ -1,7 +1,6 @@
-//! Clusters as documents can declare them: what is rendered for Kubernetes is compared with files for
-//! each of them, and shown to an API server.
+//! Sample clusters. The Kubernetes objects rendered for each are compared with golden files and sent to an API server.
 
-#![allow(clippy::unwrap_used, reason = "what is written here is right, and only tests use it")]
+#![allow(clippy::unwrap_used, reason = "test fixtures with valid constants")]
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -19,7 +18,7 @@ use crate::sample;
 
 mod keys;
 
-/// Clusters of each size, software and place of keys, without anything that is optional.
+/// Returns clusters of each size, software and key store, without optional features.
 pub fn plain() -> [(&'static str, Cluster); 16] {
     [
         ("openbao-1", sample::cluster(1)),
@@ -41,7 +40,7 @@ pub fn plain() -> [(&'static str, Cluster); 16] {
     ]
 }
 
-/// One cluster for each way in and each way to be watched.
+/// Returns one cluster for each kind of ingress and monitoring.
 pub fn optional() -> [(&'static str, Cluster); 15] {
     let own = FrontTls::OwnCertificate;
     let pre_shared = || FrontTls::PreShared(vec![google("vault-2026"), google("vault-2027")]);
@@ -78,8 +77,7 @@ pub fn zoned(replicas: u64) -> Cluster {
     cluster
 }
 
-/// A cluster whose document says what its servers are given, of which class their volumes are, and how
-/// patient raft is.
+/// Returns a cluster with custom resources, storage class and Raft timing.
 pub fn with_more(replicas: u64) -> Cluster {
     let mut cluster = sample::cluster(replicas);
     cluster.servers.resources = larger();
@@ -88,7 +86,7 @@ pub fn with_more(replicas: u64) -> Cluster {
     cluster
 }
 
-/// A cluster on a Kubernetes of a company, which asks for credentials, nodes and labels.
+/// Returns a cluster with the credentials, node placement and labels that a shared Kubernetes cluster requires.
 pub fn among_others(replicas: u64) -> Cluster {
     let texts = |key: &str, value: &str| BTreeMap::from([(key.to_owned(), value.to_owned())]);
     let tolerated = Toleration {
@@ -113,7 +111,7 @@ pub fn among_others(replicas: u64) -> Cluster {
     cluster
 }
 
-/// To databases on machines, and to those that run in another namespace.
+/// Returns egress rules for databases outside Kubernetes and in another namespace.
 fn ways_out() -> Vec<Egress> {
     let texts = |key: &str, value: &str| BTreeMap::from([(key.to_owned(), value.to_owned())]);
     let port = |first, last| PeerPort { protocol: "TCP", first, last };
@@ -136,7 +134,7 @@ fn ways_out() -> Vec<Egress> {
     ]
 }
 
-/// More than servers are given by default.
+/// Returns resources above the defaults.
 pub fn larger() -> Resources {
     Resources {
         requests: Requests { cpu: Cpu::new("0.5").unwrap(), memory: 4 << 30 },
@@ -151,7 +149,7 @@ fn vault() -> Cluster {
     cluster
 }
 
-/// Its servers reach Google by way of a proxy.
+/// Returns a cluster with bucket storage, whose servers reach Google through a proxy.
 fn sharing_a_bucket() -> Cluster {
     let mut cluster = vault();
     let proxy = ("HTTPS_PROXY".to_owned(), "https://out.example:3128".to_owned());
@@ -161,7 +159,7 @@ fn sharing_a_bucket() -> Cluster {
     cluster
 }
 
-/// Google's load balancer with nothing said about it.
+/// Google's load balancer with default settings.
 pub const PLAIN: GoogleLoadBalancer = GoogleLoadBalancer {
     static_address: None,
     ssl_policy: None,
@@ -178,7 +176,7 @@ fn settings() -> GoogleLoadBalancer {
     }
 }
 
-/// What an Ingress within the network can have of them.
+/// Returns the load balancer settings that an internal Ingress supports.
 fn within() -> GoogleLoadBalancer {
     GoogleLoadBalancer { ssl_policy: None, security_policy: None, ..settings() }
 }
@@ -224,7 +222,7 @@ pub fn watched(replicas: u64, collector: Collector) -> Cluster {
     cluster
 }
 
-/// A Prometheus that prometheus-operator keeps.
+/// Returns a Prometheus managed by prometheus-operator.
 pub fn operator() -> Collector {
     let labels = BTreeMap::from([("release".to_owned(), "prometheus".to_owned())]);
     Collector::Operator { labels, namespace: Some(object("monitoring")) }

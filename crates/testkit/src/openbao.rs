@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-/// The program that `VAULTYARD_TEST_BAO` names, or that `cargo xtask parts` has put in place.
+/// Returns the binary set in `VAULTYARD_TEST_BAO`, or else the one installed by `cargo xtask parts`.
 ///
 /// # Panics
 /// When it is missing.

@@ -1,6 +1,6 @@
-//! A cluster as it is declared by default, and as it is seen when all is well.
+//! A cluster with default settings, and its observed state when healthy.
 
-#![allow(clippy::unwrap_used, reason = "what is written here is right, and only tests use it")]
+#![allow(clippy::unwrap_used, reason = "test fixtures with valid constants")]
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -17,7 +17,7 @@ use vaultyard_model::observed::{
 };
 use vaultyard_model::{Cluster, ClusterName, DnsName, Namespace, Software, Value, Version};
 
-/// So many servers of [`cluster`] as they should be; the first leads.
+/// Returns the observed state of a healthy [`cluster`] of this size. The first server is the leader.
 ///
 /// # Panics
 /// Never.
@@ -54,10 +54,10 @@ pub fn observed(replicas: u8) -> Observed {
     }
 }
 
-/// A cluster of this many servers, everything else as by default.
+/// Returns a default cluster of this size.
 ///
 /// # Panics
-/// When nobody may have this many.
+/// If the number of replicas is invalid.
 pub fn cluster(replicas: u64) -> Cluster {
     let lifetime = Duration::from_secs(720 * 3600);
     Cluster {
@@ -141,7 +141,7 @@ pub fn plugin(kind: PluginKind, name: &str, major: u8) -> Plugin {
     }
 }
 
-/// A mount of the first namespace that the server's own program serves.
+/// Returns a mount of a built-in plugin in the root namespace.
 pub fn mount(path: &str, purpose: Purpose, kind: &str) -> Mount {
     let [namespace, version, running_checksum, uuid] = Default::default();
     let [path, kind, running_version] = [path, kind, "v2.6.2+builtin.bao"].map(str::to_owned);

@@ -1,4 +1,4 @@
-//! Clusters whose keys lie elsewhere, or are opened by something else.
+//! Sample clusters with external key stores, key encryption or auto-unseal.
 
 use vaultyard_model::cluster::{
     AgeRecipient, AwsKey, AwsRegion, AwsSeal, AzurePart, AzureSeal, Bucket, Encryption, EnginePath,
@@ -9,7 +9,7 @@ use vaultyard_model::{Cluster, Version};
 
 use crate::sample;
 
-/// Keys that are opened by the transit engine of another cluster, by files of a Secret.
+/// Keys encrypted by another cluster's transit engine, with credentials from a Secret.
 pub fn transit() -> Cluster {
     let mut cluster = sample::cluster(3);
     cluster.keys.encryption = Encryption::Transit(Transit {
@@ -46,7 +46,7 @@ pub(super) fn aws() -> Cluster {
     )
 }
 
-/// Keys that people and the unsealers open, the latter with a file of a Secret.
+/// Keys encrypted with age for operators and for the unsealers, whose identity is in a Secret.
 pub(super) fn age() -> Cluster {
     let recipients = [
         "age1lggyhqrw2nlhcxprm67z43rta597azn8gknawjehu9d9dl0jq3yqqvfafg",
@@ -60,7 +60,7 @@ pub(super) fn age() -> Cluster {
     cluster
 }
 
-/// Keys that a module opens, by a library in the image and a PIN of a Secret.
+/// Keys encrypted by an HSM, with a library in the image and a PIN from a Secret.
 pub(super) fn pkcs11() -> Cluster {
     let label = |text: &str| Label::new(text).unwrap();
     let mut cluster = sample::cluster(3);
@@ -73,7 +73,7 @@ pub(super) fn pkcs11() -> Cluster {
     cluster
 }
 
-/// A cloud knows the account by an annotation.
+/// A cluster whose ServiceAccount is bound to a cloud identity by an annotation.
 fn in_a_cloud(encryption: Encryption, store: Store, annotation: (&str, &str)) -> Cluster {
     let mut cluster = sample::cluster(3);
     cluster.keys.encryption = encryption;
@@ -83,7 +83,7 @@ fn in_a_cloud(encryption: Encryption, store: Store, annotation: (&str, &str)) ->
     cluster
 }
 
-/// Servers that the transit engine of another cluster opens.
+/// Servers auto-unsealed by another cluster's transit engine.
 pub fn sealed_by_transit(replicas: u64) -> Cluster {
     let mut cluster = sample::cluster(replicas);
     cluster.seal = Some(Seal::Transit(TransitSeal {
@@ -98,7 +98,7 @@ pub fn sealed_by_transit(replicas: u64) -> Cluster {
     cluster
 }
 
-/// Servers that a key in Google's cloud opens, in the last version that can do so without a plugin.
+/// Servers auto-unsealed by Google Cloud KMS, in the last version that needs no plugin for it.
 pub fn sealed_by_google() -> Cluster {
     let part = |name: &str| GooglePart::new(name).unwrap();
     let mut cluster = sample::cluster(3);
@@ -113,7 +113,7 @@ pub fn sealed_by_google() -> Cluster {
     cluster
 }
 
-/// Servers that a key in Microsoft's cloud opens, in the last version that can do so without a plugin.
+/// Servers auto-unsealed by Azure Key Vault, in the last version that needs no plugin for it.
 pub fn sealed_by_azure() -> Cluster {
     let part = |name: &str| AzurePart::new(name).unwrap();
     let mut cluster = sample::cluster(3);
@@ -126,7 +126,7 @@ pub fn sealed_by_azure() -> Cluster {
     cluster
 }
 
-/// Servers that a key in Amazon's cloud opens, in the last version that can do so without a plugin.
+/// Servers auto-unsealed by AWS KMS, in the last version that needs no plugin for it.
 pub fn sealed_by_aws() -> Cluster {
     let mut cluster = sample::cluster(3);
     cluster.servers.version = Version::new("2.6.2").unwrap();
