@@ -1,4 +1,4 @@
-//! BIND, with a zone that takes updates.
+//! BIND, with a zone that accepts dynamic updates.
 
 use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
@@ -9,10 +9,10 @@ use tempfile::TempDir;
 use crate::port::reserve;
 use crate::process::Process;
 
-/// A server that answers for one zone. Dropped, it ends.
+/// An authoritative server for one zone. It stops when dropped.
 #[derive(Debug)]
 pub struct Bind {
-    /// Where it answers.
+    /// The listening address.
     pub address: SocketAddr,
     folder: TempDir,
     _process: Process,
@@ -22,7 +22,7 @@ impl Bind {
     /// Starts the primary server of `zone`.
     ///
     /// # Panics
-    /// When it is missing, or does not answer.
+    /// If BIND is missing or does not respond.
     pub async fn start(ip: IpAddr, zone: &str) -> Self {
         let folder = tempfile::Builder::new().prefix("vaultyard-bind-").tempdir().unwrap();
         let key = Command::new("tsig-keygen").args(["-a", "hmac-sha256", "vaultyard"]).output();
@@ -61,7 +61,7 @@ impl Bind {
         Self { address, folder, _process: Process::start(command, address).await }
     }
 
-    /// The key that it takes updates and transfers by.
+    /// Returns the file of the TSIG key for updates and transfers.
     pub fn key_file(&self) -> PathBuf {
         let path = self.folder.path().join("update.key");
         let private = std::os::unix::fs::PermissionsExt::from_mode(0o600);
@@ -69,10 +69,10 @@ impl Bind {
         path
     }
 
-    /// Writes a text into the zone, as a person does.
+    /// Adds a TXT record to the zone, as an operator would.
     ///
     /// # Panics
-    /// When it is not taken.
+    /// If the update is rejected.
     pub fn write(&self, name: &str, text: &str) {
         let (ip, port) = (self.address.ip(), self.address.port());
         let update = self.folder.path().join("update");
@@ -83,7 +83,7 @@ impl Bind {
         assert!(said.status.success(), "{}", String::from_utf8_lossy(&said.stderr));
     }
 
-    /// The `provider` of `spec.dns` that means it.
+    /// Returns the `spec.dns` provider for this server.
     pub fn provider(&self) -> String {
         let (address, key) = (self.address, self.key_file());
         let key = key.display();

@@ -1,4 +1,4 @@
-//! cert-manager, which keeps certificates in Secrets too: what it decides by whether one is issued again.
+//! Runs cert-manager's policies for reissuing a certificate that is stored in a Secret.
 
 use std::process::Command;
 
@@ -6,10 +6,10 @@ use serde_json::Value;
 
 use crate::process::part;
 
-/// Why it would issue the certificate again that this Secret holds; `None` when it takes it as it is.
+/// Returns why cert-manager would reissue the certificate in this Secret, or `None` if it would adopt it.
 ///
 /// # Panics
-/// When it cannot read them.
+/// If cert-manager cannot read the objects.
 pub fn would_issue_again(certificate: &Value, secret: &Value) -> Option<String> {
     let program = part("VAULTYARD_CERT_MANAGER", "cert-manager-1.21.3/vaultyard-test");
     let file = tempfile::NamedTempFile::new().unwrap();

@@ -1,11 +1,11 @@
-//! A certificate for a server of a test, by an authority of its own.
+//! A certificate for a test server, issued by its own CA.
 
 use std::net::IpAddr;
 use std::path::Path;
 
 use rcgen::{BasicConstraints, CertificateParams, DistinguishedName, IsCa, Issuer, KeyPair};
 
-/// Writes `ca.pem`, `tls.pem` and `tls.key` into the folder.
+/// Writes `ca.pem`, `tls.pem` and `tls.key` into the directory.
 pub(crate) fn write(folder: &Path, ip: IpAddr) {
     let path = |name: &str| folder.join(name);
     let ca_key = KeyPair::generate().unwrap();

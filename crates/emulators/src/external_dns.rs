@@ -1,4 +1,4 @@
-//! external-dns, which keeps names too: its own registry, plan and client of BIND.
+//! Runs external-dns's own registry, planner and BIND client.
 
 use std::collections::BTreeMap;
 use std::process::Command;
@@ -8,11 +8,11 @@ use serde_json::Value;
 use crate::bind::Bind;
 use crate::process::part;
 
-/// Has it keep these records (JSON, as `vaultyard dns plan` takes them) in the zone of a server, with more of its flags; what it
-/// changed.
+/// Reconciles these records (JSON, as for `vaultyard dns plan`) into a server's zone, with extra external-dns flags.
+/// Returns the changes.
 ///
 /// # Panics
-/// When it refuses.
+/// If external-dns fails.
 pub fn round(
     bind: &Bind,
     zone: &str,

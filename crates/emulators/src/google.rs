@@ -1,4 +1,4 @@
-//! fake-gcs-server, which keeps buckets of Google Cloud Storage in memory.
+//! fake-gcs-server, an in-memory emulator of Google Cloud Storage.
 
 use std::net::IpAddr;
 
@@ -11,15 +11,15 @@ use crate::port::reserve;
 use crate::process::{self, Process};
 use crate::service::json;
 
-/// The bucket for what is kept.
+/// The bucket for Vaultyard's stored objects.
 pub const BUCKET: &str = "vault-keys";
-/// The bucket for the data of servers that share it.
+/// The bucket for the servers' shared storage.
 pub const DATA_BUCKET: &str = "vault-data";
 
-/// The emulator. Dropped, it ends.
+/// The emulator. It stops when dropped.
 #[derive(Debug)]
 pub struct Storage {
-    /// Where it answers.
+    /// The base URL.
     pub url: String,
     _process: Process,
     _buckets: TempDir,
@@ -40,7 +40,7 @@ impl Storage {
         let address = reserve(ip);
         let mut command = std::process::Command::new(program);
         command.args(["-scheme", "http", "-host", &ip.to_string(), "-backend", "memory"]);
-        // Google's own clients for Go read objects by this name alone.
+        // Google's Go clients read objects only through this host name.
         command.args(["-public-host", &address.to_string()]);
         command.args(["-log-level", "error", "-port", &address.port().to_string(), "-data"]);
         command.arg(buckets.path());
@@ -49,7 +49,7 @@ impl Storage {
     }
 }
 
-/// An error as Google's services write it.
+/// Builds an error response in Google's format.
 pub fn error(code: u16, status: &str, message: &str) -> Response<Full<Bytes>> {
     json(code, &serde_json::json!({"error": {"code": code, "message": message, "status": status}}))
 }

@@ -1,4 +1,4 @@
-//! A service that speaks as Container Analysis is documented to (v1: projects.occurrences.list), for one image of the project `p`.
+//! A fake of the documented Container Analysis API (v1: projects.occurrences.list), for one image of the project `p`.
 
 use bytes::Bytes;
 use http::Request;
@@ -10,7 +10,7 @@ use crate::service::{HttpResponse, Service, json};
 /// The image, as filters name it, encoded: `https://europe-docker.pkg.dev/p/vault/openbao@sha256:...`.
 const IMAGE: &str = "https%3A%2F%2Feurope%2Ddocker%2Epkg%2Edev%2Fp%2Fvault%2Fopenbao%40sha256%3A";
 
-/// Starts it. It has a page for each of these vulnerabilities; `None`: nobody has enabled it for the project.
+/// Starts the service with one page per vulnerability. `None` means that the API is not enabled for the project.
 pub async fn start(vulnerabilities: Option<Vec<Value>>) -> Service {
     Service::serve(move |request| answer(&request, vulnerabilities.as_deref())).await
 }

@@ -1,5 +1,5 @@
-//! A service that speaks as Cloud DNS is documented to (v1: managedZones.list, resourceRecordSets.list, changes.create and
-//! .list): whole changes or none, pages, and errors in Google's form.
+//! A fake of the documented Cloud DNS API (v1: managedZones.list, resourceRecordSets.list, changes.create and .list),
+//! with atomic changes, pagination and errors in Google's format.
 
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use crate::google::error;
 use crate::service::{HttpResponse, Service, json};
 
-/// How many sets are on a page, whatever was asked for.
+/// The number of record sets per page, regardless of the requested size.
 const PAGE: usize = 2;
 
 #[derive(Default)]
@@ -21,8 +21,7 @@ struct State {
     reads: usize,
 }
 
-/// A project `p` with the zones `example.test` and `sub.example.test`, for everybody and for a network. All zones share their
-/// records.
+/// A project `p` with the zones `example.test` and `sub.example.test`, public and private. All share their records.
 pub struct FakeCloudDns {
     state: Arc<Mutex<State>>,
     service: Service,
@@ -39,7 +38,7 @@ impl FakeCloudDns {
         Self { state, service: service.await }
     }
 
-    /// Where it answers.
+    /// Returns the base URL.
     pub fn url(&self) -> &str {
         &self.service.url
     }
@@ -97,7 +96,7 @@ fn zones() -> Value {
     ])
 }
 
-/// What is to go must be there, spelled the same; of what comes nothing may be there.
+/// Applies a change. Deletions must match exactly, and additions must not exist.
 fn make(change: &Value, state: &mut State) -> HttpResponse {
     let mut sets = state.sets.clone();
     let part = |name: &str| change[name].as_array().cloned().unwrap_or_default();

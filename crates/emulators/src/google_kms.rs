@@ -1,5 +1,5 @@
-//! A service that speaks as Cloud KMS is documented to (v1, cryptoKeys.encrypt and .decrypt):
-//! versions of a key, associated data, checksums that it verifies, and errors in Google's form.
+//! A fake of the documented Cloud KMS API (v1, cryptoKeys.encrypt and .decrypt), with key versions, associated data,
+//! checksum verification and errors in Google's format.
 
 use std::net::{IpAddr, Ipv4Addr};
 use std::sync::{Arc, Mutex};
@@ -19,14 +19,14 @@ use crate::service::{Service, json};
 /// The name of the key.
 pub const KEY: &str = "projects/p/locations/europe-west4/keyRings/vault/cryptoKeys/unseal";
 
-/// What the service does wrong.
+/// A fault to inject.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Fault {
     /// Cipher and plain texts change after their checksum was taken.
     ChangesBytes,
-    /// It does not say that it verified what it was sent.
+    /// It does not report that it verified the request's checksums.
     VerifiesNothing,
-    /// It says that another key was used.
+    /// It reports that another key was used.
     UsesAnotherKey,
 }
 
@@ -42,7 +42,7 @@ struct Version {
     enabled: bool,
 }
 
-/// One key.
+/// A fake KMS with one key.
 pub struct FakeKms {
     state: Arc<Mutex<State>>,
     service: Service,
@@ -54,7 +54,7 @@ impl FakeKms {
         Self::start_at(Ipv4Addr::LOCALHOST.into()).await
     }
 
-    /// Starts it at an address of this machine that others reach too.
+    /// Starts the service on the given local address.
     pub async fn start_at(ip: IpAddr) -> Self {
         let state = Arc::new(Mutex::new(State::default()));
         let shared = state.clone();
@@ -65,12 +65,12 @@ impl FakeKms {
         kms
     }
 
-    /// Where it answers.
+    /// Returns the base URL.
     pub fn url(&self) -> &str {
         &self.service.url
     }
 
-    /// A new version is the primary one from now on.
+    /// Creates a new primary version.
     ///
     /// # Panics
     /// When the machine has no randomness.
@@ -81,7 +81,7 @@ impl FakeKms {
         self.state.lock().unwrap().versions.push(Version { key, enabled: true });
     }
 
-    /// The n-th version, from 1, is disabled.
+    /// Disables a version, counted from 1.
     ///
     /// # Panics
     /// When there is no such version.
@@ -89,15 +89,15 @@ impl FakeKms {
         self.state.lock().unwrap().versions[version - 1].enabled = false;
     }
 
-    /// From now on it does this wrong.
+    /// Injects a fault into all further requests.
     pub fn fail(&self, fault: Fault) {
         self.state.lock().unwrap().fault = Some(fault);
     }
 
-    /// What others have encrypted with the key, who know nothing of associated data: base64.
+    /// Encrypts without associated data, as other tools do, and returns base64.
     ///
     /// # Panics
-    /// When it refuses.
+    /// If the service rejects the request.
     pub async fn encrypted(&self, plain: &str) -> String {
         let body = json!({"plaintext": STANDARD.encode(plain)});
         let answer = encrypt(&self.state.lock().unwrap(), &body).unwrap();
@@ -106,7 +106,7 @@ impl FakeKms {
         answer["ciphertext"].as_str().unwrap().to_owned()
     }
 
-    /// From now on only this token may use the key.
+    /// Requires this token for all further requests.
     pub fn require(&self, token: &str) {
         self.state.lock().unwrap().token = Some(token.to_owned());
     }
@@ -132,7 +132,7 @@ fn answer(state: &State, request: &Request<Bytes>) -> Response<Full<Bytes>> {
     done.unwrap_or_else(|refused| *refused)
 }
 
-/// The bytes of a field, held against its checksum.
+/// Decodes a field and verifies its checksum.
 fn bytes(body: &Value, field: &str) -> Result<Vec<u8>, Refused> {
     let bytes = STANDARD.decode(body[field].as_str().unwrap_or_default()).unwrap();
     let sum = body.get(format!("{field}Crc32c"));

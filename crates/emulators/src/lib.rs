@@ -1,7 +1,6 @@
-//! Services of clouds as tests start them: fake-gcs-server, moto, and one of our own that speaks as
-//! Cloud KMS is documented to. For tests only.
+//! External services for tests: cloud emulators and fakes, DNS servers, an ACME server and a registry.
 
-#![allow(clippy::unwrap_used, reason = "a test may end where it does not find what it expects")]
+#![allow(clippy::unwrap_used, reason = "test support code may panic")]
 
 pub mod bind;
 pub mod cert_manager;

@@ -1,4 +1,4 @@
-//! moto, which speaks as the services of AWS do.
+//! moto, an AWS emulator.
 
 use std::net::IpAddr;
 use std::process::Command;
@@ -6,21 +6,21 @@ use std::process::Command;
 use crate::port::reserve;
 use crate::process::{self, Process};
 
-/// The bucket of the tests, which each makes for itself.
+/// The name of the bucket, which each test creates.
 pub const BUCKET: &str = "vault-keys";
 /// The region that everything is in.
 pub const REGION: &str = "eu-central-1";
 
-/// An `authorization` by hand: the emulator finds the service by the name in it, and verifies none.
+/// Returns a dummy `authorization` header. The emulator routes by the service name in it and verifies nothing.
 pub fn signature(service: &str) -> String {
     let scope = format!("20260101/{REGION}/{service}/aws4_request");
     format!("AWS4-HMAC-SHA256 Credential=x/{scope}, SignedHeaders=host, Signature=x")
 }
 
-/// The emulator. Dropped, it ends.
+/// The emulator. It stops when dropped.
 #[derive(Debug)]
 pub struct Moto {
-    /// Where it answers.
+    /// The base URL.
     pub url: String,
     _process: Process,
 }

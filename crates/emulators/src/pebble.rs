@@ -1,4 +1,4 @@
-//! Pebble, the ACME server that Let's Encrypt tests clients with. It refuses nonces at random, as it does by itself.
+//! Pebble, Let's Encrypt's test ACME server. It rejects nonces at random, which is its default.
 
 use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
@@ -10,29 +10,29 @@ use tempfile::TempDir;
 use crate::port::reserve;
 use crate::process::{Process, part};
 
-/// An authority. Dropped, it ends.
+/// An ACME server. It stops when dropped.
 #[derive(Debug)]
 pub struct Pebble {
     /// The URL of its directory.
     pub directory: String,
-    /// Where it says its root.
+    /// The management address, which serves the root certificate.
     pub management: SocketAddr,
-    /// The port on which it looks for proofs by HTTP.
+    /// The port on which it validates HTTP-01 challenges.
     pub http_port: u16,
     folder: TempDir,
     _process: Process,
 }
 
 impl Pebble {
-    /// Starts one that asks this DNS server.
+    /// Starts a server that resolves names through `dns`.
     ///
     /// # Panics
-    /// When it is missing, or does not answer.
+    /// If Pebble is missing or does not respond.
     pub async fn start(ip: IpAddr, dns: SocketAddr) -> Self {
         Self::with(ip, Some(dns)).await
     }
 
-    /// Starts one that looks at no proof.
+    /// Starts a server that skips challenge validation.
     ///
     /// # Panics
     /// As [`start`](Self::start).
@@ -60,7 +60,7 @@ impl Pebble {
             Some(dns) => command.args(["-dnsserver", &dns.to_string()]),
             None => command.env("PEBBLE_VA_ALWAYS_VALID", "1"),
         };
-        // It would wait up to 15 s before it looks, to find clients that do not wait.
+        // By default it waits up to 15 s before validating, to expose clients that do not poll.
         command.env("PEBBLE_VA_NOSLEEP", "1");
         // The second one is `/roots/1`.
         command.env("PEBBLE_ALTERNATE_ROOTS", "1");
@@ -69,23 +69,23 @@ impl Pebble {
         Self { directory, management, http_port: http.port(), folder, _process: process }
     }
 
-    /// The certificate by which its directory is trusted.
+    /// Returns the CA file for the directory's TLS certificate.
     pub fn authority_file(&self) -> PathBuf {
         self.folder.path().join("ca.pem")
     }
 
-    /// The root that its certificates lead to, PEM. It is another one with each start.
+    /// Returns the root of issued certificates, as PEM. It changes with each start.
     ///
     /// # Panics
-    /// When it does not say it.
+    /// If the root cannot be fetched.
     pub fn root(&self) -> Vec<u8> {
         self.roots(0)
     }
 
-    /// That root, or the one that another chain leads to.
+    /// Returns the root of the default or an alternate chain.
     ///
     /// # Panics
-    /// When it does not say it.
+    /// If the root cannot be fetched.
     pub fn roots(&self, which: usize) -> Vec<u8> {
         let script = "import ssl, sys, urllib.request as r; \
                       c = ssl.create_default_context(cafile=sys.argv[2]); \
@@ -97,7 +97,7 @@ impl Pebble {
         said.stdout
     }
 
-    /// The `public` of `spec.certificates` that means it, with this way to prove a name.
+    /// Returns the value of `spec.certificates.public` for this server and challenge type.
     pub fn issuer(&self, challenge: &str) -> String {
         format!(
             "{{acme: {{directory: \"{}\", authorityFile: {}, challenge: {challenge}, httpPort: {}}}}}",

@@ -1,7 +1,7 @@
-//! Ports for programs that a test starts, and that listen only some time after they were told where.
+//! Reserves ports for child processes, which bind them some time after they start.
 //!
-//! Binding port 0 and closing the socket will not do: the kernel may give the port to another test
-//! meanwhile, and the first one then speaks to the other's server.
+//! Binding port 0 and closing the socket is not enough: the kernel may give the port to another test in between, and
+//! the first test then connects to the wrong server.
 
 use std::io::ErrorKind;
 use std::net::{IpAddr, SocketAddr, TcpListener, UdpSocket};
@@ -9,11 +9,11 @@ use std::ops::Range;
 use std::os::linux::net::SocketAddrExt;
 use std::os::unix::net::{SocketAddr as Name, UnixDatagram};
 
-/// Below what Linux hands out by itself (from 32768), and below the node ports of Kubernetes.
+/// A range below Linux's ephemeral ports (from 32768) and below Kubernetes node ports.
 const PORTS: Range<u16> = 20_000..30_000;
 
-/// An address that is free for TCP and UDP, and that no other test gets while this process lives. Nor does
-/// any get the port after it, which OpenBao takes for its cluster.
+/// Reserves an address that is free for TCP and UDP until this process exits. The next port, which OpenBao uses as its
+/// cluster port, is reserved too.
 ///
 /// # Panics
 /// When this machine does not have the address, or no port is left.
@@ -22,7 +22,7 @@ const PORTS: Range<u16> = 20_000..30_000;
 pub fn reserve(ip: impl Into<IpAddr>) -> SocketAddr {
     let ip = ip.into();
     for port in PORTS.step_by(2) {
-        // An abstract name is known to all processes of this network, and ends with the one that has it.
+        // An abstract socket name is visible to the whole network namespace, and is released when its process exits.
         let name = Name::from_abstract_name(format!("vaultyard-test-port-{port}")).unwrap();
         let Ok(reservation) = UnixDatagram::bind_addr(&name) else { continue };
         let address = SocketAddr::new(ip, port);

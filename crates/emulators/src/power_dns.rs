@@ -1,4 +1,4 @@
-//! PowerDNS, with a zone that its API changes.
+//! PowerDNS, with a zone that is managed through its API.
 
 use std::fs::Permissions;
 use std::net::{IpAddr, SocketAddr};
@@ -14,12 +14,12 @@ use crate::process::Process;
 /// The key of its API.
 pub const KEY: &str = "key-of-the-test";
 
-/// A server that answers for one zone. Dropped, it ends.
+/// An authoritative server for one zone. It stops when dropped.
 #[derive(Debug)]
 pub struct PowerDns {
-    /// Where it answers.
+    /// The DNS address.
     pub address: SocketAddr,
-    /// Where its API is.
+    /// The URL of the API.
     pub api: String,
     folder: TempDir,
     _process: Process,
@@ -29,7 +29,7 @@ impl PowerDns {
     /// Starts the server of `zone`.
     ///
     /// # Panics
-    /// When it is missing, or does not answer.
+    /// If PowerDNS is missing or does not respond.
     pub async fn start(ip: IpAddr, zone: &str) -> Self {
         let folder = tempfile::Builder::new().prefix("vaultyard-pdns-").tempdir().unwrap();
         let (address, api, place) = (reserve(ip), reserve(ip), folder.path().display());
@@ -67,7 +67,7 @@ impl PowerDns {
         self.folder.path().join("api.key")
     }
 
-    /// The `provider` of `spec.dns` that means it.
+    /// Returns the `spec.dns` provider for this server.
     pub fn provider(&self) -> String {
         format!(
             "{{powerdns: {{address: \"{}\", keyFile: {}, nameServers: [\"{}\"]}}}}",

@@ -10,7 +10,7 @@ use tokio::net::TcpStream;
 const PATIENCE: Duration = Duration::from_secs(30);
 const PAUSE: Duration = Duration::from_millis(20);
 
-/// Dropped, it ends.
+/// A child process that is killed on drop.
 #[derive(Debug)]
 pub(crate) struct Process(Child);
 
@@ -35,7 +35,7 @@ impl Drop for Process {
     }
 }
 
-/// A part that `cargo xtask parts` has fetched, or the one that a variable names.
+/// Returns the path set in `variable`, or else the dependency installed by `cargo xtask parts`.
 pub(crate) fn part(variable: &str, name: &str) -> PathBuf {
     let parts = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../target/test-parts");
     let part = std::env::var_os(variable).map_or_else(|| parts.join(name), PathBuf::from);

@@ -1,4 +1,4 @@
-//! docker-registry, the reference of registries, with a folder of its own.
+//! docker-registry, the reference registry, with a temporary storage directory.
 
 use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
@@ -10,24 +10,24 @@ use tempfile::TempDir;
 use crate::port::reserve;
 use crate::process::Process;
 
-/// Who may log in where that is wanted.
+/// The user name, if authentication is enabled.
 pub const USER: &str = "tester";
 /// The password.
 pub const PASSWORD: &str = "password-of-the-test";
-/// It as htpasswd has it, with the least rounds of bcrypt.
+/// The password's htpasswd hash, with the minimum bcrypt cost.
 const HASH: &str = "$2y$04$abcdefghijklmnopqrstuuiCLxrMXrqX/R6PGqoMOjmYNI7I5XfIG";
 
-/// A registry. Dropped, it ends.
+/// A registry. It stops when dropped.
 #[derive(Debug)]
 pub struct Registry {
-    /// Where it answers.
+    /// The listening address.
     pub address: SocketAddr,
     folder: TempDir,
     _process: Process,
 }
 
 impl Registry {
-    /// Starts one that speaks plain HTTP with everybody.
+    /// Starts a registry with plain HTTP and no authentication.
     ///
     /// # Panics
     /// When docker-registry is missing, or does not answer.
@@ -35,7 +35,7 @@ impl Registry {
         Self::with(ip, |_| json!({})).await
     }
 
-    /// Starts one that wants a password.
+    /// Starts a registry that requires a password.
     ///
     /// # Panics
     /// As [`start`](Self::start).
@@ -48,7 +48,7 @@ impl Registry {
         .await
     }
 
-    /// Starts one with TLS, by an authority of its own.
+    /// Starts a registry with TLS and its own CA.
     ///
     /// # Panics
     /// As [`start`](Self::start).
@@ -90,7 +90,7 @@ impl Registry {
         Self { address, folder, _process: process }
     }
 
-    /// The certificate by which it is trusted, if it has TLS.
+    /// Returns the CA file, if the registry uses TLS.
     pub fn authority_file(&self) -> PathBuf {
         self.folder.path().join("ca.pem")
     }

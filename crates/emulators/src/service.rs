@@ -14,26 +14,26 @@ use hyper_util::rt::TokioIo;
 use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
 
-/// What is answered.
+/// A response of the service.
 pub type HttpResponse = Response<Full<Bytes>>;
 
 /// A service that answers until it is dropped.
 #[derive(Debug)]
 pub struct Service {
-    /// Where it answers.
+    /// The base URL.
     pub url: String,
     task: JoinHandle<()>,
 }
 
 impl Service {
-    /// Answers each request on this machine with what `answer` makes of it.
+    /// Serves requests on loopback with `answer`.
     pub async fn serve(
         answer: impl Fn(Request<Bytes>) -> HttpResponse + Send + Sync + 'static,
     ) -> Self {
         Self::serve_at(Ipv4Addr::LOCALHOST.into(), answer).await
     }
 
-    /// The same at an address of this machine that others reach too.
+    /// Serves requests on the given local address with `answer`.
     ///
     /// # Panics
     /// When it cannot listen there.
@@ -68,10 +68,10 @@ impl Drop for Service {
     }
 }
 
-/// An answer with a JSON body.
+/// Builds a response with a JSON body.
 ///
 /// # Panics
-/// When `status` is none.
+/// If `status` is invalid.
 pub fn json(status: u16, body: &serde_json::Value) -> HttpResponse {
     let body = Full::new(Bytes::from(body.to_string()));
     Response::builder()
