@@ -1,6 +1,6 @@
-//! The processors that people have.
+//! The supported CPU architectures.
 
-/// One of them.
+/// A CPU architecture.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Architecture {
     X86_64,
@@ -10,17 +10,17 @@ pub(crate) enum Architecture {
 impl Architecture {
     pub(crate) const ALL: [Self; 2] = [Self::X86_64, Self::Aarch64];
 
-    /// That of this machine.
+    /// Returns the host's architecture.
     pub(crate) fn own() -> Result<Self, String> {
         Self::of(std::env::consts::ARCH)
     }
 
     fn of(name: &str) -> Result<Self, String> {
         let found = Self::ALL.into_iter().find(|it| it.name() == name);
-        found.ok_or_else(|| format!("nothing is made for {name}: build it on x86-64 or 64-bit ARM"))
+        found.ok_or_else(|| format!("unsupported architecture {name}: use x86-64 or 64-bit ARM"))
     }
 
-    /// As Rust, Python and `uname` call it.
+    /// Returns the name used by Rust, Python and `uname`.
     pub(crate) const fn name(self) -> &'static str {
         match self {
             Self::X86_64 => "x86_64",
@@ -28,7 +28,7 @@ impl Architecture {
         }
     }
 
-    /// As Debian and registries call it.
+    /// Returns the name used by Debian and container registries.
     pub(crate) const fn short(self) -> &'static str {
         match self {
             Self::X86_64 => "amd64",

@@ -1,19 +1,19 @@
-//! Starts the benchmarks of `e2e` on release builds and parts that are there.
+//! Prepares release builds and test dependencies, then runs the benchmarks in `e2e`.
 
 use std::path::PathBuf;
 use std::process::Command;
 
 use crate::{builds, cluster, image, parts, shell};
 
-/// What is measured on HashiCorp Vault, which is built first.
+/// The benchmark that needs HashiCorp Vault, which is built first.
 const OF_VAULT: &str = "versions-of-vault";
 const OF_VAULT_THERE: &str = "kubernetes-versions-of-vault";
-/// What is measured beside external-dns.
+/// The benchmark that compares against external-dns.
 const OF_NAMES: &str = "kubernetes-names";
-/// What is measured beside grype.
+/// The benchmark that compares against grype.
 const OF_SCANS: &str = "image-scan";
 
-/// `--quick` and names of benchmarks are handed on. Without names it is all that need no Kubernetes.
+/// Runs the named benchmarks, or by default all that need no Kubernetes. `--quick` is passed through.
 pub(crate) fn run(options: &[&str]) -> Result<(), String> {
     let (flags, names): (Vec<&str>, Vec<&str>) =
         options.iter().partition(|option| option.starts_with('-'));
@@ -46,8 +46,7 @@ fn on_this_machine(options: &[&str]) -> Result<(), String> {
     shell::run(bench.args(options))
 }
 
-/// On the test cluster, with the images that people get. It is brought up unless it is, and taken down
-/// afterwards unless it was.
+/// Runs benchmarks on the test cluster with release images. A cluster started for this is stopped afterwards.
 fn on_kubernetes(options: &[&str]) -> Result<(), String> {
     let was_up = cluster::is_up();
     if !was_up {
@@ -67,12 +66,12 @@ fn within_cluster(options: &[&str]) -> Result<(), String> {
     }
     let images = cluster::load_images(false)?;
     cluster::run(&["volumes"])?;
-    let own = std::env::current_exe().map_err(|error| format!("xtask's own program: {error}"))?;
+    let own = std::env::current_exe().map_err(|error| format!("cannot find xtask: {error}"))?;
     let mut within = Command::new(&own);
     within.current_dir(shell::root()).args(["cluster", "exec", "--"]).arg(bench()?).args(options);
     let certificates = built(&["--package", "vaultyard-controllers", "--example", "certificates"])?;
     within.env("VAULTYARD_BENCH_CERTIFICATES", certificates);
-    // Other versions of the servers are made into images when they are needed.
+    // Images of other server versions are built on demand.
     within.env("VAULTYARD_CLUSTER_TOOL", own);
     within.env("VAULTYARD_BIN", image::program()?);
     within.env("VAULTYARD_IMAGE", images.vaultyard).env("VAULTYARD_SERVER_IMAGE", images.server);
@@ -83,11 +82,10 @@ fn bench() -> Result<PathBuf, String> {
     built(&["--package", "vaultyard-e2e", "--bin", "bench"])
 }
 
-/// Builds one program as people get it. Each is built on its own, so that none gets features of
-/// libraries that only another one asks for.
+/// Builds one release binary. Each is built separately, so that Cargo does not unify their features.
 fn built(what: &[&str]) -> Result<PathBuf, String> {
     let mut build = shell::cargo();
     build.args(["build", "--release", "--message-format", "json-render-diagnostics"]).args(what);
     let said = shell::output(&mut build)?;
-    builds::executable(&said).ok_or_else(|| format!("cargo does not say where it built {what:?}"))
+    builds::executable(&said).ok_or_else(|| format!("cargo reported no executable for {what:?}"))
 }

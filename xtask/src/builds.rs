@@ -1,5 +1,5 @@
-//! Builds programs and tests, and lints them while they are built. A `cargo clippy` of its own would read all
-//! libraries once more, which takes longer than the lints themselves.
+//! Builds binaries and tests, and lints them in the same pass. A separate `cargo clippy` would check all dependencies
+//! again, which takes longer than the lints.
 
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
@@ -8,37 +8,36 @@ use serde_json::Value;
 
 use crate::{parts, shell};
 
-/// Tests that `cargo test` leaves out unless it is asked for them by name: they need what the steps that run
-/// them have brought up.
+/// Test targets that `cargo test` runs only by name, because they need an environment to be set up first.
 const BY_NAME: [&str; 3] = ["local", "kubernetes", "real_cluster"];
 
-/// A cargo whose compiler of our own crates is clippy's, which builds what rustc builds. All that is
-/// built for tests is built by it, or it would be built twice.
+/// Returns a cargo command that compiles workspace crates with clippy, which produces the same output as rustc. All
+/// test builds must use it, or they are built twice.
 pub(crate) fn cargo() -> Command {
     let mut cargo = shell::cargo();
     cargo.env("RUSTC_WORKSPACE_WRAPPER", "clippy-driver");
     cargo
 }
 
-/// Tests of the whole workspace, of which those are run that `words` name. One package alone would ask
-/// for fewer features of libraries, and nearly all of them would be built once more for it.
+/// Returns a command that runs the workspace tests selected by `words`. Selecting a single package would change the
+/// features of most dependencies and rebuild them.
 pub(crate) fn tests(words: &[&str]) -> Command {
     let mut test = cargo();
     test.args(["test", "--workspace", "--features", "vaultyard-cli/fault-injection"]).args(words);
     test
 }
 
-/// Builds all programs and tests, and accepts no warning of the compiler or of clippy.
+/// Builds all binaries and tests, and fails on any compiler or clippy warning.
 pub(crate) fn lints() -> Result<(), String> {
     build(&["--lib", "--bins", "--examples", "--tests"])?;
-    // Where all tests are asked for, cargo does not look at names.
+    // Cargo ignores target names when all tests are requested.
     build(&BY_NAME.map(|test| ["--test", test]).concat())
 }
 
 fn build(what: &[&str]) -> Result<(), String> {
     let mut build = tests(&["--no-run", "--quiet", "--message-format", "json"]);
     build.args(what);
-    // Cargo's own words go to people, also what stands in the way of building at all.
+    // Cargo's own messages go to the terminal, including errors that prevent the build.
     let done = build.stderr(Stdio::inherit()).output();
     let done = done.map_err(|error| format!("cannot start cargo: {error}"))?;
     let complaints = complaints(&done.stdout);
@@ -50,7 +49,7 @@ fn build(what: &[&str]) -> Result<(), String> {
     }
 }
 
-/// What the compiler says against the sources, as it is shown to people.
+/// Returns the rendered compiler diagnostics.
 fn complaints(messages: &[u8]) -> Vec<String> {
     let diagnostics = parsed(messages).filter(|it| it["reason"] == "compiler-message");
     let mut complaints = Vec::new();
@@ -66,18 +65,17 @@ fn complaints(messages: &[u8]) -> Vec<String> {
     complaints
 }
 
-/// The binary with named fault points, apart from the one that people get: the end-to-end tests
-/// and the soak run this one.
+/// Builds the binary with fault injection, separate from the release binary. End-to-end and soak tests use it.
 pub(crate) fn binary_with_faults() -> Result<PathBuf, String> {
     let mut build = cargo();
     build.args(["build", "--quiet", "--package", "vaultyard-cli", "--features", "fault-injection"]);
     build.args(["--message-format", "json-render-diagnostics"]);
     let said = shell::output(&mut build)?;
-    let built = executable(&said).ok_or("cargo does not say where it built vaultyard")?;
+    let built = executable(&said).ok_or("cargo reported no executable for vaultyard")?;
     let folder = parts::folder().join("vaultyard-with-faults");
     let kept = folder.join("vaultyard");
     let copied = std::fs::create_dir_all(&folder).and_then(|()| {
-        // A running program cannot be written over; its name can be given to another one.
+        // A running executable cannot be overwritten, but its path can be replaced.
         let fresh = folder.join("vaultyard.new");
         std::fs::copy(&built, &fresh)?;
         std::fs::rename(&fresh, &kept)
@@ -92,7 +90,7 @@ pub(crate) fn executable(messages: &[u8]) -> Option<PathBuf> {
     built.last()
 }
 
-/// Cargo's JSON messages, one a line.
+/// Parses cargo's JSON messages, one per line.
 pub(crate) fn parsed(messages: &[u8]) -> impl Iterator<Item = Value> {
     let lines = messages.split(|byte| *byte == b'\n');
     lines.filter_map(|line| serde_json::from_slice(line).ok())

@@ -1,5 +1,5 @@
-//! A Kubernetes of three nodes on one machine, for the tests: real servers, in network, mount and host
-//! name namespaces and cgroups of their own.
+//! A three-node Kubernetes test cluster on one machine. It runs the real components in their own cgroups and network,
+//! mount and UTS namespaces.
 
 mod cgroups;
 mod control_plane;
@@ -32,24 +32,24 @@ use programs::Programs;
 const HELP: &str = "\
 cargo xtask cluster COMMAND
 
-  up                          bring the test cluster up; one that is up is joined and its volumes renewed
-  down                        take it down, or what there is of it
-  possible                    whether this machine can hold it: fails with the reason if not
-  status                      what runs, and which nodes are Ready; fails unless all of it is well
-  exec -- COMMAND             run COMMAND where the cluster is reached, with kubectl and KUBECONFIG set,
-                              and, unless they are set, VAULTYARD_IMAGE and VAULTYARD_SERVER_IMAGE when
-                              images were loaded
-  images [--fault-injection]  make our image and the server's and load both; prints a line for each:
+  up                          start the test cluster; if it is up, reconnect its nodes and recycle its volumes
+  down                        remove the cluster, even a partial one
+  possible                    check that this machine can run it; fails with the reason if not
+  status                      show the components and nodes; fails unless all are healthy
+  exec -- COMMAND             run COMMAND in the cluster's network, with kubectl and KUBECONFIG set;
+                              VAULTYARD_IMAGE and VAULTYARD_SERVER_IMAGE default to the loaded
+                              images, if any
+  images [--fault-injection]  build and load the Vaultyard and server images; prints the lines
                               vaultyard REFERENCE and server REFERENCE, by digest
-  load ARCHIVE NAME:TAG       put an OCI archive into its registry; prints the reference by digest
-  volumes                     wipe volumes whose claims are gone and offer them anew
+  load ARCHIVE NAME:TAG       push an OCI archive to the registry; prints the reference by digest
+  volumes                     wipe released volumes and make them available again
   node-exec NODE -- COMMAND   run COMMAND on a node
-  stop PART | start PART      a part by its name, like apiserver or kubelet:node-a
-  cut NODE | join NODE        pull a node's network cable, or put it back
-  policies on | off           enforce NetworkPolicies, or stop that; a new cluster enforces none
+  stop PART | start PART      stop or start a component, such as apiserver or kubelet:node-a
+  cut NODE | join NODE        disconnect a node from the network, or reconnect it
+  policies on | off           enable or disable NetworkPolicy enforcement (off in a new cluster)
 ";
 
-/// Does what the words ask for.
+/// Runs a `cluster` subcommand.
 pub(crate) fn run(words: &[&str]) -> Result<(), String> {
     let layout = Layout::of_this_checkout();
     let running = || lifecycle::programs_of_running(&layout);
@@ -86,27 +86,27 @@ pub(crate) fn run(words: &[&str]) -> Result<(), String> {
     }
 }
 
-/// Refuses where none can be made, before anything is begun.
+/// Fails early if this machine cannot run the cluster.
 pub(crate) fn require() -> Result<(), String> {
     machine::require(&Layout::of_this_checkout())
 }
 
-/// Installs and builds what it is made of, which takes minutes where nothing is kept from before.
+/// Installs and builds the cluster's components. This takes minutes without a cache.
 pub(crate) fn build() -> Result<(), String> {
     machine::check(&Layout::of_this_checkout())?;
     programs::ready().map(drop)
 }
 
-/// Whether it is up.
+/// Returns whether the cluster is up.
 pub(crate) fn is_up() -> bool {
     lifecycle::programs_of_running(&Layout::of_this_checkout()).is_ok()
 }
 
-/// Makes the images and puts them into the registry.
+/// Builds the images and pushes them to the registry.
 pub(crate) fn load_images(with_faults: bool) -> Result<References, String> {
     let layout = Layout::of_this_checkout();
     let _ = lifecycle::programs_of_running(&layout)?;
-    // Two at once would pack into the same files.
+    // Concurrent runs would write to the same files.
     let _held = ownership::lock()?;
     images::load(&layout, with_faults)
 }
@@ -115,21 +115,21 @@ fn print_references(made: &References) {
     println!("vaultyard {}\nserver {}", made.vaultyard, made.server);
 }
 
-/// Becomes a command in the fabric; its exit code is ours.
+/// Replaces this process with a command in the fabric namespace.
 fn exec(layout: &Layout, programs: &Programs, program: &str, words: &[&str]) -> Result<(), String> {
     let path = std::env::var("PATH").unwrap_or_default();
     let mut command = within(FABRIC, program);
     command.args(words);
-    // Tests read the second one, so that they never work on a cluster that is somebody's own.
+    // Tests read the second variable, so that they never use a developer's own cluster.
     for name in ["KUBECONFIG", "VAULTYARD_TEST_KUBECONFIG"] {
         command.env(name, layout.kubernetes("admin.conf"));
     }
     let mut path = format!("{}:{path}", programs.folder.display());
     if let Some(loaded) = images::loaded(layout) {
-        // Who runs our servers' image wants the program to talk to them, too.
+        // Tests that run the server image also need the matching CLI.
         let program = parts::openbao()?;
         path = format!("{path}:{}", program.parent().unwrap_or(&program).display());
-        // Who says himself which images are meant has others than those that were loaded last.
+        // Images set by the caller take precedence over the last loaded ones.
         let images =
             [("VAULTYARD_IMAGE", loaded.vaultyard), ("VAULTYARD_SERVER_IMAGE", loaded.server)];
         for (name, image) in images {
@@ -142,28 +142,28 @@ fn exec(layout: &Layout, programs: &Programs, program: &str, words: &[&str]) -> 
     become_it(&mut command)
 }
 
-/// Turns this program into another.
+/// Replaces this process with `command`.
 fn become_it(command: &mut Command) -> Result<(), String> {
     let error = command.exec();
     Err(format!("cannot start {}: {error}", command.get_program().display()))
 }
 
-/// Prints what runs and which nodes are Ready.
+/// Prints the state of the components and nodes.
 fn status(layout: &Layout) -> Result<(), String> {
     let programs = lifecycle::programs_of_running(layout)?;
     let mut ended = Vec::new();
     for name in process::names(layout) {
         match process::running(layout, &name) {
-            Some(process) => println!("{name:<24} runs as {}", process.id()),
+            Some(process) => println!("{name:<24} running (pid {})", process.id()),
             None => {
-                println!("{name:<24} does not run");
+                println!("{name:<24} not running");
                 ended.push(name);
             }
         }
     }
     let ready = node::ready(layout, &programs);
     if ready.is_err() {
-        println!("the API server does not answer, so no node is known to be Ready");
+        println!("cannot get node status: the API server is not responding");
     }
     let ready = ready.unwrap_or_default();
     for node in &NODES {
@@ -179,6 +179,6 @@ fn status(layout: &Layout) -> Result<(), String> {
     if ended.is_empty() {
         Ok(())
     } else {
-        Err(format!("not all of it is well: {}", ended.join(" ")))
+        Err(format!("the cluster is unhealthy: {}", ended.join(" ")))
     }
 }

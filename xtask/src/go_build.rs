@@ -1,5 +1,4 @@
-//! Programs that are built from Go modules of ours, and kept under the checksum of everything that they are
-//! made of.
+//! Builds binaries from this repository's Go modules, and caches them by the checksum of their inputs.
 
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
@@ -11,35 +10,35 @@ use sha2::{Digest, Sha256};
 use crate::parts;
 use crate::shell::{self, fault, remove, write};
 
-/// What is built into one folder.
+/// A build with one output directory.
 pub(crate) struct Build {
-    /// What its folder is called, before the checksum.
+    /// The directory name, before the checksum.
     pub name: String,
-    /// What is being built, and how long that takes: for people who wait for it.
+    /// The progress message: what is being built and how long it takes.
     pub what: String,
-    /// The folder of the Go module, below `xtask`.
+    /// The directory of the Go module, below `xtask`.
     pub sources: &'static str,
-    /// Everything in it that the programs are made of, apart from Go itself.
+    /// The input files in that directory.
     pub files: Vec<String>,
     pub packages: &'static [&'static str],
     /// More flags for `go build`.
     pub flags: Vec<String>,
-    /// For the linker.
+    /// Linker flags.
     pub linked_with: String,
 }
 
-/// Nobody looks at these programs with a debugger; what they need for one takes an eighth of the time.
+/// Omits debug information, which is never used and takes an eighth of the build time.
 const WITHOUT_DEBUGGING: [&str; 2] = ["-trimpath", "-gcflags=all=-dwarf=false"];
 
-/// Programs that are built and whole.
+/// A completed build.
 pub(crate) struct Built {
     pub folder: PathBuf,
-    /// What they were made of.
+    /// The checksum of its inputs.
     pub checksum: String,
 }
 
 impl Build {
-    /// The programs, built if they are nowhere yet.
+    /// Returns the binaries, building them unless they are cached.
     pub(crate) fn ready(&self) -> Result<Built, String> {
         let go = parts::go(&self.sources())?;
         let checksum = self.checksum(&go)?;
@@ -53,7 +52,7 @@ impl Build {
         Ok(Built { folder, checksum })
     }
 
-    /// Builds them if they are nowhere yet, and puts them among the parts, where tests look for them.
+    /// Builds the binaries unless they are cached, and installs them where tests look for them.
     pub(crate) fn placed(&self, folder: &str) -> Result<(), String> {
         let built = self.ready()?;
         let place = parts::folder().join(folder);
@@ -65,7 +64,7 @@ impl Build {
         shell::root().join("xtask").join(self.sources)
     }
 
-    /// SHA-256 of everything that the programs are made of.
+    /// Returns the SHA-256 of all build inputs.
     fn checksum(&self, go: &Path) -> Result<String, String> {
         let mut ask = Command::new(go);
         let go = shell::output(ask.current_dir(self.sources()).args([
@@ -82,25 +81,25 @@ impl Build {
         Ok(Sha256::digest(made_of).iter().map(|byte| format!("{byte:02x}")).collect())
     }
 
-    /// Builds in a folder beside, which takes its name only when everything is in it.
+    /// Builds in a temporary directory and renames it when complete.
     fn build(&self, go: &Path, folder: &Path) -> Result<PathBuf, String> {
         let began = Instant::now();
         eprintln!("building {}", self.what);
         clear_broken_off(folder)?;
-        // A version in the folder's name has dots too.
+        // The directory name may contain a version with dots.
         let work = format!("{}.{BUILDING}{}", folder.display(), std::process::id());
         let work = PathBuf::from(work);
         let scratch = work.join("scratch");
         std::fs::create_dir_all(&scratch).map_err(|error| fault(&scratch, &error))?;
-        // Who is killed while it builds leaves no compiler behind.
+        // If xtask is killed, the compiler must not keep running.
         let mut build = Command::new("setpriv");
         build.args(["--pdeathsig", "KILL", "--"]).arg(go).arg("build").args(WITHOUT_DEBUGGING);
         build.args(&self.flags).args(["-ldflags", &self.linked_with, "-o"]).arg(&work);
-        // The compiler is quicker where it may use more memory before it tidies up.
+        // The compiler is faster with less frequent garbage collection.
         let settings = [("CGO_ENABLED", "0"), ("GOWORK", "off"), ("GOGC", "400")];
         build.current_dir(self.sources()).envs(settings).env("GOTMPDIR", &scratch);
         shell::run(build.args(self.packages)).map_err(|reason| {
-            format!("{reason}\n{}: not all programs could be built", work.display())
+            format!("{reason}\n{}: the build failed", work.display())
         })?;
         remove(&scratch)?;
         write(&work.join(FINISHED), inventory(&work)?)?;
@@ -117,7 +116,7 @@ pub(crate) fn read(file: &str) -> Result<String, String> {
     std::fs::read_to_string(&path).map_err(|error| fault(&path, &error))
 }
 
-/// A folder that outlives this checkout, for machines that have one.
+/// Returns the cache directory outside the checkout, if the machine has one.
 fn cache() -> Result<Option<PathBuf>, String> {
     let named = std::env::var_os("VAULTYARD_CACHE").filter(|named| !named.is_empty());
     let absolute = named.map(std::path::absolute).transpose();
@@ -127,13 +126,13 @@ fn cache() -> Result<Option<PathBuf>, String> {
 /// The file that is written last, with the name and length of each program.
 const FINISHED: &str = "finished";
 
-/// Whether a build was finished and still is what it was: a copied or cut off one is built anew.
+/// Returns whether a build is complete and unchanged. A partial copy is rebuilt.
 fn is_whole(folder: &Path) -> bool {
     let noted = std::fs::read_to_string(folder.join(FINISHED));
     noted.is_ok_and(|noted| inventory(folder).is_ok_and(|now| now == noted))
 }
 
-/// Name and length of everything in the folder, the note itself aside.
+/// Lists the name and size of each file in the directory, except the marker file.
 fn inventory(folder: &Path) -> Result<String, String> {
     let entries = std::fs::read_dir(folder).map_err(|error| fault(folder, &error))?;
     let mut lines = Vec::new();
@@ -149,10 +148,10 @@ fn inventory(folder: &Path) -> Result<String, String> {
     Ok(lines.concat())
 }
 
-/// The ending of a folder in which is built, before the id of the process that does.
+/// The suffix of a temporary build directory, followed by the builder's PID.
 const BUILDING: &str = "building-";
 
-/// Removes what builds have left that were broken off.
+/// Removes the leftovers of interrupted builds.
 fn clear_broken_off(folder: &Path) -> Result<(), String> {
     let Some(beside) = folder.parent() else { return Ok(()) };
     for entry in std::fs::read_dir(beside).into_iter().flatten().flatten() {

@@ -1,5 +1,5 @@
-//! Container images as OCI archives in `target/images`, each made from nothing: ours, and those
-//! that pods of the test cluster start from. The same files give the same bytes on every machine.
+//! Builds reproducible container images from scratch, as OCI archives in `target/images`: the Vaultyard image and those
+//! that the test cluster runs.
 
 mod archive;
 pub(crate) mod layer;
@@ -22,29 +22,29 @@ use crate::release::VERSION;
 use crate::release::program::Program;
 use crate::shell::{self, fault};
 
-/// What holds the namespaces of a pod, by name and tag.
+/// The name and tag of the pause image.
 pub(crate) const PAUSE: &str = "pause:3.10";
 
-/// Where programs look for the certificates of public authorities.
+/// The path of the public CA bundle.
 const AUTHORITIES: &str = "etc/ssl/certs/ca-certificates.crt";
 
-/// Which image.
+/// The kind of image.
 #[derive(Clone, Copy)]
 pub(crate) enum Kind {
-    /// As people get it.
+    /// The release image.
     Vaultyard,
-    /// Told to end at named points, for the tests.
+    /// With fault injection, for tests.
     VaultyardWithFaults,
-    /// With a PKCS#11 module, as people make one who have a hardware security module.
+    /// With a PKCS#11 module, as an HSM user would build it.
     VaultyardWithModule,
     OpenBao,
-    /// An earlier one.
+    /// An earlier OpenBao version.
     Earlier(&'static str),
-    /// HashiCorp's, of this version.
+    /// This version of HashiCorp Vault.
     Vault(&'static str),
     /// Debian's nginx, which stands in for an ingress controller.
     Nginx,
-    /// This machine's git, with a shell.
+    /// The host's git, with a shell.
     Git,
     Pause,
 }
@@ -60,7 +60,7 @@ pub(crate) struct Archive {
     size: u64,
 }
 
-/// What an image is called, what it holds and how it is started.
+/// An image's name, contents and run configuration.
 struct Image {
     /// Name and tag, without a host.
     name: String,
@@ -70,7 +70,7 @@ struct Image {
     packing: Packing,
 }
 
-/// Makes the image that the words name, and says what came of it.
+/// Builds the requested image and prints the result.
 pub(crate) fn run(words: &[&str]) -> Result<(), String> {
     let kind = match words {
         [] => Kind::Vaultyard,
@@ -84,8 +84,8 @@ pub(crate) fn run(words: &[&str]) -> Result<(), String> {
         _ => {
             let servers: Vec<_> = servers().map(|(name, _)| name).collect();
             return Err(format!(
-                "no image is called {words:?}: module, openbao, {}, nginx, git, pause, or none for ours, \
-                 which may have --fault-injection",
+                "unknown image {words:?}: expected module, openbao, {}, nginx, git or pause; omit the name to build \
+                 Vaultyard, optionally with --fault-injection",
                 servers.join(", ")
             ));
         }
@@ -97,7 +97,7 @@ pub(crate) fn run(words: &[&str]) -> Result<(), String> {
     Ok(())
 }
 
-/// The images of servers that are called SOFTWARE-VERSION.
+/// Returns the server images named SOFTWARE-VERSION.
 fn servers() -> impl Iterator<Item = (String, Kind)> {
     let earlier = parts::earlier_openbaos()
         .map(|version| (format!("openbao-{version}"), Kind::Earlier(version)));
@@ -106,12 +106,12 @@ fn servers() -> impl Iterator<Item = (String, Kind)> {
     earlier.chain(vaults)
 }
 
-/// The program in our image, as people get it.
+/// Builds the release binary for the image.
 pub(crate) fn program() -> Result<PathBuf, String> {
     programs::vaultyard(false)
 }
 
-/// Makes an image, in silence but for what is built, fetched or missing.
+/// Builds an image. Prints only what is being built, fetched or missing.
 pub(crate) fn make(kind: Kind) -> Result<Archive, String> {
     let architecture = Architecture::own()?.short();
     let (file, image) = match kind {
@@ -128,7 +128,7 @@ pub(crate) fn make(kind: Kind) -> Result<Archive, String> {
     archive::write(&image, architecture, &folder().join(format!("{file}.tar")))
 }
 
-/// The released image for the architectures of these programs, as an archive, and its digest.
+/// Returns the multi-architecture release image for these binaries, as an archive and its digest.
 pub(crate) fn released(programs: &[Program]) -> Result<(Vec<u8>, String), String> {
     let images = programs.iter().map(|program| {
         (program.architecture.short(), ours(program.bytes.clone(), VERSION, Packing::Smallest))
@@ -137,7 +137,7 @@ pub(crate) fn released(programs: &[Program]) -> Result<(Vec<u8>, String), String
     archive.map_err(|error| format!("the image of {VERSION}: {error}"))
 }
 
-/// Ours, with the program of this machine.
+/// Returns the Vaultyard image for the host's architecture.
 fn vaultyard(with_faults: bool) -> Result<Image, String> {
     let program = read(&programs::vaultyard(with_faults)?)?;
     Ok(match with_faults {
@@ -146,8 +146,8 @@ fn vaultyard(with_faults: bool) -> Result<Image, String> {
     })
 }
 
-/// The static program, the certificates that a cloud's API is known by, and nothing else. Names are
-/// found with the `/etc/resolv.conf` and `/etc/hosts` that the kubelet puts into every container.
+/// Returns an image with only the static binary and the CA bundle for cloud APIs. Name resolution uses the
+/// `/etc/resolv.conf` and `/etc/hosts` that the kubelet mounts.
 fn ours(program: Vec<u8>, tag: &str, packing: Packing) -> Image {
     Image {
         name: format!("vaultyard:{tag}"),
@@ -169,8 +169,7 @@ fn ours(program: Vec<u8>, tag: &str, packing: Packing) -> Image {
     }
 }
 
-/// The public authorities that Mozilla trusts, PEM. They come with a crate: those of the machine would make another image on
-/// each.
+/// Returns Mozilla's root CAs as PEM. They come from a crate, since the host's would make the image irreproducible.
 fn authorities() -> String {
     TLS_SERVER_ROOT_CERTS.iter().map(|certificate| pem(certificate)).collect()
 }
@@ -181,18 +180,17 @@ fn pem(certificate: &[u8]) -> String {
     format!("-----BEGIN CERTIFICATE-----\n{}\n-----END CERTIFICATE-----\n", lines.join("\n"))
 }
 
-/// The server of the tests in the shape of `openbao/openbao`.
+/// Returns an OpenBao image laid out like `openbao/openbao`.
 fn openbao(version: &str) -> Result<Image, String> {
     server("openbao", "bao", version, &parts::openbao_of(version)?)
 }
 
-/// And in that of `hashicorp/vault`.
+/// Returns a Vault image laid out like `hashicorp/vault`.
 fn vault(version: &str) -> Result<Image, String> {
     server("vault", "vault", version, &parts::vault::program(version))
 }
 
-/// Upstream's entry point is a shell script: given the same arguments, this one starts the same server
-/// without a shell.
+/// Returns a server image that accepts the same arguments as upstream's shell entry point, but needs no shell.
 fn server(software: &str, name: &str, version: &str, program: &Path) -> Result<Image, String> {
     programs::demand_static(program)?;
     let owner = (100, 1000);
@@ -206,8 +204,7 @@ fn server(software: &str, name: &str, version: &str, program: &Path) -> Result<I
         entries,
         config: json!({
             "User": "100:1000",
-            // A dozen of them and more share the processors of a test machine, most of the time idle: with
-            // this each takes a third less of them.
+            // A dozen or more mostly idle servers share a test machine. This cuts their CPU time by a third.
             "Env": ["PATH=/bin", "GOMAXPROCS=1", "GOGC=300"],
             "Entrypoint": [format!("/bin/{name}")],
             "Cmd": ["server", "-dev", "-dev-no-store-token"],
@@ -219,8 +216,7 @@ fn server(software: &str, name: &str, version: &str, program: &Path) -> Result<I
     })
 }
 
-/// nginx with the libraries that it asks for. It is told where its configuration is, and writes to `/tmp`
-/// alone.
+/// Returns nginx with its libraries. It takes its configuration path as an argument and writes only to `/tmp`.
 fn nginx() -> Result<Image, String> {
     let (home, program) = parts::nginx()?;
     let mut entries = vec![Entry::program("bin/nginx", read(&program)?), Entry::scratch()];
@@ -238,7 +234,7 @@ fn nginx() -> Result<Image, String> {
     })
 }
 
-/// As much as the manifest of a pipeline needs.
+/// Returns the minimal git image that the pipeline manifest needs.
 fn git() -> Result<Image, String> {
     let names = ["git", "ln", "mkdir", "readlink", "rm", "sh", "sleep"];
     let files = names.map(|name| Path::new("/usr/bin").join(name));
@@ -250,7 +246,7 @@ fn git() -> Result<Image, String> {
     Ok(Image { name: "git:debian".to_owned(), entries, config, packing: Packing::Stored })
 }
 
-/// What holds the namespaces of a pod.
+/// Returns the pause image.
 fn pause() -> Result<Image, String> {
     let program = programs::pause(&folder())?;
     Ok(Image {
@@ -261,7 +257,7 @@ fn pause() -> Result<Image, String> {
     })
 }
 
-/// What these programs and libraries load, each once.
+/// Returns the shared libraries that these files load, without duplicates.
 fn libraries(programs: &[&Path], packages: &Path) -> Result<Vec<Entry>, String> {
     let mut all = BTreeMap::new();
     for program in programs {

@@ -1,6 +1,5 @@
-//! Which crate may use which. The table is the map of ARCHITECTURE.md as data; it is held against
-//! `cargo metadata`, so that an edge that must not exist fails the build, also when it is hidden
-//! behind another dependency.
+//! Checks which crates may depend on which. The table encodes the map in ARCHITECTURE.md and is compared with
+//! `cargo metadata`, so that a forbidden dependency fails the build, even a transitive one.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,12 +7,12 @@ use serde_json::Value;
 
 use crate::shell;
 
-/// What one package may use.
+/// The allowed dependencies of one package.
 struct Layer {
     package: &'static str,
     /// Packages of this workspace that it may depend on.
     ours: &'static [&'static str],
-    /// Other packages that it must not reach, by whatever way. A final `*` stands for any ending.
+    /// Packages that it must not depend on, even transitively. A trailing `*` matches any suffix.
     never: &'static [&'static str],
 }
 
@@ -21,12 +20,12 @@ const MODEL: &str = "vaultyard-model";
 const DURABLE: &str = "vaultyard-durable";
 const TESTKIT: &str = "vaultyard-testkit";
 const EMULATORS: &str = "vaultyard-emulators";
-/// What only tests use.
+/// Test-only packages.
 const FOR_TESTS: &[&str] = &[TESTKIT, EMULATORS];
 const E2E: &str = "vaultyard-e2e";
 const XTASK: &str = "xtask";
 
-/// Speaking to the outside, in any way.
+/// Packages that communicate with external systems.
 const ADAPTERS: &[&str] =
     &["hyper", "hyper-util", "rustls", "tokio-rustls", "hickory-*", "kube*", "google-cloud-*"];
 
@@ -90,12 +89,12 @@ const LAYERS: &[Layer] = &[
         never: &["hickory-*", "google-cloud-*"] },
     Layer { package: "vaultyard-target-local", ours: &[DURABLE, MODEL, "vaultyard-render"],
         never: &["kube*", "hickory-*", "google-cloud-*"] },
-    // What both targets' loops need knows neither of them, nor a terminal.
+    // Code shared by both targets must not depend on either, or on a terminal.
     Layer { package: RUNTIME, ours: BELOW_RUNTIME,
         never: &["kube*", "clap*", "indicatif", "ratatui", "comfy-table"] },
     Layer { package: DAEMON, ours: &["vaultyard-*"],
         never: &["kube*", "clap*", "indicatif", "ratatui", "comfy-table", CONTROLLERS] },
-    // Every environment is changed by our own commands, so no target is known here.
+    // Environments are changed through Vaultyard's commands, so this depends on no target.
     Layer { package: "vaultyard-pipeline", ours: &["vaultyard-*"],
         never: &["kube*", "clap*", "indicatif", "ratatui", "comfy-table", CONTROLLERS] },
     Layer { package: CONTROLLERS, ours: &["vaultyard-*"],
@@ -112,22 +111,22 @@ const LAYERS: &[Layer] = &[
     Layer { package: XTASK, ours: &[], never: &["tokio"] },
 ];
 
-/// Asks cargo and holds the answer against the table.
+/// Checks `cargo metadata` against the table.
 pub(crate) fn check() -> Result<(), String> {
     let metadata = shell::output(shell::cargo().args(["metadata", "--format-version", "1"]))?;
     let metadata = serde_json::from_slice(&metadata)
-        .map_err(|error| format!("cargo metadata cannot be read: {error}"))?;
+        .map_err(|error| format!("cannot parse cargo metadata: {error}"))?;
     let faults = faults(&metadata)?;
     if faults.is_empty() { Ok(()) } else { Err(faults.join("\n")) }
 }
 
-/// Folders below `crates` of those that may not even wait for something: no runtime of asynchronous work.
+/// Returns the directories below `crates` of packages that must not use an async runtime.
 pub(crate) fn pure_crates() -> impl Iterator<Item = &'static str> {
     let pure = LAYERS.iter().filter(|layer| layer.never.contains(&"tokio"));
     pure.filter_map(|layer| layer.package.strip_prefix("vaultyard-"))
 }
 
-/// Everything in `metadata` that the table does not allow.
+/// Returns the violations of the table in `metadata`.
 fn faults(metadata: &Value) -> Result<Vec<String>, String> {
     let graph = Graph::read(metadata).ok_or("cargo metadata has an unknown shape")?;
     let mut faults = Vec::new();
@@ -213,7 +212,7 @@ impl<'a> Graph<'a> {
         faults
     }
 
-    /// Everything that `start` is built with, and the way to it as a person would say it.
+    /// Returns the transitive dependencies of `start`, each with a readable dependency path.
     fn reach(&self, start: &'a str) -> BTreeMap<&'a str, String> {
         let mut reached = BTreeMap::new();
         let mut open = vec![(start, self.name(start).to_owned())];

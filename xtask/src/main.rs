@@ -1,4 +1,4 @@
-//! `cargo xtask`: the checks and helpers that are no part of the product.
+//! `cargo xtask`: development checks and tools that are not part of the product.
 
 mod architecture;
 mod bench;
@@ -20,29 +20,29 @@ use std::process::ExitCode;
 const HELP: &str = "\
 cargo xtask COMMAND
 
-  test                     everything, in order; without root it says so at once
-  test --local             everything but what needs a Kubernetes
-  test --kubernetes        what needs a Kubernetes, on the test cluster
-  test --quick             what starts no server
-  test --packages [FOLDER] the packages of a release, or those of the tests, on a clean Debian (needs root)
-  layering                 which crate may use which
-  tidy                     sizes, links, comments, words that must not be in the sources
-  deny                     licences, sources and bans of dependencies
-  parts                    install what the tests need into target/test-parts
+  test                     run all checks in order; fails immediately without root
+  test --local             run the checks that need no Kubernetes
+  test --kubernetes        run the Kubernetes tests on the test cluster
+  test --quick             run the checks that start no server
+  test --packages [DIR]    test release packages (default: test builds) on a clean Debian; needs root
+  layering                 check the dependencies between crates
+  tidy                     check sizes, links, comments and forbidden words
+  deny                     check the licences, sources and bans of dependencies
+  parts                    install test dependencies into target/test-parts
   image [--fault-injection | module | openbao | nginx | git | pause]
-                           an OCI archive of Vaultyard, or of what the test cluster runs, in target/images
+                           build an OCI archive of Vaultyard, or of a test image, in target/images
   release [--fault-injection]
-                           the packages that people install, in target/release-VERSION, or those of the tests
-  cluster COMMAND          three nodes of Kubernetes on this machine: up, down, status, exec and more
+                           build the release packages in target/release-VERSION, or the test packages
+  cluster COMMAND          manage a local three-node Kubernetes cluster: up, down, status, exec and more
   soak [--kills N] [--lanes N] [--seed N]
-                           kill at random moments of `up` and demand a whole cluster each time
-  soak --faults            a cluster for each named step, which dies there; the first release gives way to this one
-  soak --images            the same packages and findings as syft, grype, Trivy and govulncheck (needs micromamba)
-  soak --plans             100,000 histories for each property of the planner
-  soak --kubernetes [NAME] long outages, and a death at every named step, on the test cluster; or one of them
+                           kill `up` at random moments and require a healthy cluster each time
+  soak --faults            crash a cluster at each fault point; upgrade from the first release
+  soak --images            compare packages and findings with syft, grype, Trivy and govulncheck; needs micromamba
+  soak --plans             check each planner property on 100,000 histories
+  soak --kubernetes [NAME] run long outages and crashes at each fault point on the test cluster, or only NAME
   bench [--quick] [NAME...]
-                           measure, and write what came out into docs/benchmarks.md; `kubernetes` is all
-                           that are measured on the test cluster
+                           run benchmarks and write the results to docs/benchmarks.md; `kubernetes`
+                           selects all that use the test cluster
 ";
 
 fn main() -> ExitCode {

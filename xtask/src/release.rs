@@ -1,5 +1,5 @@
-//! Packages that people install, in `target/release-VERSION`. Nothing of the machine or the moment that makes them gets into
-//! them but the program, so that the same program always gives the same bytes.
+//! Builds the release packages in `target/release-VERSION`. They do not depend on the host or the time, so the same
+//! binary always gives the same bytes.
 
 mod contents;
 pub(crate) mod crates;
@@ -28,13 +28,13 @@ use crate::shell::{self, fault};
 /// The version of all crates.
 pub(crate) const VERSION: &str = env!("CARGO_PKG_VERSION");
 
-/// Names what signs a release: a file with a private key, or `env://NAME`.
+/// The variable that specifies the release signing key: a private key file, or `env://NAME`.
 const KEY: &str = "VAULTYARD_SIGNING_KEY";
 
-/// A package that is made: its name and its bytes.
+/// A package's file name and contents.
 type Package = (String, Vec<u8>);
 
-/// Makes all packages.
+/// Builds all packages.
 pub(crate) fn run() -> Result<(), String> {
     let own = program::build(Architecture::own()?)?;
     let contents = Contents::of(&own, Packing::Smallest)?;
@@ -60,7 +60,7 @@ pub(crate) fn run() -> Result<(), String> {
     Ok(())
 }
 
-/// The same with the program and the image of the tests, which are there already; their folder.
+/// Builds the packages from the existing test binary and image, and returns their directory.
 pub(crate) fn for_tests() -> Result<PathBuf, String> {
     let own = programs::vaultyard(true)?;
     let program = Program { architecture: Architecture::own()?, bytes: read(&own)? };
@@ -74,7 +74,7 @@ pub(crate) fn for_tests() -> Result<PathBuf, String> {
     Ok(folder)
 }
 
-/// Each program with what `own` finds in it, in the image.
+/// Pairs each binary with the package list that `own` finds in its image.
 fn listed(
     programs: Vec<Program>,
     own: &Path,
@@ -85,7 +85,7 @@ fn listed(
     programs.into_iter().map(list).collect()
 }
 
-/// Those of each program, and those for Kubernetes, which have the image with this digest run.
+/// Builds the packages for each binary, and the Kubernetes packages for the image with this digest.
 fn packages(
     contents: &Contents,
     programs: &[(Program, Value)],
@@ -103,7 +103,7 @@ fn packages(
             all.push(package);
         }
     }
-    // Once for all clusters of a Kubernetes, by whoever administers it.
+    // An administrator applies this once per Kubernetes cluster.
     all.push((format!("vaultyard-{VERSION}-definition.yaml"), contents.definition.clone()));
     all.push(kubernetes::chart(digest)?);
     all.push(kubernetes::manifest("install", digest)?);
@@ -111,10 +111,10 @@ fn packages(
     Ok(all)
 }
 
-/// Signs all files, the last of which is the statement about the others. Signatures differ each time, so no sum is listed of them.
+/// Signs all files; the last is the provenance statement. Signatures are not reproducible, so they get no checksum.
 fn sign(own: &Path, packages: &[Package], folder: &Path) -> Result<String, String> {
     let Some(key) = std::env::var_os(KEY) else {
-        return Ok(format!("not signed: {KEY} names no file with a private key"));
+        return Ok(format!("not signed: set {KEY} to a private key file"));
     };
     let Some(((statement, _), files)) = packages.split_last() else { return Ok(String::new()) };
     let mut sign = Command::new(own);
@@ -124,7 +124,7 @@ fn sign(own: &Path, packages: &[Package], folder: &Path) -> Result<String, Strin
     Ok("signed".to_owned())
 }
 
-/// Fills the folder anew; the sums of all, as `sha256sum --check` reads them.
+/// Replaces the directory's contents and returns the checksums in `sha256sum --check` format.
 fn write(packages: &[Package], folder: &Path) -> Result<String, String> {
     shell::remove(folder)?;
     let mut sums = String::new();
@@ -136,7 +136,7 @@ fn write(packages: &[Package], folder: &Path) -> Result<String, String> {
     Ok(sums)
 }
 
-/// SHA-256, as people write it.
+/// Returns the SHA-256 in hexadecimal.
 fn sum(bytes: &[u8]) -> String {
     layer::digits(Sha256::new_with_prefix(bytes))
 }
@@ -145,13 +145,13 @@ fn read(path: &Path) -> Result<Vec<u8>, String> {
     std::fs::read(path).map_err(|error| fault(path, &error))
 }
 
-/// The version with the commit that it is built of, as `vaultyard --version` says it; one that has changes says so.
+/// Returns the version and commit as `vaultyard --version` prints them, marked if there are uncommitted changes.
 pub(crate) fn version() -> String {
     let mut git = Command::new("git");
     git.current_dir(shell::root()).args(["describe", "--always", "--dirty", "--exclude=*"]);
-    // Left to git, the length depends on how much history a clone has.
+    // By default, git's abbreviation depends on how much history the clone has.
     git.arg("--abbrev=12");
-    // Sources that came without their history have none.
+    // Sources without git history have no commit.
     let Ok(commit) = shell::output(&mut git) else { return VERSION.to_owned() };
     format!("{VERSION} ({})", String::from_utf8_lossy(&commit).trim())
 }

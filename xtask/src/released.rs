@@ -1,4 +1,4 @@
-//! Builds the program of the first release, whose clusters every later one takes over.
+//! Builds the first release, whose clusters every later release must be able to take over.
 
 use std::os::unix::fs::symlink;
 use std::path::PathBuf;
@@ -8,7 +8,7 @@ use crate::shell;
 
 const COMMIT: &str = "6dde5c0";
 
-/// Its program, built of what git has of it.
+/// Builds its binary from git history.
 pub(crate) fn binary() -> Result<PathBuf, String> {
     let folder = shell::root().join("target/released");
     let (source, built) = (folder.join("source"), folder.join("build/debug/vaultyard"));
@@ -27,7 +27,7 @@ pub(crate) fn binary() -> Result<PathBuf, String> {
     Ok(built)
 }
 
-/// The reference of its image in the registry of the test cluster, which its own tool makes and brings there.
+/// Builds and pushes its image with its own xtask, and returns the reference in the test cluster's registry.
 pub(crate) fn image() -> Result<String, String> {
     binary()?;
     let target = shell::root().join("target");
@@ -45,5 +45,5 @@ pub(crate) fn image() -> Result<String, String> {
     make.arg(folder.join("build")).args(["--", "cluster", "images", "--fault-injection"]);
     let said = String::from_utf8_lossy(&shell::output(&mut make)?).into_owned();
     let reference = said.lines().find_map(|line| line.strip_prefix("vaultyard "));
-    reference.map(str::to_owned).ok_or_else(|| format!("no image was made: {said}"))
+    reference.map(str::to_owned).ok_or_else(|| format!("no image was built: {said}"))
 }

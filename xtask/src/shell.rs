@@ -12,7 +12,7 @@ pub(crate) fn root() -> PathBuf {
 /// The cargo that runs this program.
 pub(crate) fn cargo() -> Command {
     let mut command = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
-    // Test programs are given this, and some of them have things built: see `test/slowest.rs`.
+    // Test binaries get this variable, and some of them run builds: see `test/slowest.rs`.
     command.current_dir(root()).env_remove("RUSTC_BOOTSTRAP");
     command
 }
@@ -23,7 +23,7 @@ pub(crate) fn run(command: &mut Command) -> Result<(), String> {
     if status.success() { Ok(()) } else { Err(failed(status, command)) }
 }
 
-/// That this command did not end well.
+/// Formats the error for a failed command.
 pub(crate) fn failed(status: ExitStatus, command: &Command) -> String {
     format!("failed ({status}): {}", line(command))
 }
@@ -49,12 +49,12 @@ fn line(command: &Command) -> String {
     words.map(|word| word.to_string_lossy()).collect::<Vec<_>>().join(" ")
 }
 
-/// What went wrong with a file or a folder.
+/// Formats an I/O error with its path.
 pub(crate) fn fault(path: &Path, error: &std::io::Error) -> String {
     format!("{}: {error}", path.display())
 }
 
-/// Writes a whole file and the folders above it.
+/// Writes a file, creating its parent directories.
 pub(crate) fn write(path: &Path, content: impl AsRef<[u8]>) -> Result<(), String> {
     let folder = path.parent().unwrap_or(path);
     std::fs::create_dir_all(folder)
@@ -62,7 +62,7 @@ pub(crate) fn write(path: &Path, content: impl AsRef<[u8]>) -> Result<(), String
         .map_err(|error| fault(path, &error))
 }
 
-/// Removes a file or a folder with all in it; what is not there is removed already.
+/// Removes a file or a directory tree. Succeeds if it does not exist.
 pub(crate) fn remove(path: &Path) -> Result<(), String> {
     let removed = match path.symlink_metadata() {
         Ok(found) if found.is_dir() => std::fs::remove_dir_all(path),

@@ -1,12 +1,11 @@
-//! Starts the soaks on a binary and parts that are there.
+//! Prepares the binary and test dependencies, then runs the soak tests.
 
 use crate::{builds, parts, shell, test};
 
 /// How many times each property of the planner is tried.
 const HISTORIES: &str = "100000";
 
-/// On this machine: a death at every named step, or kills at random moments, for which `--kills N`, `--lanes N`
-/// and `--seed N` are handed on.
+/// Runs the selected soak test. `--kills N`, `--lanes N` and `--seed N` are passed to the random-kill test.
 pub(crate) fn run(options: &[&str]) -> Result<(), String> {
     if let ["--kubernetes", name @ ..] = options {
         return test::soak_on_kubernetes(name.first().copied().unwrap_or_default());

@@ -1,4 +1,4 @@
-//! The whole check, in the order in which a fault is found soonest.
+//! Runs all checks, ordered to fail as early as possible.
 
 use std::time::Instant;
 
@@ -26,53 +26,52 @@ const WITHOUT_SERVERS: &[Step] = &[
 const QUICK: &[Step] = &[("unit tests, generated files", quick_tests)];
 
 const VAULT: Step = (
-    "HashiCorp Vault, built of its sources unless it is kept from before",
+    "HashiCorp Vault, built from source unless cached",
     parts::vault::for_tests,
 );
 
 const WITH_SERVERS: &[Step] = &[
-    ("parts that the tests start", parts::for_tests),
+    ("test dependencies", parts::for_tests),
     VAULT,
     ("unit and integration tests, generated files", all_tests),
     ("end-to-end tests", end_to_end),
 ];
 
 const ON_KUBERNETES: &[Step] = &[
-    ("Kubernetes, built of its sources unless it is kept from before", kubernetes::build),
+    ("Kubernetes, built from source unless cached", kubernetes::build),
     ("tests on Kubernetes", kubernetes::run),
 ];
 
-/// Everything there is.
+/// Runs all checks.
 pub(crate) fn everything() -> Result<(), String> {
     kubernetes::require()?;
     walk(&[WITHOUT_SERVERS, WITH_SERVERS, ON_KUBERNETES].concat())
 }
 
-/// Everything but what needs a Kubernetes.
+/// Runs the checks that need no Kubernetes.
 pub(crate) fn local() -> Result<(), String> {
     walk(&[WITHOUT_SERVERS, WITH_SERVERS].concat())
 }
 
-/// Only what needs a Kubernetes.
+/// Runs only the Kubernetes tests.
 pub(crate) fn on_kubernetes() -> Result<(), String> {
     kubernetes::require()?;
     walk(ON_KUBERNETES)
 }
 
-/// What takes minutes on Kubernetes, and has this in its name.
+/// Runs the slow Kubernetes tests whose names contain `name`.
 pub(crate) fn soak_on_kubernetes(name: &str) -> Result<(), String> {
     kubernetes::require()?;
     parts::vault::build()?;
     kubernetes::soak(name)
 }
 
-/// Everything that starts no server.
+/// Runs the checks that start no server.
 pub(crate) fn quick() -> Result<(), String> {
     walk(&[WITHOUT_SERVERS, QUICK].concat())
 }
 
-/// Licences, bans and sources. The database of advisories is no package of a registry, so it is
-/// not asked here.
+/// Checks licences, bans and sources. Advisories are skipped, because their database is not in a package registry.
 pub(crate) fn deny() -> Result<(), String> {
     let mut deny = std::process::Command::new(parts::cargo_deny()?);
     deny.current_dir(shell::root());
@@ -87,7 +86,7 @@ fn walk(steps: &[Step]) -> Result<(), String> {
         step().map_err(|reason| format!("{reason}\n\n== FAILED: {heading}"))?;
         println!("== {heading}: {:.1} s", began.elapsed().as_secs_f64());
     }
-    println!("\n== all of it passed in {:.0} s", began.elapsed().as_secs_f64());
+    println!("\n== all checks passed in {:.0} s", began.elapsed().as_secs_f64());
     Ok(())
 }
 
@@ -95,7 +94,7 @@ fn formatting() -> Result<(), String> {
     shell::run(shell::cargo().args(["fmt", "--all", "--check"]))
 }
 
-/// Unit tests, and all tests of the crates that speak to nobody, goldens above all.
+/// Runs the unit tests, and all tests of the crates without I/O, mainly golden files.
 fn quick_tests() -> Result<(), String> {
     let mut test = tests(&["--quiet", "--lib", "--bins"]);
     for folder in layering::pure_crates() {
@@ -126,14 +125,14 @@ fn processors() -> usize {
 
 fn end_to_end() -> Result<(), String> {
     let packages = release::for_tests()?;
-    // Clusters mostly wait, for elections and for each other: more fit than there are processors.
+    // Clusters mostly wait for elections and for each other, so more can run than there are cores.
     let at_once = format!("--test-threads={}", processors() + 2);
     let mut tests = end_to_end_tests()?;
     tests.args(slowest::TIMED).args(["--skip", "soak::", &at_once]);
     slowest::run(tests.env("VAULTYARD_PACKAGES", packages))
 }
 
-/// The packages in this folder, or those of the tests, on a clean Debian.
+/// Tests the packages in this directory, or the test packages, on a clean Debian.
 pub(crate) fn packages(folder: Option<&str>) -> Result<(), String> {
     parts::debian_root::make()?;
     let packages = match folder {
@@ -144,7 +143,7 @@ pub(crate) fn packages(folder: Option<&str>) -> Result<(), String> {
     shell::run(tests.env("VAULTYARD_PACKAGES", packages))
 }
 
-/// What the end-to-end tests leave out because it takes minutes.
+/// Runs the slow tests that the end-to-end suite skips.
 pub(crate) fn soak() -> Result<(), String> {
     parts::vault::build()?;
     let released = released::binary()?;
@@ -156,7 +155,7 @@ fn end_to_end_tests() -> Result<std::process::Command, String> {
     let program = binary_with_faults()?;
     let mut test = tests(&slowest::RUNNER);
     test.args(["--test", "local", "--"]);
-    // More servers than processors, most of the time idle: so each takes a third less of them.
+    // There are more servers than cores, mostly idle. This cuts their CPU time by a third.
     test.env("VAULTYARD_BIN", program).env("GOMAXPROCS", "1").env("GOGC", "300");
     Ok(test)
 }

@@ -1,5 +1,5 @@
-//! Rules of CONTRIBUTING.md that neither rustfmt nor clippy knows. Each rule is a pure function
-//! over one file's text, with a test that shows that it can fail.
+//! Checks the rules in CONTRIBUTING.md that rustfmt and clippy do not. Each rule is a pure function of a file's text,
+//! with a test that shows it can fail.
 
 mod circles;
 mod code;
@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 
 use crate::shell;
 
-/// Something that breaks a rule.
+/// A rule violation.
 #[derive(Debug, PartialEq)]
 struct Fault {
     /// Counted from 1.
@@ -59,15 +59,14 @@ impl File {
         self.path.extension().is_some_and(|ending| ending == "rs")
     }
 
-    /// Whether it is what a program is expected to print, or is given to read, in a test, or what is
-    /// generated for others to read: then it is as it is for a reason.
+    /// Returns whether the file is test input, expected output or generated, and therefore exempt.
     fn is_specimen(&self) -> bool {
         let folders = ["golden", "tests", "snapshots", "schema"];
         !self.is_rust() && self.path.iter().any(|part| folders.iter().any(|folder| part == *folder))
     }
 }
 
-/// What breaks a rule in one file.
+/// Returns the violations in one file.
 fn faults_of(root: &Path, file: &File, is_for_tests: bool) -> Vec<Fault> {
     if file.is_specimen() {
         return Vec::new();
@@ -87,16 +86,16 @@ fn faults_of(root: &Path, file: &File, is_for_tests: bool) -> Vec<Fault> {
     faults
 }
 
-/// Unsafe code stands in one file of `target-local`, if anywhere.
+/// Checks that unsafe code is confined to one file of `target-local`.
 fn unsafe_fault(files: &[PathBuf]) -> Option<String> {
     match files {
         [] => None,
         [only] if only.starts_with("crates/target-local/src") => None,
-        several => Some(format!("unsafe code may stand in one file of target-local: {several:?}")),
+        several => Some(format!("only one file of target-local may use unsafe code: {several:?}")),
     }
 }
 
-/// The text files that git knows or would add. The licence is not our text.
+/// Returns the text files that git tracks or would add, except the licence.
 fn files(root: &Path) -> Result<Vec<File>, String> {
     let mut git = std::process::Command::new("git");
     git.current_dir(root).args(["ls-files", "-z", "--cached", "--others", "--exclude-standard"]);

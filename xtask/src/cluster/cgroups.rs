@@ -1,4 +1,4 @@
-//! A node's cgroup, in each hierarchy that the machine has: kubelet puts its pods below it.
+//! A node's cgroup in each of the host's hierarchies. The kubelet creates pod cgroups below it.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -7,7 +7,7 @@ use crate::cluster::layout::Node;
 use crate::cluster::process::{Process, until};
 use crate::shell::fault;
 
-/// Refuses where no cgroup can be made, without leaving one behind.
+/// Checks that cgroups can be created, without leaving one behind.
 pub(super) fn require_writable() -> Result<(), String> {
     hierarchies()?.iter().try_for_each(|hierarchy| {
         let tried = hierarchy.join(format!("vaultyard-try-{}", std::process::id()));
@@ -21,12 +21,12 @@ fn not_writable(cgroup: &Path, error: &std::io::Error) -> String {
     format!("{}\nthe test cluster needs cgroups that it can write to", fault(cgroup, error))
 }
 
-/// Makes the cgroups of a node.
+/// Creates a node's cgroups.
 pub(super) fn make(node: &Node) -> Result<(), String> {
     for hierarchy in hierarchies()? {
         let own = hierarchy.join(node.namespace());
         std::fs::create_dir_all(&own).map_err(|error| not_writable(&own, &error))?;
-        // In version 1 a new cgroup has no processors and takes no process until it is given some.
+        // In cgroup v1, a new cgroup has no CPUs and accepts no process until some are assigned.
         for file in ["cpuset.cpus", "cpuset.mems"] {
             if let (true, Ok(all)) = (own.join(file).exists(), std::fs::read(hierarchy.join(file)))
             {
@@ -34,21 +34,21 @@ pub(super) fn make(node: &Node) -> Result<(), String> {
                 std::fs::write(&given, all).map_err(|error| fault(&given, &error))?;
             }
         }
-        // In version 2 a cgroup has the controllers that the one above hands on.
+        // In cgroup v2, a cgroup has the controllers that its parent delegates.
         let controllers = hierarchy.join("cgroup.controllers");
         let controllers = std::fs::read_to_string(controllers).unwrap_or_default();
         for controller in controllers.split_whitespace() {
             let handed_on = hierarchy.join("cgroup.subtree_control");
-            // Some cannot be handed on here; kubelet names the one that it misses.
+            // Some cannot be delegated here; the kubelet reports any that it needs.
             let _ = std::fs::write(handed_on, format!("+{controller}"));
         }
     }
     Ok(())
 }
 
-/// Ends what runs in the cgroups of a node. What was being started meanwhile is ended too.
+/// Kills all processes in a node's cgroups, including those that start meanwhile.
 pub(super) fn end(node: &Node) -> Result<(), String> {
-    let pods = format!("the end of the pods of {}", node.name);
+    let pods = format!("the pods of {} to exit", node.name);
     until(Duration::from_secs(20), &pods, || {
         let running: Vec<_> = all(node)?
             .iter()
@@ -76,13 +76,13 @@ pub(super) fn remove(node: &Node) -> Result<(), String> {
     })
 }
 
-/// A node's cgroups, each before those below it.
+/// Lists a node's cgroups, parents first.
 fn all(node: &Node) -> Result<Vec<PathBuf>, String> {
     let own = hierarchies()?.into_iter().map(|hierarchy| hierarchy.join(node.namespace()));
     let mut open: Vec<PathBuf> = own.filter(|cgroup| cgroup.is_dir()).collect();
     let mut all = Vec::new();
     while let Some(cgroup) = open.pop() {
-        // One that vanishes while it is looked at has nothing below it.
+        // A cgroup that disappears during the walk has no children.
         let below = std::fs::read_dir(&cgroup).into_iter().flatten().flatten();
         open.extend(below.map(|entry| entry.path()).filter(|path| path.is_dir()));
         all.push(cgroup);

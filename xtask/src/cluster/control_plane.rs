@@ -1,5 +1,5 @@
-//! etcd, the API server and what decides: in the fabric, as a managed control plane is apart from
-//! the nodes.
+//! etcd, the API server, the controller manager and the scheduler. They run in the fabric namespace, apart from the
+//! nodes, like a managed control plane.
 
 use std::process::Command;
 use std::time::Duration;
@@ -11,7 +11,7 @@ use crate::shell::{self, write};
 
 const STORE: &str = "http://127.0.0.1:2379";
 
-/// etcd without waiting for the disk: nothing of the cluster outlives it.
+/// Returns etcd with fsync disabled, since the cluster's data is disposable.
 pub(super) fn store(layout: &Layout) -> Daemon {
     let data = format!("--data-dir={}", layout.state.join("etcd").display());
     let words = [
@@ -31,7 +31,7 @@ pub(super) fn in_fabric(name: &str, command: &[impl AsRef<str>]) -> Daemon {
     Daemon { name: name.to_owned(), place: Place::Fabric, command }
 }
 
-/// Has kubeadm make all certificates, and the files with which each part reaches the API server.
+/// Generates all certificates and kubeconfigs with kubeadm.
 pub(super) fn certify(layout: &Layout, programs: &Programs) -> Result<(), String> {
     let configuration = layout.kubernetes("kubeadm.yaml");
     let pki = layout.kubernetes("pki");
@@ -110,7 +110,7 @@ pub(super) fn api_server(layout: &Layout, programs: &Programs) -> Daemon {
     in_fabric("apiserver", &words)
 }
 
-/// Controller manager and scheduler. Each is alone, so neither has to be elected.
+/// Returns the controller manager and the scheduler. Each has one instance, so leader election is off.
 pub(super) fn deciders(layout: &Layout, programs: &Programs) -> [Daemon; 2] {
     let common = |program: &str, file: &str| {
         let file = layout.kubernetes(file).display().to_string();
@@ -132,7 +132,7 @@ pub(super) fn deciders(layout: &Layout, programs: &Programs) -> [Daemon; 2] {
         ]
         .map(|(name, file)| format!("--{name}={}", layout.pki(file).display())),
     );
-    // By itself it makes a folder outside of the cluster's own.
+    // By default it creates a directory outside the cluster's state directory.
     let plugins = layout.kubernetes("plugins");
     manager.push(format!("--flex-volume-plugin-dir={}", plugins.display()));
     manager.push("--use-service-account-credentials=true".to_owned());
@@ -143,7 +143,7 @@ pub(super) fn deciders(layout: &Layout, programs: &Programs) -> [Daemon; 2] {
     ]
 }
 
-/// kubectl as the administrator that needs no role, before there are any.
+/// Returns kubectl as the super-admin, which works before any role exists.
 pub(super) fn kubectl(layout: &Layout, programs: &Programs) -> Command {
     let mut command = within(FABRIC, programs.path("kubectl"));
     command.arg("--kubeconfig").arg(layout.kubernetes("super-admin.conf"));
@@ -162,8 +162,7 @@ pub(super) fn await_api_server(layout: &Layout, programs: &Programs) -> Result<(
     .map_err(|reason| format!("{reason}\nits log: {}", log.display()))
 }
 
-/// Creates the objects of a file or sets them to what stands there. The namespaces of the system
-/// appear a moment after the API server does.
+/// Applies a manifest, with retries: the system namespaces appear shortly after the API server starts.
 pub(super) fn apply(layout: &Layout, programs: &Programs, file: &str) -> Result<(), String> {
     let path = layout.kubernetes(file);
     until_succeeds(Duration::from_secs(30), &format!("the objects of {file}"), || {

@@ -1,4 +1,4 @@
-//! What tests do to a running cluster: parts stopped, nodes cut off.
+//! Fault injection for a running cluster: stopping components and disconnecting nodes.
 
 use std::time::Duration;
 
@@ -7,11 +7,10 @@ use crate::cluster::process::{self, Daemon};
 use crate::cluster::programs::Programs;
 use crate::cluster::{control_plane, network, node, ownership, services};
 
-/// How long a part may take to end in good order. The API server would wait for the watches of others
-/// for longer than a test.
+/// The grace period for stopping a component. The API server would otherwise wait too long for open watches.
 const PATIENCE: Duration = Duration::from_secs(2);
 
-/// Stops a part; one that is stopped already stays so.
+/// Stops a component. Does nothing if it is already stopped.
 pub(super) fn stop(layout: &Layout, programs: &Programs, part: &str) -> Result<(), String> {
     let daemon = named(layout, programs, part)?;
     let _held = ownership::lock()?;
@@ -21,7 +20,7 @@ pub(super) fn stop(layout: &Layout, programs: &Programs, part: &str) -> Result<(
     }
 }
 
-/// Starts a part that was stopped, and waits for the API server if it is that.
+/// Starts a stopped component. For the API server, also waits until it is ready.
 pub(super) fn start(layout: &Layout, programs: &Programs, part: &str) -> Result<(), String> {
     let daemon = named(layout, programs, part)?;
     let _held = ownership::lock()?;
@@ -31,12 +30,12 @@ pub(super) fn start(layout: &Layout, programs: &Programs, part: &str) -> Result<
     if part == "apiserver" { control_plane::await_api_server(layout, programs) } else { Ok(()) }
 }
 
-/// Cuts a node off the network.
+/// Disconnects a node from the network.
 pub(super) fn cut(name: &str) -> Result<(), String> {
     network::set_cable(Node::named(name)?, "down")
 }
 
-/// Joins it again.
+/// Reconnects a node.
 pub(super) fn join(name: &str) -> Result<(), String> {
     network::set_cable(Node::named(name)?, "up")
 }

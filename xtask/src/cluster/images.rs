@@ -7,16 +7,15 @@ use crate::cluster::services;
 use crate::image::{self, Kind};
 use crate::shell::write;
 
-/// The references by which they are pulled, each by digest.
+/// Image references, by digest.
 pub(crate) struct References {
-    /// Ours.
+    /// The Vaultyard image.
     pub(crate) vaultyard: String,
-    /// That of the servers.
+    /// The server image.
     pub(crate) server: String,
 }
 
-/// Makes our image and that of the servers, puts both into the registry and notes their references.
-/// What has not changed is neither built nor packed nor sent again.
+/// Builds the Vaultyard and server images, pushes them and records their references. Unchanged images are skipped.
 pub(super) fn load(layout: &Layout, with_faults: bool) -> Result<References, String> {
     let one = |kind| {
         let made = image::make(kind)?;
@@ -28,14 +27,14 @@ pub(super) fn load(layout: &Layout, with_faults: bool) -> Result<References, Str
     Ok(made)
 }
 
-/// What was loaded last.
+/// Returns the references that were last loaded.
 pub(super) fn loaded(layout: &Layout) -> Option<References> {
     let noted = std::fs::read_to_string(note(layout)).ok()?;
     let (vaultyard, server) = noted.trim_end().split_once('\n')?;
     Some(References { vaultyard: vaultyard.to_owned(), server: server.to_owned() })
 }
 
-/// Beside the registry's data, which goes with the cluster.
+/// Returns the path of the record. It is next to the registry's data and is removed with the cluster.
 fn note(layout: &Layout) -> PathBuf {
     layout.state.join("registry/images")
 }

@@ -1,4 +1,4 @@
-//! Names, addresses and files of the test cluster, said once.
+//! The names, addresses and files of the test cluster.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -8,11 +8,10 @@ use crate::shell;
 /// The network namespace that joins the nodes; registry, control plane and DNS run in it too.
 pub(super) const FABRIC: &str = "vaultyard-fabric";
 
-/// Where the fabric is found by nodes and pods.
+/// The fabric's address, as seen from nodes and pods.
 pub(super) const FABRIC_ADDRESS: &str = "10.99.0.1";
 
-/// What is known of the cluster machine-wide, as the names of its namespaces are. Gone after a restart
-/// of the machine, as they are.
+/// Machine-wide cluster state. Like the network namespaces, it does not survive a reboot.
 pub(super) const RUN: &str = "/run/vaultyard-test-cluster";
 
 /// Where `ip netns` keeps namespaces.
@@ -21,10 +20,10 @@ pub(super) const NAMESPACES: &str = "/run/netns";
 /// The registry, as images name it.
 pub(super) const REGISTRY: &str = "10.99.0.1:5000";
 
-/// Which addresses Services have.
+/// The Service CIDR.
 pub(super) const SERVICES: &str = "10.96.0.0/16";
 
-/// A pretended machine: namespaces and a cgroup of its own.
+/// A simulated machine, with its own namespaces and cgroup.
 #[derive(Debug, PartialEq)]
 pub(super) struct Node {
     pub name: &'static str,
@@ -32,7 +31,7 @@ pub(super) struct Node {
     ordinal: u8,
 }
 
-/// One node a zone.
+/// One node per zone.
 pub(super) const NODES: [Node; 3] = [
     Node { name: "node-a", zone: "local-a", ordinal: 1 },
     Node { name: "node-b", zone: "local-b", ordinal: 2 },
@@ -40,7 +39,7 @@ pub(super) const NODES: [Node; 3] = [
 ];
 
 impl Node {
-    /// The node that a person names.
+    /// Looks up a node by name.
     pub(super) fn named(name: &str) -> Result<&'static Self, String> {
         let named = NODES.iter().find(|node| node.name == name);
         named
@@ -52,7 +51,7 @@ impl Node {
         format!("vaultyard-{}", self.name)
     }
 
-    /// The end of its cable in the fabric.
+    /// Returns the name of its veth peer in the fabric.
     pub(super) fn port(&self) -> String {
         format!("port{}", self.ordinal)
     }
@@ -61,7 +60,7 @@ impl Node {
         format!("10.99.0.1{}", self.ordinal)
     }
 
-    /// The addresses of its pods.
+    /// Returns its pod CIDR.
     pub(super) fn pods(&self) -> String {
         format!("10.244.{}.0/24", self.ordinal)
     }
@@ -87,13 +86,13 @@ pub(super) fn within(namespace: &str, program: impl AsRef<std::ffi::OsStr>) -> C
     command
 }
 
-/// Where everything of one cluster lies: `target/test-cluster`.
+/// The paths of a cluster, under `target/test-cluster`.
 pub(super) struct Layout {
     /// Absolute, because servers start elsewhere and are given paths in it.
     pub state: PathBuf,
 }
 
-/// The folder of the logs, in the state.
+/// The log directory, relative to the state directory.
 const LOGS: &str = "logs";
 
 impl Layout {
@@ -101,7 +100,7 @@ impl Layout {
         Self { state: shell::root().join("target/test-cluster") }
     }
 
-    /// The logs, kept after the cluster is gone until there is another.
+    /// Returns the log directory, which is retained until the next cluster is created.
     pub(super) fn logs(&self) -> PathBuf {
         self.state.join(LOGS)
     }
@@ -110,14 +109,14 @@ impl Layout {
         self.logs().join(format!("{process}.log"))
     }
 
-    /// Everything of the state but the logs.
+    /// Lists everything in the state directory except the logs.
     pub(super) fn remains(&self) -> Vec<PathBuf> {
         let Ok(entries) = std::fs::read_dir(&self.state) else { return Vec::new() };
         let paths = entries.flatten().map(|entry| entry.path());
         paths.filter(|path| !path.ends_with(LOGS)).collect()
     }
 
-    /// Which process it is: its id, and when it was started.
+    /// Returns the file with a process's PID and start time.
     pub(super) fn pid(&self, process: &str) -> PathBuf {
         self.state.join("pids").join(process)
     }
@@ -139,12 +138,12 @@ impl Layout {
         self.state.join("volumes").join(node.name)
     }
 
-    /// A folder of a node, found there at `path`.
+    /// Returns the host directory that the node sees at `path`.
     pub(super) fn own(&self, node: &Node, path: &str) -> PathBuf {
         self.node(node).join("own").join(path.trim_start_matches('/'))
     }
 
-    /// Written last by `up`: which programs the cluster was made of.
+    /// Returns the file that `up` writes last, which identifies the cluster's binaries.
     pub(super) fn finished(&self) -> PathBuf {
         self.state.join("up")
     }

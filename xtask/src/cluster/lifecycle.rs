@@ -1,4 +1,4 @@
-//! The cluster brought up and taken down, whatever state an earlier run has left.
+//! Starts and removes the cluster, from whatever state an earlier run left.
 
 use std::time::{Duration, Instant};
 
@@ -12,7 +12,7 @@ use crate::cluster::{
 };
 use crate::shell::{remove, write};
 
-/// What was done so far, a line a step.
+/// Prints one progress line per step.
 struct Steps {
     began: Instant,
 }
@@ -27,8 +27,7 @@ impl Steps {
     }
 }
 
-/// Brings the cluster up. One that is up is only made whole again: nodes that were cut off are joined,
-/// and volumes whose claims are gone are offered anew.
+/// Starts the cluster. If it is already up, only reconnects its nodes and recycles released volumes.
 pub(super) fn up(layout: &Layout) -> Result<(), String> {
     machine::require_root()?;
     let _held = ownership::lock()?;
@@ -36,12 +35,12 @@ pub(super) fn up(layout: &Layout) -> Result<(), String> {
     let programs = programs::ready()?;
     match judge(&look(layout), &programs) {
         There::Whole => {
-            println!("the cluster is up already");
+            println!("the cluster is already up");
             return freshen(layout, &programs).map_err(|reason| unfinished(layout, &reason));
         }
         There::Nothing => {}
         There::Remains(why) => {
-            println!("clearing away what is there: {why}");
+            println!("cleaning up {why}");
             clear(layout)?;
         }
     }
@@ -50,13 +49,13 @@ pub(super) fn up(layout: &Layout) -> Result<(), String> {
 
 fn unfinished(layout: &Layout, reason: &str) -> String {
     format!(
-        "{reason}\nThe cluster is not up. What runs is left for a look (logs: {}); `cargo xtask \
-         cluster down` clears it away.",
+        "{reason}\nThe cluster did not start. Its processes are left running for inspection (logs: {}); \
+         `cargo xtask cluster down` removes them.",
         layout.logs().display()
     )
 }
 
-/// Takes it down, or what there is of it.
+/// Removes the cluster, even a partial one.
 pub(super) fn down(layout: &Layout) -> Result<(), String> {
     machine::require_root()?;
     let held = ownership::lock()?;
@@ -67,15 +66,15 @@ pub(super) fn down(layout: &Layout) -> Result<(), String> {
     Ok(())
 }
 
-/// What was found of an earlier run.
+/// The state left by an earlier run.
 struct Found {
-    /// Files or namespaces of a cluster.
+    /// Whether any files or namespaces exist.
     anything: bool,
-    /// The programs of a cluster that was finished.
+    /// The cluster's binaries, if `up` completed.
     programs: Option<Programs>,
     /// Namespaces that are gone.
     missing: Vec<String>,
-    /// Parts that were started and do not run.
+    /// Components that were started and are not running.
     ended: Vec<String>,
 }
 
@@ -92,12 +91,12 @@ fn look(layout: &Layout) -> Found {
     }
 }
 
-/// What is to be done with it.
+/// The assessment of that state.
 #[derive(Debug, PartialEq)]
 enum There {
     Nothing,
     Whole,
-    /// To be cleared away, with the reason why.
+    /// Must be cleaned up, for this reason.
     Remains(String),
 }
 
@@ -107,13 +106,13 @@ fn judge(found: &Found, programs: &Programs) -> There {
         Found { anything: false, .. } => There::Nothing,
         Found { programs: None, .. } => remains("that was not finished".to_owned()),
         Found { programs: Some(theirs), .. } if theirs != programs => {
-            remains("of other programs".to_owned())
+            remains("built from other binaries".to_owned())
         }
         Found { missing, .. } if !missing.is_empty() => {
             remains(format!("without its network ({})", missing.join(" ")))
         }
         Found { ended, .. } if !ended.is_empty() => {
-            remains(format!("in which does not run: {}", ended.join(" ")))
+            remains(format!("with stopped components: {}", ended.join(" ")))
         }
         Found { .. } => There::Whole,
     }
@@ -123,7 +122,7 @@ fn judge(found: &Found, programs: &Programs) -> There {
 fn freshen(layout: &Layout, programs: &Programs) -> Result<(), String> {
     for node in &NODES {
         if !network::is_joined(node)? {
-            println!("joining {}, which was cut off", node.name);
+            println!("reconnecting {}", node.name);
             network::set_cable(node, "up")?;
         }
     }
@@ -175,8 +174,7 @@ fn make(layout: &Layout, programs: &Programs) -> Result<(), String> {
     write(&layout.finished(), programs.note())
 }
 
-/// Ends everything that was started and removes everything that was made, but for the logs. Nothing is
-/// asked to end in good order, because nothing of it is kept.
+/// Kills all processes and removes everything except the logs. No data is retained, so there is no graceful shutdown.
 fn clear(layout: &Layout) -> Result<(), String> {
     ownership::check(layout)?;
     remove(&layout.finished())?;
@@ -196,17 +194,16 @@ fn end_all(layout: &Layout) -> Result<(), String> {
     for node in &NODES {
         cgroups::end(node)?;
         end_outside_of_pods(&node.namespace())?;
-        // What was being started when its parent was ended may be in the cgroup by now.
+        // A process that was starting when its parent was killed may have joined the cgroup since.
         cgroups::end(node)?;
     }
-    let all = "the end of the control plane";
+    let all = "the control plane to exit";
     until(Duration::from_secs(10), all, || Ok(!started.iter().any(|it| it.runs())))
 }
 
-/// Ends what runs in a node's network namespace: its own processes and those of pods that use the
-/// node's network.
+/// Kills the processes in a node's network namespace: its own and those of host-network pods.
 fn end_outside_of_pods(namespace: &str) -> Result<(), String> {
-    let what = format!("the end of all processes in {}", namespace_file(namespace).display());
+    let what = format!("all processes in {} to exit", namespace_file(namespace).display());
     until(Duration::from_secs(10), &what, || {
         let mut inside = Process::in_network_of(namespace);
         inside.retain(|process| process.runs() && process.id() != std::process::id());
@@ -215,29 +212,29 @@ fn end_outside_of_pods(namespace: &str) -> Result<(), String> {
     })
 }
 
-/// Makes volumes usable again whose claims are gone.
+/// Recycles released volumes.
 pub(super) fn renew_volumes(layout: &Layout, programs: &Programs) -> Result<(), String> {
     let renewed = volumes::renew(layout, programs)?;
     if !renewed.is_empty() {
-        println!("wiped and offered anew: {}", renewed.join(" "));
+        println!("recycled volumes: {}", renewed.join(" "));
     }
     Ok(())
 }
 
-/// The programs of a cluster that is up: those that it was made of, whatever would be built now.
+/// Returns the binaries that the running cluster was started with, which may differ from a fresh build.
 pub(super) fn programs_of_running(layout: &Layout) -> Result<Programs, String> {
     machine::require_root()?;
     let noted = std::fs::read_to_string(layout.finished()).ok();
     let noted = noted.filter(|_| namespace_file(FABRIC).exists());
     let Some(programs) = noted.as_deref().and_then(Programs::noted) else {
-        return Err("the test cluster is not up: cargo xtask cluster up".to_owned());
+        return Err("the test cluster is not up: run `cargo xtask cluster up`".to_owned());
     };
     if programs.folder.is_dir() {
         return Ok(programs);
     }
     let folder = programs.folder.display();
     Err(format!(
-        "{folder}: the programs of the cluster are gone; `cargo xtask cluster up` builds them"
+        "{folder}: the cluster's binaries are missing; run `cargo xtask cluster up` to build them"
     ))
 }
 
@@ -263,11 +260,11 @@ mod tests {
     fn only_a_cluster_that_lacks_nothing_is_whole() {
         assert_eq!(judge(&whole(), &programs("1")), There::Whole);
         check(Found { programs: None, ..whole() }, "that was not finished");
-        check(Found { programs: Some(programs("2")), ..whole() }, "of other programs");
+        check(Found { programs: Some(programs("2")), ..whole() }, "built from other binaries");
         let missing = vec![NODES[1].namespace()];
         check(Found { missing, ..whole() }, "without its network (vaultyard-node-b)");
         let ended = vec!["etcd".to_owned(), "kubelet:node-a".to_owned()];
-        check(Found { ended, ..whole() }, "in which does not run: etcd kubelet:node-a");
+        check(Found { ended, ..whole() }, "with stopped components: etcd kubelet:node-a");
     }
 
     #[test]

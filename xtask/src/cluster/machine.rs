@@ -1,4 +1,4 @@
-//! What the test cluster needs of the machine, each with a sentence when it is missing.
+//! Checks the host requirements of the test cluster.
 
 use std::path::Path;
 use std::process::Command;
@@ -8,14 +8,14 @@ use crate::cluster::layout::Layout;
 use crate::parts;
 use crate::shell::{self, fault, remove};
 
-/// Checks everything that can be checked before anything is made, and installs what is missing.
+/// Runs all preflight checks and installs missing packages.
 pub(super) fn check(layout: &Layout) -> Result<(), String> {
     require_plain(&layout.state)?;
     parts::for_cluster()?;
     require_overlay(layout)
 }
 
-/// Checks, without making anything that stays, that nodes can be made here at all.
+/// Checks that nodes can be created on this machine, without leaving anything behind.
 pub(super) fn require(layout: &Layout) -> Result<(), String> {
     require_root()?;
     require_plain(&layout.state)?;
@@ -23,12 +23,12 @@ pub(super) fn require(layout: &Layout) -> Result<(), String> {
     let mut command = Command::new("unshare");
     command.args(["--net", "--mount", "--uts", "--propagation", "private", "--", "true"]);
     shell::output(&mut command).map_err(|reason| {
-        format!("the test cluster cannot make namespaces here, which takes CAP_SYS_ADMIN\n{reason}")
+        format!("cannot create namespaces: the test cluster needs CAP_SYS_ADMIN\n{reason}")
     })?;
     cgroups::require_writable()
 }
 
-/// Only root makes network namespaces.
+/// Fails unless running as root, which network namespaces require.
 pub(super) fn require_root() -> Result<(), String> {
     if parts::is_root() {
         return Ok(());
@@ -37,19 +37,18 @@ pub(super) fn require_root() -> Result<(), String> {
         .to_owned())
 }
 
-/// The path is written into files of many formats, each with its own signs, and into mount options.
+/// Rejects a path with special characters, since it is written into many file formats and into mount options.
 fn require_plain(path: &Path) -> Result<(), String> {
     let plain = |c: char| c.is_ascii_alphanumeric() || "/._-+@".contains(c);
     let Some(strange) = path.to_string_lossy().chars().find(|c| !plain(*c)) else { return Ok(()) };
     Err(format!(
-        "the test cluster cannot lie in {}: not all of its programs can be told of a path with \
-         {strange:?} in it. Move the checkout to a path of plain letters",
+        "cannot run the test cluster in {}: some components do not support a path with \
+             {strange:?} in it. Move the checkout to a path without special characters",
         path.display()
     ))
 }
 
-/// Containers lie on overlay file systems, which are not made on every file system: tried where
-/// they would be.
+/// Checks that an overlay can be mounted where containers will be stored. Not every file system supports that.
 fn require_overlay(layout: &Layout) -> Result<(), String> {
     let place = layout.state.join("overlay");
     for folder in ["lower", "upper", "work", "merged"] {
@@ -60,15 +59,15 @@ fn require_overlay(layout: &Layout) -> Result<(), String> {
     remove(&place)?;
     mounted.map_err(|reason| {
         format!(
-            "the test cluster cannot mount an overlay file system in {}: the kernel needs overlayfs \
-             (modprobe overlay), root CAP_SYS_ADMIN, and the checkout must not itself lie on an \
+            "cannot mount an overlay file system in {}: the kernel needs overlayfs \
+             (modprobe overlay), root needs CAP_SYS_ADMIN, and the checkout must not be on an \
              overlay\n{reason}",
             layout.state.display()
         )
     })
 }
 
-/// Mounts one in a namespace that ends with the command.
+/// Mounts an overlay in a temporary mount namespace.
 fn try_overlay(place: &Path) -> Result<(), String> {
     let mount = "cd \"$0\" && mount -t overlay overlay \
         -o lowerdir=lower,upperdir=upper,workdir=work merged";

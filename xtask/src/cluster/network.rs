@@ -1,5 +1,4 @@
-//! Network namespaces: one for each node, joined by a bridge in the fabric. Nothing of it reaches
-//! the machine's own network, nor the other way round.
+//! One network namespace per node, joined by a bridge in the fabric and isolated from the host's network.
 
 use std::io::Write;
 use std::process::{Command, Stdio};
@@ -11,7 +10,7 @@ use crate::cluster::layout::{
 };
 use crate::shell;
 
-/// Makes namespaces, cables and routes.
+/// Creates the namespaces, veth pairs and routes.
 pub(super) fn make() -> Result<(), String> {
     for namespace in namespaces() {
         shell::output(Command::new("ip").args(["netns", "add", &namespace]))?;
@@ -28,8 +27,8 @@ pub(super) fn make() -> Result<(), String> {
     Ok(())
 }
 
-/// The bridge, the cables and the fabric's routes. The API server calls webhooks by the addresses of
-/// their Services, which the first node's kube-proxy answers.
+/// Returns the `ip` commands for the bridge, veth pairs and fabric routes. The API server calls webhooks by Service
+/// address, which the first node's kube-proxy handles.
 fn fabric() -> String {
     let mut lines = format!(
         "link set lo up\nlink add bridge type bridge\nlink set bridge up\n\
@@ -48,7 +47,7 @@ fn fabric() -> String {
     lines + &format!("route add {SERVICES} via {}\n", NODES[0].address())
 }
 
-/// A node's address, and its way to the pods of the others.
+/// Returns the `ip` commands for a node's address and its routes to other nodes' pods.
 fn routes(node: &Node) -> String {
     let mut lines = format!(
         "link set lo up\naddr add {}/24 dev eth0\nlink set eth0 up\n\
@@ -61,7 +60,7 @@ fn routes(node: &Node) -> String {
     lines
 }
 
-/// Has `ip` carry out several lines in one namespace.
+/// Runs a batch of `ip` commands in a namespace.
 fn batch(namespace: &str, lines: &str) -> Result<(), String> {
     let mut ip = Command::new("ip");
     ip.args(["-n", namespace, "-batch", "-"]).stdin(Stdio::piped()).stderr(Stdio::piped());
@@ -75,18 +74,18 @@ fn batch(namespace: &str, lines: &str) -> Result<(), String> {
     }
     let said = String::from_utf8_lossy(&done.stderr);
     Err(format!(
-        "cannot lay the network of {namespace}: the kernel needs network namespaces, veth and \
+        "cannot set up the network of {namespace}: the kernel needs network namespaces, veth and \
          bridge\n{said}in:\n{lines}"
     ))
 }
 
-/// Pulls a node's cable out of the fabric, or puts it back.
+/// Sets a node's link up or down.
 pub(super) fn set_cable(node: &Node, state: &str) -> Result<(), String> {
     let mut set = Command::new("ip");
     shell::output(set.args(["-n", FABRIC, "link", "set", &node.port(), state])).map(drop)
 }
 
-/// Whether a node's cable is in.
+/// Returns whether a node's link is up.
 pub(super) fn is_joined(node: &Node) -> Result<bool, String> {
     let mut show = Command::new("ip");
     let said = shell::output(show.args(["-n", FABRIC, "-json", "link", "show", &node.port()]))?;
@@ -95,21 +94,20 @@ pub(super) fn is_joined(node: &Node) -> Result<bool, String> {
     Ok(is_up(&links))
 }
 
-/// Whether somebody has set the link down; what it finds at its other end does not matter.
+/// Returns whether the link is administratively up, regardless of its peer.
 fn is_up(links: &Value) -> bool {
     links[0]["flags"].as_array().into_iter().flatten().any(|flag| flag == "UP")
 }
 
-/// The namespaces of our names that are there.
+/// Lists the cluster's namespaces that exist.
 pub(super) fn present() -> Vec<String> {
     namespaces().into_iter().filter(|namespace| namespace_file(namespace).exists()).collect()
 }
 
-/// Removes the namespaces, and with them cables, routes and rules.
+/// Removes the namespaces, and with them links, routes and rules.
 pub(super) fn remove() -> Result<(), String> {
     for namespace in present() {
-        // One that was cut off while it was made is a file and no namespace, which `ip` unmounts
-        // in vain and removes all the same.
+        // A partly created namespace is a plain file. `ip` fails to unmount it, but still removes it.
         let deleted = shell::output(Command::new("ip").args(["netns", "delete", &namespace]));
         if namespace_file(&namespace).exists() {
             deleted?;

@@ -1,4 +1,4 @@
-//! A node: what a machine of a real cluster runs, in namespaces and a cgroup of its own.
+//! A node: the components of a real Kubernetes node, in their own namespaces and cgroup.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -10,7 +10,7 @@ use crate::cluster::{cgroups, control_plane, places, process};
 use crate::shell::{remove, write};
 use crate::{image, shell};
 
-/// Makes a node's namespaces and starts its container runtime.
+/// Creates a node's namespaces and starts its container runtime.
 pub(super) fn found(layout: &Layout, node: &'static Node) -> Result<(), String> {
     cgroups::make(node)?;
     write_configuration(layout, node)?;
@@ -118,7 +118,7 @@ fn is_ready(node: &serde_json::Value) -> bool {
 /// Waits until all nodes are Ready.
 pub(super) fn await_all(layout: &Layout, programs: &Programs) -> Result<(), String> {
     let logs = layout.log("kubelet:NODE");
-    until(Duration::from_secs(90), "the readiness of all nodes", || {
+    until(Duration::from_secs(90), "all nodes to be Ready", || {
         ready(layout, programs).map(|ready| ready.len() == NODES.len())
     })
     .map_err(|reason| format!("{reason}\nlogs: {}", logs.display()))

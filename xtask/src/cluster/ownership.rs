@@ -1,4 +1,4 @@
-//! One test cluster a machine: who works on it, and whose it is.
+//! Locking and ownership of the test cluster. A machine can have only one.
 
 use std::fs::{File, OpenOptions, TryLockError};
 use std::io::ErrorKind;
@@ -16,7 +16,7 @@ pub(super) struct Held {
     _lock: File,
 }
 
-/// Takes the lock; waits, and says so, while another has it.
+/// Acquires the lock, printing a message if it has to wait.
 pub(super) fn lock() -> Result<Held, String> {
     lock_in(Path::new(RUN))
 }
@@ -25,24 +25,24 @@ fn lock_in(folder: &Path) -> Result<Held, String> {
     let path = folder.join("lock");
     loop {
         match std::fs::create_dir_all(folder) {
-            // Another has removed the folder between two looks at it.
+            // Another process removed the directory between two checks.
             Err(error) if error.kind() == ErrorKind::AlreadyExists && !folder.exists() => continue,
             made => made.map_err(|error| fault(folder, &error))?,
         }
         let file = match OpenOptions::new().create(true).append(true).open(&path) {
-            // Another has removed the folder since.
+            // Another process has removed the directory.
             Err(error) if error.kind() == ErrorKind::NotFound => continue,
             opened => opened.map_err(|error| fault(&path, &error))?,
         };
         match file.try_lock() {
             Ok(()) => {}
             Err(TryLockError::WouldBlock) => {
-                eprintln!("another `cargo xtask cluster` is at work: waiting for it");
+                eprintln!("waiting for another `cargo xtask cluster` to finish");
                 file.lock().map_err(|error| fault(&path, &error))?;
             }
             Err(TryLockError::Error(error)) => return Err(fault(&path, &error)),
         }
-        // Who took the cluster down has removed the file, and then it keeps nobody out any more.
+        // `down` removes the lock file, and a lock on a removed file excludes nothing.
         if is_at(&file, &path) {
             return Ok(Held { folder: folder.to_path_buf(), _lock: file });
         }
@@ -55,8 +55,8 @@ fn is_at(file: &File, path: &Path) -> bool {
 }
 
 impl Held {
-    /// Gives the lock back and removes it: nothing is left that it guards. The lock goes last and by
-    /// itself, since from then on somebody else may make it anew, and then the folder is theirs.
+    /// Releases and removes the lock once the cluster is gone. The lock file is removed last and separately, because
+    /// another process may then recreate it and own the directory.
     pub(super) fn dissolve(self) -> Result<(), String> {
         let lock = self.folder.join("lock");
         for entry in self.folder.read_dir().map_err(|error| fault(&self.folder, &error))? {
@@ -77,18 +77,17 @@ impl Held {
     }
 }
 
-/// Writes down that what is made from now on is ours.
+/// Records this checkout as the cluster's owner.
 pub(super) fn claim(layout: &Layout) -> Result<(), String> {
     write(&note(), layout.state.to_string_lossy().as_bytes())
 }
 
-/// Whether anything on the machine was made by a test cluster. Nothing of one outlives a restart of
-/// the machine, nor does the note.
+/// Returns whether an owner is recorded. Like the cluster, the record does not survive a reboot.
 pub(super) fn is_claimed() -> bool {
     note().exists()
 }
 
-/// Removes the note: everything that was made is gone.
+/// Removes the ownership record, after everything else has been removed.
 pub(super) fn forget() -> Result<(), String> {
     remove(&note())
 }
@@ -97,8 +96,7 @@ fn note() -> PathBuf {
     Path::new(RUN).join("owner")
 }
 
-/// Refuses when the namespaces of our names are somebody else's and in use. What another checkout has
-/// left behind, and in which nothing runs any more, may be cleared.
+/// Fails if the namespaces have another owner and are in use. Idle leftovers of another checkout may be removed.
 pub(super) fn check(layout: &Layout) -> Result<(), String> {
     let present = network::present();
     if present.is_empty() {
@@ -111,29 +109,29 @@ pub(super) fn check(layout: &Layout) -> Result<(), String> {
         .map_err(|reason| format!("network namespaces exist ({names}) {reason}"))
 }
 
-/// Whether we may use the names: nobody does, or we do.
+/// Checks that the namespace names are unused or belong to this checkout.
 fn judge(layout: &Layout, owner: Option<&Path>, in_use: bool) -> Result<(), String> {
     let listed = format!(
-        "end what `ip netns pids NAME` lists for each of {}, and remove them with `ip netns delete \
+        "stop the processes that `ip netns pids NAME` lists for each of {}, then run `ip netns delete \
          NAME`",
         namespaces().join(", ")
     );
     match owner {
         None => Err(format!(
-            "and no note says that a test cluster made them. Look what runs in them; if nobody \
-             needs it, {listed}"
+            "and have no recorded owner. Check what is running in them; if it is not \
+             needed, {listed}"
         )),
         Some(owner) if owner != layout.state && in_use => {
             let owner = owner.display();
             Err(format!(
-                "and belong to the test cluster of {owner}, in which something runs. Run `cargo \
+                "and belong to the test cluster of {owner}, which is running. Run `cargo \
                  xtask cluster down` in that checkout; if it is gone, {listed}"
             ))
         }
-        // The folder with the notes of who runs was removed, so nobody can be told from others.
+        // The PID files were removed, so the cluster's processes cannot be identified.
         Some(_) if in_use && !layout.pid("").is_dir() => Err(format!(
-            "and {}, which says which processes are ours, was removed while the cluster was up. \
-             By hand: {listed}",
+            "and {}, which holds the PID files, was removed while the cluster was up. \
+             To clean up manually, {listed}",
             layout.state.display()
         )),
         Some(_) => Ok(()),
@@ -150,7 +148,7 @@ mod tests {
 
     #[test]
     fn what_nobody_made_is_left_alone() {
-        assert!(judge(&layout(), None, false).unwrap_err().contains("no note says"));
+        assert!(judge(&layout(), None, false).unwrap_err().contains("no recorded owner"));
     }
 
     #[test]
@@ -170,7 +168,7 @@ mod tests {
     #[test]
     fn who_waited_for_a_lock_that_was_removed_holds_the_one_that_is_there() {
         let folder = std::env::temp_dir().join(format!("vaultyard-lock-{}", std::process::id()));
-        // Again and again, since what goes wrong here goes wrong between two steps of the other.
+        // Repeated, because the race is between two steps of the other thread.
         for _ in 0..200 {
             let first = lock_in(&folder).unwrap();
             let waiting = std::thread::spawn({

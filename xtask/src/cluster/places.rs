@@ -1,5 +1,4 @@
-//! The folders that a node has of its own where the machine has one, and the empty ones that are made
-//! on the machine to mount them on.
+//! The directories that are private to each node, and their mount points on the host.
 
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -11,7 +10,7 @@ use crate::shell::{self, fault, remove as remove_all, write};
 pub(super) const CNI: &str = "/etc/cni/net.d";
 pub(super) const REGISTRIES: &str = "/etc/containerd/certs.d";
 
-/// What a node has of its own.
+/// The directories that are private to each node.
 pub(super) const OWN: [&str; 9] = [
     CNI,
     REGISTRIES,
@@ -24,12 +23,12 @@ pub(super) const OWN: [&str; 9] = [
     "/var/log",
 ];
 
-/// Makes the folders that the machine has not.
+/// Creates the mount points that the host lacks.
 pub(super) fn make() -> Result<(), String> {
     make_each(&note(), OWN.iter().chain([&NAMESPACES]).map(Path::new))
 }
 
-/// Removes those that were made, unless something lies in them by now.
+/// Removes the mount points that were created, if they are empty.
 pub(super) fn remove() -> Result<(), String> {
     remove_noted(&note())
 }
@@ -38,7 +37,7 @@ fn note() -> PathBuf {
     Path::new(RUN).join("folders")
 }
 
-/// Each is noted before it is made.
+/// Creates directories, recording each one first.
 fn make_each<'a>(note: &Path, folders: impl Iterator<Item = &'a Path>) -> Result<(), String> {
     let mut noted = String::new();
     for folder in folders {
@@ -57,7 +56,7 @@ fn remove_noted(note: &Path) -> Result<(), String> {
     let noted = std::fs::read_to_string(note).unwrap_or_default();
     for path in noted.lines().rev().map(Path::new) {
         let mut removed = std::fs::remove_dir(path);
-        // `ip netns` mounts its folder on itself. With namespaces of others in it, it stays.
+        // `ip netns` bind-mounts its directory onto itself. It stays if it holds other namespaces.
         if removed.as_ref().is_err_and(|error| error.kind() == ErrorKind::ResourceBusy)
             && shell::output(Command::new("umount").arg(path)).is_ok()
         {

@@ -1,4 +1,4 @@
-//! NetworkPolicies, which the bridge plugin does not enforce: a program on each node does, for as long as somebody asks for it.
+//! Optional NetworkPolicy enforcement. The bridge plugin has none, so a daemon on each node provides it.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -16,7 +16,7 @@ fn name(node: &Node) -> String {
     format!("{PROGRAM}:{}", node.name)
 }
 
-/// The program that enforces them, built unless it is kept from before.
+/// Returns the enforcer binary, building it unless it is cached.
 pub(crate) fn policy_enforcer() -> Result<PathBuf, String> {
     let build = Build {
         name: PROGRAM.to_owned(),
@@ -30,7 +30,7 @@ pub(crate) fn policy_enforcer() -> Result<PathBuf, String> {
     Ok(build.ready()?.folder.join(PROGRAM))
 }
 
-/// From now on each new connection is judged.
+/// Starts enforcing policies on new connections.
 pub(super) fn enforce(layout: &Layout) -> Result<(), String> {
     let command = vec![
         policy_enforcer()?.display().to_string(),
@@ -41,7 +41,7 @@ pub(super) fn enforce(layout: &Layout) -> Result<(), String> {
         let daemon =
             Daemon { name: name(node), place: Place::Within(node), command: command.clone() };
         process::start(layout, &daemon)?;
-        // The kernel lists a queue once somebody takes its packets.
+        // The kernel lists a queue once a process is bound to it.
         until_succeeds(PATIENCE, &daemon.name, || {
             let mut look = within(&node.namespace(), "grep");
             look.args([".", "/proc/net/netfilter/nfnetlink_queue"]);
@@ -52,7 +52,7 @@ pub(super) fn enforce(layout: &Layout) -> Result<(), String> {
     Ok(())
 }
 
-/// All connections pass again.
+/// Stops enforcing policies.
 pub(super) fn ignore(layout: &Layout) -> Result<(), String> {
     let _held = ownership::lock()?;
     for name in NODES.iter().map(name) {

@@ -1,5 +1,4 @@
-//! Processes that outlive this program. One is known by its id and by when it was started, so
-//! that a number that the kernel has given to another process since is never taken for it.
+//! Daemons that outlive xtask. Each is identified by PID and start time, so a reused PID is never mistaken for it.
 
 use std::fs::OpenOptions;
 use std::os::unix::fs::MetadataExt;
@@ -12,7 +11,7 @@ use crate::shell::{self, fault, write};
 
 /// A server of the cluster and how it is started.
 pub(super) struct Daemon {
-    /// As people name it: `etcd`, `kubelet:node-a`.
+    /// The display name, such as `etcd` or `kubelet:node-a`.
     pub name: String,
     pub place: Place,
     /// The program and its arguments.
@@ -22,14 +21,13 @@ pub(super) struct Daemon {
 /// Where a daemon runs.
 pub(super) enum Place {
     Fabric,
-    /// All namespaces of a node that is there already.
+    /// In all namespaces of an existing node.
     Within(&'static Node),
-    /// A node's network, and mount and host name namespaces that are made for it: the first
-    /// process of a node.
+    /// In a node's network namespace and new mount and UTS namespaces, as the node's first process.
     Founding(&'static Node),
 }
 
-/// A process as it is noted down.
+/// The identity of a process.
 #[derive(Debug, PartialEq, Clone, Copy)]
 pub(super) struct Process {
     id: u32,
@@ -37,12 +35,11 @@ pub(super) struct Process {
     started: u64,
 }
 
-/// Writes down who it is and becomes the daemon, so that there is no moment in which a daemon runs
-/// of which nobody has a note.
+/// A script that records its identity and then execs the daemon, so that no daemon ever runs unrecorded.
 const NOTE_AND_BECOME: &str =
     r#"echo "$$ $(cut -d' ' -f22 /proc/$$/stat)" > "$0.new" && mv "$0.new" "$0" && exec "$@""#;
 
-/// Starts it in a session of its own, with its output at the end of its log.
+/// Starts a daemon in a new session, appending its output to its log.
 pub(super) fn start(layout: &Layout, daemon: &Daemon) -> Result<(), String> {
     let log = layout.log(&daemon.name);
     let note = layout.pid(&daemon.name);
@@ -54,15 +51,15 @@ pub(super) fn start(layout: &Layout, daemon: &Daemon) -> Result<(), String> {
     let mut command = Command::new("setsid");
     command.args(["sh", "-c", NOTE_AND_BECOME]).arg(&note);
     command.args(entering(layout, &daemon.place)?).args(&daemon.command);
-    // Nearly all of them are written in Go. Processors are what a test machine is short of, not memory.
+    // Most daemons are written in Go. Test machines are short of CPU, not memory.
     command.env("GOGC", "400");
     command.current_dir("/").stdin(Stdio::null()).stdout(out).stderr(err);
     command.spawn().map_err(|error| format!("cannot start {}: {error}", daemon.name))?;
     let noted = || Ok(noted(layout, &daemon.name).is_some());
-    until(Duration::from_secs(10), &format!("the start of {}", daemon.name), noted)
+    until(Duration::from_secs(10), &format!("{} to start", daemon.name), noted)
 }
 
-/// The words before a command that put it where it belongs.
+/// Returns the command prefix that enters `place`.
 fn entering(layout: &Layout, place: &Place) -> Result<Vec<String>, String> {
     let command = match place {
         Place::Fabric => within(FABRIC, "env"),
@@ -85,7 +82,7 @@ pub(super) fn founder(node: &Node) -> String {
 /// A command that runs in all namespaces of a node.
 pub(super) fn within_node(layout: &Layout, node: &Node) -> Result<Command, String> {
     let founder = running(layout, &founder(node)).ok_or_else(|| {
-        format!("{} does not run: bring the cluster up with `cargo xtask cluster up`", node.name)
+        format!("{} is not running: run `cargo xtask cluster up`", node.name)
     })?;
     let mut command = Command::new("nsenter");
     command.arg(format!("--target={}", founder.id)).args(["--mount", "--uts", "--net", "--"]);
@@ -103,7 +100,7 @@ fn noted(layout: &Layout, name: &str) -> Option<Process> {
     Some(Process { id: id.parse().ok()?, started: started.parse().ok()? })
 }
 
-/// The names of everything that was started, whether it runs or not.
+/// Lists all daemons that were started, running or not.
 pub(super) fn names(layout: &Layout) -> Vec<String> {
     let Ok(entries) = std::fs::read_dir(layout.pid("")) else { return Vec::new() };
     let names = entries.flatten().map(|entry| entry.file_name().to_string_lossy().into_owned());
@@ -118,12 +115,12 @@ impl Process {
         parse(id, &std::fs::read_to_string(format!("/proc/{id}/stat")).ok()?)
     }
 
-    /// Whether it is there and has not ended: one whose end nobody has asked for yet has.
+    /// Returns whether the process exists and is not a zombie.
     pub(super) fn runs(self) -> bool {
         Self::of(self.id).is_some_and(|(now, state)| now == self && !"ZX".contains(state))
     }
 
-    /// Its id, for people.
+    /// Returns the PID, for display.
     pub(super) fn id(self) -> u32 {
         self.id
     }
@@ -132,22 +129,22 @@ impl Process {
     pub(super) fn signal(self, signal: &str) {
         if self.runs() {
             let kill = format!("kill -{signal} {}", self.id);
-            // It may have ended since; who waits for its end sees whether it has.
+            // It may have exited since; callers that wait for it will notice.
             let _ = Command::new("sh").args(["-c", &kill]).stderr(Stdio::null()).status();
         }
     }
 
-    /// Asks it to end, and ends it when it has not after `patience`.
+    /// Sends SIGTERM, then SIGKILL if the process is still running after `patience`.
     pub(super) fn end(self, patience: Duration) -> Result<(), String> {
         self.signal("TERM");
         let gone = || Ok(!self.runs());
         if until(patience, "", gone).is_err() {
             self.signal("KILL");
         }
-        until(Duration::from_secs(10), &format!("the end of process {}", self.id), gone)
+        until(Duration::from_secs(10), &format!("process {} to exit", self.id), gone)
     }
 
-    /// Everything in the network namespace of that name: what a node runs outside of pods.
+    /// Lists the processes in a network namespace, that is, those a node runs outside pods.
     pub(super) fn in_network_of(namespace: &str) -> Vec<Self> {
         let Ok(theirs) = namespace_file(namespace).metadata() else { return Vec::new() };
         let Ok(entries) = std::fs::read_dir("/proc") else { return Vec::new() };
@@ -159,7 +156,7 @@ impl Process {
         ids.filter(inside).filter_map(Self::of).map(|(process, _)| process).collect()
     }
 
-    /// Everything in a cgroup, without what is in those below it.
+    /// Lists the processes in a cgroup, excluding its children.
     pub(super) fn in_cgroup(cgroup: &Path) -> Vec<Self> {
         let listed = std::fs::read_to_string(cgroup.join("cgroup.procs")).unwrap_or_default();
         let ids = listed.lines().filter_map(|line| line.parse().ok());
@@ -167,8 +164,8 @@ impl Process {
     }
 }
 
-/// `/proc/ID/stat`: the name of the program may hold blanks and brackets, so it is counted from
-/// the last bracket on.
+/// Parses `/proc/ID/stat`. The command name may contain spaces and parentheses, so fields are counted from the last
+/// `)`.
 fn parse(id: u32, stat: &str) -> Option<(Process, char)> {
     let (_, rest) = stat.rsplit_once(')')?;
     let fields: Vec<&str> = rest.split_whitespace().collect();
@@ -176,7 +173,7 @@ fn parse(id: u32, stat: &str) -> Option<(Process, char)> {
     Some((Process { id, started: fields.get(19)?.parse().ok()? }, state))
 }
 
-/// Waits until it is so; says what was waited for when it is not in time.
+/// Waits for a condition. The timeout error includes `what`.
 pub(super) fn until(
     patience: Duration,
     what: &str,
@@ -191,14 +188,14 @@ pub(super) fn until(
         }
         if began.elapsed() >= patience {
             let detail = last.err().map_or_else(String::new, |reason| format!("\n{reason}"));
-            return Err(format!("{what} did not come in {} s{detail}", patience.as_secs()));
+            return Err(format!("timed out waiting for {what} after {} s{detail}", patience.as_secs()));
         }
         std::thread::sleep(pause);
         pause = (pause * 2).min(Duration::from_millis(100));
     }
 }
 
-/// Waits until a command succeeds; what it said last is in the error.
+/// Waits until a command succeeds. The error includes its last output.
 pub(super) fn until_succeeds(
     patience: Duration,
     what: &str,
@@ -229,6 +226,6 @@ mod tests {
     #[test]
     fn what_does_not_come_is_named_with_the_last_reason() {
         let late = until(Duration::ZERO, "the registry", || Err("refused".to_owned()));
-        assert_eq!(late.unwrap_err(), "the registry did not come in 0 s\nrefused");
+        assert_eq!(late.unwrap_err(), "timed out waiting for the registry after 0 s\nrefused");
     }
 }

@@ -1,4 +1,4 @@
-//! The programs of the cluster, built from the module in `xtask/kubernetes`.
+//! The cluster's binaries, built from the Go module in `xtask/kubernetes`.
 
 use std::path::PathBuf;
 
@@ -15,16 +15,16 @@ const PACKAGES: [&str; 8] = [
     "./coredns",
 ];
 
-/// What the programs are made of.
+/// The build inputs.
 const SOURCES: [&str; 3] = ["go.mod", "go.sum", "coredns/main.go"];
 
-/// Programs that are built and whole.
+/// A complete set of binaries.
 #[derive(Debug, PartialEq)]
 pub(super) struct Programs {
     pub folder: PathBuf,
-    /// What they were made of.
+    /// The checksum of the build inputs.
     pub checksum: String,
-    /// Of Kubernetes, like `v1.36.3`.
+    /// The Kubernetes version, such as `v1.36.3`.
     pub version: String,
 }
 
@@ -33,12 +33,12 @@ impl Programs {
         self.folder.join(program).to_string_lossy().into_owned()
     }
 
-    /// What is noted down of the programs that a cluster is made of.
+    /// Serialises the identity of these binaries.
     pub(super) fn note(&self) -> String {
         format!("{}\n{}\n{}\n", self.checksum, self.version, self.folder.display())
     }
 
-    /// What `note` has noted.
+    /// Parses the output of `note`.
     pub(super) fn noted(note: &str) -> Option<Self> {
         let lines: Vec<_> = note.lines().collect();
         let [checksum, version, folder] = *lines.as_slice() else { return None };
@@ -47,12 +47,12 @@ impl Programs {
     }
 }
 
-/// The programs, built if they are nowhere yet.
+/// Returns the binaries, building them unless they are cached.
 pub(super) fn ready() -> Result<Programs, String> {
     let version = version(&go_build::read("kubernetes/go.mod")?)?;
     let build = Build {
         name: "kubernetes".to_owned(),
-        what: format!("Kubernetes {version} (once; some ten minutes on two processors)"),
+        what: format!("Kubernetes {version} (once; about ten minutes on two cores)"),
         sources: "kubernetes",
         files: SOURCES.map(str::to_owned).to_vec(),
         packages: &PACKAGES,
@@ -63,7 +63,7 @@ pub(super) fn ready() -> Result<Programs, String> {
     Ok(Programs { folder, checksum, version })
 }
 
-/// Which Kubernetes the module asks for.
+/// Returns the Kubernetes version that the module requires.
 fn version(module: &str) -> Result<String, String> {
     let words = module.lines().map(|line| line.trim().trim_start_matches("require "));
     let found = words.filter_map(|line| line.strip_prefix("k8s.io/kubernetes ")).next();
@@ -71,7 +71,7 @@ fn version(module: &str) -> Result<String, String> {
     version.map(str::to_owned).ok_or_else(|| "go.mod requires no k8s.io/kubernetes".to_owned())
 }
 
-/// Without the version the API server calls itself v0.0.0 and kubelets of other versions are refused.
+/// Returns the linker flags that set the version. Without them the API server reports v0.0.0 and rejects kubelets.
 fn linked_with(version: &str) -> String {
     format!("-s -w -X k8s.io/component-base/version.gitVersion={version}")
 }

@@ -1,4 +1,4 @@
-//! What a cluster needs beside Kubernetes: a registry, the image that every pod starts with, DNS.
+//! The cluster's supporting services: a registry, the pause image and DNS.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -10,7 +10,7 @@ use crate::cluster::programs::Programs;
 use crate::shell::write;
 use crate::{image, shell};
 
-/// Writes what the registry and CoreDNS are to do.
+/// Writes the configuration of the registry and CoreDNS.
 pub(super) fn configure(layout: &Layout) -> Result<(), String> {
     let folder = layout.state.join("registry");
     let kubeconfig = layout.kubernetes("super-admin.conf");
@@ -59,21 +59,21 @@ pub(super) fn await_dns(layout: &Layout) -> Result<(), String> {
     })
 }
 
-/// Makes the image that every pod starts with and puts it into the registry, once that answers.
+/// Builds the pause image and pushes it once the registry responds.
 pub(super) fn push_pause(layout: &Layout) -> Result<(), String> {
     let made = image::make(image::Kind::Pause)?;
-    until(Duration::from_secs(10), "the registry's answer", || {
+    until(Duration::from_secs(10), "the registry", || {
         push(&made.path, &made.name).map(|_| true)
     })
     .map_err(|reason| format!("{reason}\nits log: {}", layout.log("registry").display()))
 }
 
-/// Puts an OCI archive into the registry as `NAME:TAG` and says under which digest it is pulled.
+/// Pushes an OCI archive as `NAME:TAG` and returns its reference by digest.
 pub(super) fn push(archive: &Path, name: &str) -> Result<String, String> {
     let repository = repository(name)?;
     if !archive.is_file() {
         let archive = archive.display();
-        return Err(format!("{archive}: no such archive; `cargo xtask image` makes one"));
+        return Err(format!("{archive}: no such archive; `cargo xtask image` builds one"));
     }
     let mut copy = within(FABRIC, "skopeo");
     copy.args(["--insecure-policy", "copy", "--quiet", "--dest-tls-verify=false"]);

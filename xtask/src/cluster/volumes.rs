@@ -1,4 +1,4 @@
-//! Local volumes: folders on each node, each with an object that offers it to one pod.
+//! Local volumes: directories on each node, each with a PersistentVolume.
 
 use std::path::Path;
 
@@ -12,7 +12,7 @@ use crate::shell::{self, fault, remove, write};
 /// How many volumes a node has: enough for all clusters of a test run, one after another.
 const A_NODE: usize = 80;
 
-/// Makes every volume that is not there.
+/// Creates all missing volumes.
 pub(super) fn make(layout: &Layout, programs: &Programs) -> Result<(), String> {
     let mut offers = Vec::new();
     for node in &NODES {
@@ -25,7 +25,7 @@ pub(super) fn make(layout: &Layout, programs: &Programs) -> Result<(), String> {
     create(layout, programs, &offers)
 }
 
-/// Wipes volumes whose claims are gone and offers them anew; says which.
+/// Wipes released volumes, makes them available again and returns their names.
 pub(super) fn renew(layout: &Layout, programs: &Programs) -> Result<Vec<String>, String> {
     let mut get = kubectl(layout, programs);
     let said = shell::output(get.args(["get", "persistentvolumes", "-o", "json"]))?;
@@ -54,7 +54,7 @@ pub(super) fn renew(layout: &Layout, programs: &Programs) -> Result<Vec<String>,
     Ok(released)
 }
 
-/// The name of a volume of ours whose claim is gone.
+/// Returns the name of a test volume if it is released.
 fn name_of_released(volume: &Value) -> Option<String> {
     let ours = volume["spec"]["storageClassName"] == "local";
     let released = matches!(volume["status"]["phase"].as_str(), Some("Released" | "Failed"));
@@ -62,7 +62,7 @@ fn name_of_released(volume: &Value) -> Option<String> {
     (ours && released).then(|| name.to_owned())
 }
 
-/// An empty folder that pods may write to, whoever they run as.
+/// Creates an empty directory that any user can write to.
 fn empty(folder: &Path) -> Result<(), String> {
     use std::os::unix::fs::PermissionsExt;
 
@@ -76,7 +76,7 @@ fn name(node: &Node, number: usize) -> String {
     format!("{}-{number:02}", node.name)
 }
 
-/// The object that offers a folder.
+/// Returns the PersistentVolume for a directory.
 fn offer(node: &Node, number: usize, folder: &Path) -> Value {
     json!({
         "apiVersion": "v1",

@@ -1,5 +1,5 @@
-//! The archive around a layer, as the OCI image layout describes it: a manifest names the
-//! configuration and the layer by the sums of their bytes, and an index names the manifest.
+//! Writes archives in the OCI image layout: an index refers to a manifest, which refers to the configuration and the
+//! layer by digest.
 
 use std::io::{self, Write};
 use std::path::Path;
@@ -18,7 +18,7 @@ const INDEX: &str = "application/vnd.oci.image.index.v1+json";
 const CONFIGURATION: &str = "application/vnd.oci.image.config.v1+json";
 const LAYER: &str = "application/vnd.oci.image.layer.v1.tar+gzip";
 
-/// Writes the archive of `image`, unless it is there; it has its name only when it is whole.
+/// Writes the archive of `image` atomically, unless it is up to date.
 pub(super) fn write(image: &Image, architecture: &str, path: &Path) -> Result<Archive, String> {
     let made = |note: Note| {
         let Note { manifest, size, .. } = note;
@@ -47,7 +47,7 @@ pub(super) fn write(image: &Image, architecture: &str, path: &Path) -> Result<Ar
     steps().map_err(|error: io::Error| fault(path, &error))
 }
 
-/// The archive of one image for several architectures, and the digest that names all of them.
+/// Returns the archive of a multi-architecture image and the digest of its index.
 pub(super) fn of_several(images: &[(&str, Image)]) -> io::Result<(Vec<u8>, String)> {
     let parts = images.iter().map(|(architecture, image)| {
         Part::of(image, layer::pack(&image.entries, image.packing)?, architecture)
@@ -101,7 +101,7 @@ impl Part {
     }
 }
 
-/// Writes the files of the layout, whose index names this one of them.
+/// Writes the layout, with an index that refers to `named`.
 fn pack(name: &str, mut named: Value, mut blobs: Vec<&Blob>, to: impl Write) -> io::Result<()> {
     named["annotations"] = json!({ "org.opencontainers.image.ref.name": name });
     let index = serde_json::to_vec(&json!({ "schemaVersion": 2, "manifests": [named] }))?;
@@ -116,7 +116,7 @@ fn pack(name: &str, mut named: Value, mut blobs: Vec<&Blob>, to: impl Write) -> 
     archive.into_inner()?.flush()
 }
 
-/// With a host: tools refuse a shorter name.
+/// Returns the reference with a host, which tools require.
 fn reference(image: &Image) -> String {
     format!("localhost/{}", image.name)
 }
@@ -131,7 +131,7 @@ fn append(archive: &mut Builder<impl Write>, path: &str, content: &[u8]) -> io::
     archive.append_data(&mut header, path, content)
 }
 
-/// Bytes that are named by their sum.
+/// Content-addressed bytes.
 struct Blob {
     content: Vec<u8>,
     /// SHA-256 in hexadecimal digits.
@@ -174,7 +174,7 @@ mod tests {
         }
     }
 
-    /// The archive's files by their paths, and the digest that was told.
+    /// Returns the archive's files by path, and the reported digest.
     fn made() -> (BTreeMap<String, Vec<u8>>, String) {
         let (archive, digest) =
             of_several(&[("amd64", image("tool")), ("arm64", image("other"))]).unwrap();

@@ -1,5 +1,4 @@
-//! The one layer of an image. Nothing of the machine that makes it gets in: no time, no owner, no
-//! order of a folder.
+//! The single layer of an image. It does not depend on the host's timestamps, owners or directory order.
 
 use std::collections::BTreeMap;
 use std::io::{self, Write};
@@ -11,12 +10,12 @@ use tar::{Builder, EntryType, Header};
 
 const ROOT: (u64, u64) = (0, 0);
 
-/// A file or a folder.
+/// A file or a directory.
 #[derive(Clone)]
 pub(crate) struct Entry {
     /// Without a slash at either end.
     path: String,
-    /// A folder has none.
+    /// `None` for a directory.
     content: Option<Vec<u8>>,
     mode: u32,
     /// User and group, by number.
@@ -24,22 +23,22 @@ pub(crate) struct Entry {
 }
 
 impl Entry {
-    /// A file that everybody may run and nobody may write.
+    /// Creates a read-only executable.
     pub(super) fn program(path: &str, content: Vec<u8>) -> Self {
         Self { mode: 0o555, ..Self::file(path, content) }
     }
 
-    /// A file that everybody may read and nobody may write.
+    /// Creates a read-only file.
     pub(super) fn file(path: &str, content: Vec<u8>) -> Self {
         Self { path: path.to_owned(), content: Some(content), mode: 0o444, owner: ROOT }
     }
 
-    /// A file that anybody may do this with.
+    /// Creates a file with the given mode.
     pub(crate) fn with_mode(path: &str, content: Vec<u8>, mode: u32) -> Self {
         Self { mode, ..Self::file(path, content) }
     }
 
-    /// A folder that its owner may write to.
+    /// Creates a directory that its owner can write to.
     pub(super) fn folder(path: &str, owner: (u64, u64)) -> Self {
         Self { path: path.to_owned(), content: None, mode: 0o755, owner }
     }
@@ -49,7 +48,7 @@ impl Entry {
         Self { mode: 0o1777, ..Self::folder("tmp", ROOT) }
     }
 
-    /// Adds everything of it to a sum.
+    /// Adds the entry to a hash.
     pub(super) fn add_to(&self, sum: &mut Sha256) {
         let (user, group) = self.owner;
         let kind = if self.content.is_some() { "file" } else { "folder" };
@@ -81,21 +80,20 @@ impl Entry {
 /// A layer as it goes into the archive.
 pub(crate) struct Layer {
     pub(crate) compressed: Vec<u8>,
-    /// SHA-256 of what is unpacked from it, in hexadecimal digits.
+    /// The SHA-256 of the uncompressed layer, in hexadecimal.
     pub(super) unpacked_sum: String,
 }
 
-/// How small a layer is made.
+/// The compression level of a layer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Packing {
-    /// As small as can be: it goes over networks.
+    /// Maximum compression, for distribution.
     Smallest,
-    /// As it is: it stays on this machine, and to press together and unfold what a dozen pods start from takes the
-    /// processors minutes.
+    /// No compression, for local use. Compressing and unpacking for a dozen pods would take minutes of CPU time.
     Stored,
 }
 
-/// Packs the entries, and the folders that they lie in, sorted by their paths.
+/// Packs the entries and their parent directories, sorted by path.
 pub(crate) fn pack(entries: &[Entry], packing: Packing) -> io::Result<Layer> {
     let parents = entries.iter().flat_map(Entry::parents);
     let mut sorted: BTreeMap<String, Entry> =
@@ -115,18 +113,18 @@ pub(crate) fn pack(entries: &[Entry], packing: Packing) -> io::Result<Layer> {
     Ok(Layer { compressed: inner.finish()?, unpacked_sum: digits(sum) })
 }
 
-/// Adds bytes to a sum, with their length, so that none can pass for those of its neighbour.
+/// Adds bytes to a hash with their length, so that boundaries are unambiguous.
 pub(super) fn add(sum: &mut Sha256, bytes: &[u8]) {
     sum.update((bytes.len() as u64).to_le_bytes());
     sum.update(bytes);
 }
 
-/// The sum in hexadecimal digits.
+/// Returns the hash in hexadecimal.
 pub(crate) fn digits(sum: Sha256) -> String {
     sum.finalize().iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-/// Passes on what is written and sums it up.
+/// A writer that hashes what passes through it.
 struct Summing<W> {
     inner: W,
     sum: Sha256,

@@ -1,6 +1,5 @@
-//! Our image as people make it for themselves who keep their keys in a hardware security module: with
-//! the library that speaks to it, which a static program cannot load. What stands in for the module
-//! is SoftHSM.
+//! The Vaultyard image as an HSM user would build it, with a PKCS#11 library, which a static binary cannot load.
+//! SoftHSM stands in for the HSM.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -12,14 +11,14 @@ use super::{Image, libraries, programs, read};
 use crate::builds;
 use crate::shell::{self, fault};
 
-/// The library that Vaultyard is told to load.
+/// The library that Vaultyard is configured to load.
 const MODULE: &str = "usr/lib/module.so";
 const SOFTHSM: &str = "/usr/lib/softhsm/libsofthsm2.so";
 const TOKENS: &str = "usr/share/tokens";
 /// Where a pod may write.
 const FOLDER: &str = "/vaultyard/run";
 
-/// The image; library and token are made in `folder`.
+/// Returns the image. The library and the token are created in `folder`.
 pub(super) fn image(folder: &Path) -> Result<Image, String> {
     let (program, softhsm) = (builds::binary_with_faults()?, Path::new(SOFTHSM));
     let mut entries = libraries(&[&program, softhsm], folder)?;
@@ -76,7 +75,7 @@ fn make_token(folder: &Path, tokens: &Path) -> Result<(), String> {
         std::fs::write(path, bytes).map_err(|error| fault(path, &error))
     };
     write(&settings, format!("directories.tokendir = {}\n", tokens.display()).as_bytes())?;
-    // What opens nothing but the keys of tests need not be random.
+    // This key protects only test data, so it need not be random.
     write(&key, &[7; 32])?;
     let softhsm = |words: &[&str]| {
         let mut softhsm = Command::new("softhsm2-util");

@@ -1,5 +1,4 @@
-//! The programs that images hold. An image from nothing has no libraries, so each of them must be
-//! static, or bring its own.
+//! The binaries in images. A scratch image has no libraries, so each must be static or come with its own.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -8,8 +7,7 @@ use crate::architecture::Architecture;
 use crate::shell::{self, fault};
 use crate::{builds, release};
 
-/// Builds the binary for an image and says where it is. The one that people get is the released one;
-/// the one with fault points is for tests, which are changed and built often.
+/// Builds the binary for an image and returns its path: the release binary, or a faster build with fault injection.
 pub(crate) fn vaultyard(with_faults: bool) -> Result<PathBuf, String> {
     let (mut build, kind) = match with_faults {
         true => (builds::cargo(), ["--features", "fault-injection"].as_slice()),
@@ -20,22 +18,22 @@ pub(crate) fn vaultyard(with_faults: bool) -> Result<PathBuf, String> {
     }
     build.args(["rustc", "--package", "vaultyard-cli", "--bin", "vaultyard"]).args(kind);
     build.args(["--message-format", "json-render-diagnostics"]);
-    // To be static is a matter of the last step, for which alone these words are: libraries, build
-    // scripts and procedural macros are those of every other build.
+    // These flags apply only to the final link. Libraries, build scripts and procedural macros are shared with other
+    // builds.
     build.args(["--", "-C", "target-feature=+crt-static", "-C", "strip=debuginfo"]);
-    // What it says to people goes to them; what it says to programs is of no use in an error.
+    // Diagnostics go to the terminal; the JSON output would not help in an error.
     let done = build.stderr(Stdio::inherit()).output();
     let done = done.map_err(|error| format!("cannot start cargo: {error}"))?;
     if !done.status.success() {
-        return Err("vaultyard cannot be built for an image: cargo says above why".to_owned());
+        return Err("cannot build vaultyard for an image: see cargo's output".to_owned());
     }
     let built =
-        builds::executable(&done.stdout).ok_or("cargo does not say where it built vaultyard")?;
+        builds::executable(&done.stdout).ok_or("cargo reported no executable for vaultyard")?;
     demand_static(&built)?;
     release::crates::note(&built, Architecture::own()?)
 }
 
-/// Builds `pause` into `folder` and says where it is.
+/// Builds `pause` into `folder` and returns its path.
 pub(super) fn pause(folder: &Path) -> Result<PathBuf, String> {
     let built = folder.join("pause");
     std::fs::create_dir_all(folder).map_err(|error| fault(folder, &error))?;
@@ -46,9 +44,9 @@ pub(super) fn pause(folder: &Path) -> Result<PathBuf, String> {
     Ok(built)
 }
 
-/// Refuses a program that would look for libraries.
+/// Fails if a binary is dynamically linked.
 pub(super) fn demand_static(program: &Path) -> Result<(), String> {
-    // It ends with a fault where there is nothing to load, so its words are read instead.
+    // ldd can fail on a static binary, so its output is checked instead of its status.
     let asked = Command::new("ldd").arg(program).env("LC_ALL", "C").output();
     let asked = asked.map_err(|error| format!("cannot start ldd: {error}"))?;
     let said = String::from_utf8_lossy(&[asked.stdout, asked.stderr].concat()).into_owned();
@@ -56,16 +54,16 @@ pub(super) fn demand_static(program: &Path) -> Result<(), String> {
         return Ok(());
     }
     Err(format!(
-        "{} is not static, and an image from nothing has no libraries: build it for static \
+        "{} is not static, and a scratch image has no libraries: build it for static \
          linking. ldd says:\n{said}",
         program.display()
     ))
 }
 
-/// Where libraries lie in an image, without a slash at either end.
+/// The library directory in an image, without leading or trailing slash.
 pub(super) const LIBRARIES: &str = "lib/own";
 
-/// A library that a program loads, or what loads it.
+/// A shared library or the dynamic loader.
 #[derive(Debug, PartialEq)]
 pub(super) struct Library {
     /// On this machine.
@@ -74,8 +72,7 @@ pub(super) struct Library {
     pub(super) place: String,
 }
 
-/// What a program needs that is not static: from the folder where its packages are unpacked, and
-/// from this machine.
+/// Returns the libraries of a dynamic binary, from its unpacked packages and from the host.
 pub(super) fn libraries(program: &Path, packages: &Path) -> Result<Vec<Library>, String> {
     let triplet = format!("{}-linux-gnu", std::env::consts::ARCH);
     let folders = ["usr/lib", "lib"].map(|it| packages.join(it).join(&triplet));
@@ -97,19 +94,19 @@ fn libraries_in(said: &str) -> Result<Vec<Library>, String> {
             Some((name, file)) => {
                 all.push(Library { file: path(file).into(), place: format!("{LIBRARIES}/{name}") })
             }
-            // What loads the others stands in the program by its whole path.
+            // The binary refers to the dynamic loader by absolute path.
             None if line.starts_with('/') => all.push(Library {
                 file: path(line).into(),
                 place: path(line).trim_start_matches('/').to_owned(),
             }),
-            // The kernel's own.
+            // The vDSO.
             None => {}
         }
     }
     Ok(all)
 }
 
-/// Whether what `ldd` says about a program means that it needs no library.
+/// Returns whether `ldd`'s output means that the binary is static.
 fn is_static(said: &str) -> bool {
     ["statically linked", "not a dynamic executable"].contains(&said.trim())
 }

@@ -1,5 +1,4 @@
-//! Whether an archive is the one that would be made again: packing costs seconds, a sum of what is
-//! packed does not.
+//! Detects that an archive is up to date. Hashing the inputs is much faster than packing them.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -8,7 +7,7 @@ use sha2::{Digest, Sha256};
 
 use super::{Image, layer};
 
-/// Sum of everything that an archive is made of: what is packed, and the program that packs it.
+/// Hashes all inputs of an archive: its contents and the binary that packs it.
 pub(super) fn made_of(image: &Image, architecture: &str, packer: &[u8]) -> String {
     let mut sum = Sha256::new();
     for part in [image.name.as_bytes(), architecture.as_bytes(), packer] {
@@ -19,12 +18,12 @@ pub(super) fn made_of(image: &Image, architecture: &str, packer: &[u8]) -> Strin
     layer::digits(sum)
 }
 
-/// The program that packs: this one.
+/// Reads the running xtask binary.
 pub(super) fn packer() -> io::Result<Vec<u8>> {
     std::fs::read(std::env::current_exe()?)
 }
 
-/// What stands beside an archive about it.
+/// The metadata stored next to an archive.
 #[derive(Debug, PartialEq)]
 pub(super) struct Note {
     pub(super) made_of: String,
@@ -34,7 +33,7 @@ pub(super) struct Note {
 }
 
 impl Note {
-    /// What is noted of an archive that is there and whole.
+    /// Reads the metadata of an archive that exists and is complete.
     pub(super) fn of(archive: &Path) -> Option<Self> {
         let noted = std::fs::read_to_string(beside(archive)).ok()?;
         let lines: Vec<_> = noted.lines().collect();
@@ -46,13 +45,13 @@ impl Note {
         Some(Self { made_of: made_of.to_owned(), manifest: manifest.to_owned(), size })
     }
 
-    /// Written after the archive.
+    /// Writes the metadata. Call this after writing the archive.
     pub(super) fn put(&self, archive: &Path) -> io::Result<()> {
         let Self { made_of, manifest, size } = self;
         std::fs::write(beside(archive), format!("{made_of}\n{manifest}\n{size}\n"))
     }
 
-    /// Removed before there is another archive.
+    /// Removes the metadata. Call this before replacing the archive.
     pub(super) fn remove(archive: &Path) -> io::Result<()> {
         match std::fs::remove_file(beside(archive)) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),

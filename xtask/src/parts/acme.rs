@@ -1,11 +1,11 @@
-//! Pebble, the authority that Let's Encrypt tests clients with. Debian's is too old to say when a certificate is to be renewed.
+//! Pebble, Let's Encrypt's test ACME server. Debian's version is too old to provide renewal information.
 
 use crate::go_build::Build;
 
-/// The version, as tests name its folder.
+/// The version, which tests use in the directory name.
 const PEBBLE: &str = "2.10.3";
 
-/// Builds it if it is not there yet.
+/// Builds Pebble unless it is cached.
 pub(crate) fn fetch() -> Result<(), String> {
     let build = Build {
         name: "pebble".to_owned(),

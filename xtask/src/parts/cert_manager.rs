@@ -1,11 +1,11 @@
-//! What cert-manager decides by whether a certificate is issued again, so that tests see whether it takes over what Vaultyard wrote.
+//! cert-manager's reissuance policies, to test that it adopts the certificates that Vaultyard wrote.
 
 use crate::go_build::Build;
 
-/// The version, as tests name its folder.
+/// The version, which tests use in the directory name.
 const CERT_MANAGER: &str = "1.21.3";
 
-/// Builds it if it is not there yet.
+/// Builds the policy checker unless it is cached.
 pub(super) fn fetch() -> Result<(), String> {
     let build = Build {
         name: "cert-manager".to_owned(),

@@ -1,4 +1,4 @@
-//! What stands in for clouds: emulators of other people, from their own packages.
+//! Third-party cloud emulators, from their upstream packages.
 
 use std::path::Path;
 use std::process::Command;
@@ -7,15 +7,15 @@ use crate::go_build::Build;
 use crate::parts::{PIP, folder};
 use crate::shell::{self, fault, remove};
 
-/// The version of fake-gcs-server, an emulator of Google Cloud Storage, as tests name its folder.
+/// The version of fake-gcs-server, a Google Cloud Storage emulator. Tests use it in the directory name.
 const FAKE_GCS: &str = "1.56.1";
 /// The version of moto, an emulator of AWS.
 const MOTO: &str = "5.2.5";
 
-/// The file beside what was fetched that says what it was fetched from.
+/// The file that records the source of a download.
 const ORIGIN: &str = "origin";
 
-/// Builds and fetches what is not there yet.
+/// Builds or fetches the missing emulators.
 pub(super) fn fetch() -> Result<(), String> {
     fake_gcs_server().placed(&format!("fake-gcs-server-{FAKE_GCS}"))?;
     moto()
@@ -33,7 +33,7 @@ fn fake_gcs_server() -> Build {
     }
 }
 
-/// Fetches what the file in `xtask/clouds` pins, unless what is here came from just that file.
+/// Fetches the packages pinned in `xtask/clouds`, unless they were installed from the same pins.
 fn moto() -> Result<(), String> {
     let pins = shell::root().join("xtask/clouds/requirements.txt");
     let origin = std::fs::read_to_string(&pins).map_err(|error| fault(&pins, &error))?;
@@ -49,14 +49,14 @@ fn moto() -> Result<(), String> {
     let done = install(&pins, &work).and_then(|()| {
         remove(&home)?;
         std::fs::rename(&work, &home).map_err(|error| fault(&home, &error))?;
-        // Last, so that a folder without it is never taken for whole.
+        // Written last, so that a partial installation is never taken for complete.
         std::fs::write(&noted, &origin).map_err(|error| fault(&noted, &error))
     });
     remove(&work)?;
     done
 }
 
-/// Puts the packages that `pins` names into a folder.
+/// Installs the packages in `pins` into a directory.
 fn install(pins: &Path, folder: &Path) -> Result<(), String> {
     PIP.install()?;
     let mut pip = Command::new("python3");

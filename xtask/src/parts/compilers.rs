@@ -1,9 +1,9 @@
-//! Compilers for machines of another architecture.
+//! Cross-compilers.
 
 use super::debian::Debian;
 use crate::architecture::Architecture;
 
-/// What builds programs for each architecture on the other one.
+/// The cross-compilation packages for each target architecture.
 const FOR_BUILDING: [(Architecture, [Debian; 2]); 2] = [
     (
         Architecture::X86_64,
@@ -37,7 +37,7 @@ const FOR_BUILDING: [(Architecture, [Debian; 2]); 2] = [
     ),
 ];
 
-/// Installs what builds programs for this architecture, which is not that of this machine.
+/// Installs the cross-compiler for a foreign architecture.
 pub(crate) fn install(architecture: Architecture) -> Result<(), String> {
     let mut parts = FOR_BUILDING.iter().filter(|(of, _)| *of == architecture);
     parts.try_for_each(|(_, parts)| parts.iter().try_for_each(Debian::install))

@@ -1,4 +1,4 @@
-//! Programs of Debian packages.
+//! Tools installed from Debian packages.
 
 use std::process::Command;
 
@@ -7,7 +7,7 @@ use crate::shell;
 
 /// A program of a Debian package.
 pub(super) struct Debian {
-    /// A command that succeeds where it is installed; its first word is what people call it.
+    /// A command that succeeds if the tool is installed. Its first word is the tool's name.
     pub(super) probe: &'static [&'static str],
     pub(super) package: &'static str,
     /// What it is for, as the end of a sentence.
@@ -15,7 +15,7 @@ pub(super) struct Debian {
 }
 
 impl Debian {
-    /// Installs the package, unless its program is there. Without root it says what to install.
+    /// Installs the package unless the tool is present. Without root, fails with the command to run.
     pub(super) fn install(&self) -> Result<(), String> {
         let Self { package, purpose, probe } = self;
         if self.is_there() {
@@ -31,15 +31,15 @@ impl Debian {
             .and_then(|()| apt(&["install", "--yes", "--no-install-recommends", package]))
             .map_err(|reason| {
                 format!(
-                    "{package} is missing ({purpose}) and apt-get does not install it. On a system \
-                     without apt-get, install by its own means what makes this work: {}\n{reason}",
+                    "cannot install {package} ({purpose}) with apt-get. On a system \
+                 without apt-get, install the package that provides this command: {}\n{reason}",
                     probe.join(" ")
                 )
             })?;
         if self.is_there() {
             Ok(())
         } else {
-            Err(format!("{package} was installed, and still does not work: {}", probe.join(" ")))
+            Err(format!("{package} was installed, but this command fails: {}", probe.join(" ")))
         }
     }
 
@@ -49,7 +49,7 @@ impl Debian {
     }
 }
 
-/// `apt-get` with these words.
+/// Runs `apt-get` with these arguments.
 pub(super) fn apt(words: &[&str]) -> Result<(), String> {
     let mut command = Command::new("apt-get");
     command.env("DEBIAN_FRONTEND", "noninteractive").args(["-q", "-q"]).args(words);

@@ -1,5 +1,5 @@
-//! The definitions of kinds that are not Kubernetes' own, as their projects publish them: Go modules
-//! carry them. Tests apply them to the test cluster, to show it what is rendered of these kinds.
+//! Third-party CRDs, taken from their projects' Go modules. Tests apply them to the test cluster to validate rendered
+//! objects of these kinds.
 
 use std::path::Path;
 use std::process::Command;
@@ -9,13 +9,13 @@ use serde_json::Value;
 use crate::parts::{folder, go};
 use crate::shell::{self, fault};
 
-/// A Go module and the definitions in it that are used.
+/// A Go module and the CRDs used from it.
 struct Module {
     path: &'static str,
     version: &'static str,
     /// Its checksum as `go.sum` has it.
     checksum: &'static str,
-    /// Where in the module the definitions are.
+    /// The directory of the CRDs in the module.
     folder: &'static str,
     files: &'static [&'static str],
 }
@@ -45,12 +45,12 @@ const MODULES: [Module; 2] = [
     },
 ];
 
-/// The folder of the definitions, as the tests name it.
+/// The directory in which tests look for the CRDs.
 const HOME: &str = "definitions";
-/// The file beside them that says what they were taken from.
+/// The file that records their source.
 const ORIGIN: &str = "origin";
 
-/// Fetches those that are not there yet.
+/// Fetches the missing CRDs.
 pub(super) fn fetch() -> Result<(), String> {
     let home = folder().join(HOME);
     let noted = home.join(ORIGIN);
@@ -61,7 +61,7 @@ pub(super) fn fetch() -> Result<(), String> {
     }
     std::fs::create_dir_all(&home).map_err(|error| fault(&home, &error))?;
     MODULES.iter().try_for_each(|module| module.fetch(&home))?;
-    // Last, so that a folder that lacks some is never taken for whole.
+    // Written last, so that a partial directory is never taken for complete.
     std::fs::write(&noted, origin).map_err(|error| fault(&noted, &error))
 }
 
@@ -70,10 +70,10 @@ impl Module {
         format!("{} {} {}\n", self.path, self.version, self.checksum)
     }
 
-    /// Puts its definitions into the folder `home`.
+    /// Copies the module's CRDs into `home`.
     fn fetch(&self, home: &Path) -> Result<(), String> {
         let Self { path, version, checksum, .. } = self;
-        eprintln!("fetching the definitions of {path} {version}");
+        eprintln!("fetching the CRDs of {path} {version}");
         let mut download = Command::new(go(&shell::root().join("xtask/kubernetes"))?);
         download.current_dir(home).args(["mod", "download", "-json", &format!("{path}@{version}")]);
         let said = shell::output(&mut download)?;

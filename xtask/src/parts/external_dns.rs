@@ -1,12 +1,11 @@
-//! The parts of external-dns that keep a zone, from its own module, so that tests see whether it and Vaultyard take over from
-//! each other.
+//! The zone management code of external-dns, to test that it and Vaultyard can take over each other's records.
 
 use crate::go_build::Build;
 
-/// The version, as tests name its folder.
+/// The version, which tests use in the directory name.
 const EXTERNAL_DNS: &str = "0.21.0";
 
-/// Builds what the tests need, if it is not there yet.
+/// Builds the test tool unless it is cached.
 pub(super) fn fetch() -> Result<(), String> {
     let what = format!("the registry of external-dns {EXTERNAL_DNS} (once; a minute)");
     built("external-dns", &["."], what)

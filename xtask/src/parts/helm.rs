@@ -1,8 +1,8 @@
-//! Helm, built of its sources: no registry that the other parts come from has a package of it by its makers.
+//! Helm, built from source because none of the registries in use has an official package.
 
 use crate::go_build::Build;
 
-/// Builds it unless it is kept from before, and puts it where tests look for it.
+/// Builds Helm unless it is cached, and installs it where tests look for it.
 pub(crate) fn fetch() -> Result<(), String> {
     let build = Build {
         name: "helm".to_owned(),

@@ -6,10 +6,10 @@ use std::process::Command;
 use crate::parts::{debian, folder};
 use crate::shell::{self, fault};
 
-/// Where packages lie is the same on Debian and Ubuntu.
+/// The path of the binary in the package, on both Debian and Ubuntu.
 const PROGRAM: &str = "usr/sbin/nginx";
 
-/// The folder with its packages unpacked, among them those libraries that this machine lacks.
+/// Returns the directory with the unpacked packages, including libraries that the host lacks.
 pub(super) fn fetch() -> Result<PathBuf, String> {
     let home = folder().join("nginx");
     if home.join(PROGRAM).is_file() {
@@ -24,14 +24,14 @@ pub(super) fn fetch() -> Result<PathBuf, String> {
     done.and(cleaned).map(|()| home)
 }
 
-/// The program in the folder.
+/// Returns the path of the binary.
 pub(super) fn program(home: &Path) -> PathBuf {
     home.join(PROGRAM)
 }
 
 fn unpack(work: &Path, unpacked: &Path) -> Result<(), String> {
     let archives = work.join("archives");
-    // apt-get keeps there what it has not finished.
+    // apt-get stores partial downloads there.
     let partial = archives.join("partial");
     std::fs::create_dir_all(&partial).map_err(|error| fault(&partial, &error))?;
     let place = format!("Dir::Cache::archives={}", archives.display());

@@ -1,8 +1,8 @@
-//! Small plugins of our own, made with the makers' libraries: no registry that the other parts come from has OpenBao's.
+//! Small test plugins built with the upstream SDKs, because none of the registries in use has OpenBao's plugins.
 
 use crate::go_build::Build;
 
-/// Builds them unless they are kept from before, and puts them where tests look for them.
+/// Builds the plugins unless they are cached, and installs them where tests look for them.
 pub(crate) fn fetch() -> Result<(), String> {
     let build = Build {
         name: "plugins".to_owned(),

@@ -1,5 +1,5 @@
-//! syft, grype and Trivy, which Vaultyard's lists of packages and its findings are compared with, and what their databases are made
-//! of. They come from conda-forge: built from source, each costs many minutes.
+//! syft, grype and Trivy, against which Vaultyard's package lists and findings are compared, and the inputs of their
+//! databases. They come from conda-forge, since each takes many minutes to build.
 
 use std::os::unix::fs::symlink;
 use std::path::Path;
@@ -31,7 +31,8 @@ const PROGRAMS: [[&str; 3]; 3] = [
     ],
 ];
 
-/// The module with the Go vulnerability database (CC-BY-4.0, by the Go security team), and its checksum as `go.sum` has it.
+/// The module with the Go vulnerability database (CC-BY-4.0, by the Go security team), and its checksum as `go.sum` has
+/// it.
 const ADVISORIES: [&str; 2] = [
     "golang.org/x/vulndb@v0.0.0-20261105234957-e22db6528018",
     "h1:mfngRv0Yoh0VApsXKEN82CjD99kl7mtparN3bs3JnqI=",
@@ -53,7 +54,7 @@ pub(crate) fn fetch() -> Result<(), String> {
     build.placed("scanner-database")
 }
 
-/// The same, with govulncheck, Go's advisories and the programs that are scanned.
+/// Installs the scanners plus govulncheck, Go's advisories and the binaries to scan.
 pub(crate) fn for_comparison() -> Result<(), String> {
     fetch()?;
     openbao()?;
@@ -78,7 +79,7 @@ fn programs() -> Result<(), String> {
         return Ok(());
     }
     if std::env::consts::ARCH != "x86_64" {
-        return Err("checksums of syft, grype and Trivy are known here for x86-64 only".to_owned());
+        return Err("checksums of syft, grype and Trivy are pinned only for x86-64".to_owned());
     }
     shell::output(Command::new("micromamba").arg("--version")).map_err(|reason| {
         format!("install micromamba, which fetches syft, grype and Trivy\n{reason}")

@@ -1,37 +1,37 @@
-//! HashiCorp Vault, built from its own sources: nobody hands its programs out as packages. Its licence
-//! (BUSL-1.1) lets us test with it and not hand it on.
+//! HashiCorp Vault, built from source because the registries in use have no package. Its licence (BUSL-1.1) lets us
+//! test with it, but not redistribute it.
 
 use std::path::PathBuf;
 
 use crate::go_build::Build;
 use crate::parts::folder;
 
-/// From which and to which the soak and the benches change.
+/// The versions that soak tests and benchmarks upgrade between.
 pub(crate) const VERSIONS: [&str; 2] = ["1.21.0", "1.21.1"];
-/// The one of the tests: each takes minutes to build.
+/// The only version that tests use, since each takes minutes to build.
 const OF_TESTS: &str = "1.21.1";
 
-/// One that is built.
+/// Returns the path of a built version.
 pub(crate) fn program(version: &str) -> PathBuf {
     folder().join(folder_of(version)).join("vault")
 }
 
-/// Among the parts, as tests name it.
+/// Returns the directory name that tests expect.
 fn folder_of(version: &str) -> String {
     format!("vault-{version}")
 }
 
-/// Builds those that are nowhere yet, and puts each where tests look for it.
+/// Builds all versions that are not cached, and installs them where tests look for them.
 pub(crate) fn build() -> Result<(), String> {
     VERSIONS.iter().try_for_each(|version| of(version).placed(&folder_of(version)))
 }
 
-/// The same with the one that tests need.
+/// Builds only the version that tests need.
 pub(crate) fn for_tests() -> Result<(), String> {
     of(OF_TESTS).placed(&folder_of(OF_TESTS))
 }
 
-/// How one is built.
+/// Returns the build of one version.
 fn of(version: &str) -> Build {
     let module = format!("{version}.mod");
     let files = [&module, &format!("{version}.sum"), "main.go", "discover/discover.go"];

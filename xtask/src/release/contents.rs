@@ -1,4 +1,4 @@
-//! What every package holds beside the program: what that says of itself.
+//! The files that packages include in addition to the binary, most of which the binary generates.
 
 use std::path::Path;
 use std::process::Command;
@@ -15,11 +15,11 @@ const COMPLETIONS: [(&str, &str, &str); 3] = [
     ("fish", "vaultyard.fish", "usr/share/fish/vendor_completions.d/vaultyard.fish"),
 ];
 
-/// See above.
+/// The supporting files of a package.
 pub(super) struct Contents {
-    /// How small packages are made.
+    /// The compression level.
     pub(super) packing: Packing,
-    /// The definition of `VaultCluster`, for kubectl.
+    /// The `VaultCluster` CRD.
     pub(super) definition: Vec<u8>,
     /// The systemd unit for any cluster.
     pub(super) unit: Vec<u8>,
@@ -35,12 +35,12 @@ pub(super) struct Page {
     archived: String,
     /// Its path on a system where the program is installed.
     pub(super) installed: String,
-    /// What it says.
+    /// Its contents.
     pub(super) content: Vec<u8>,
 }
 
 impl Contents {
-    /// Asks this program, which runs here.
+    /// Generates the files by running `program`, which must be built for the host.
     pub(super) fn of(program: &Path, packing: Packing) -> Result<Self, String> {
         let read = |path: &Path| std::fs::read(path).map_err(|error| fault(path, &error));
         let mut documentation = Vec::new();
@@ -63,7 +63,7 @@ impl Contents {
                 content: read(&page.path())?,
             });
         }
-        // It names the program by where it lies: there, once the package is installed.
+        // The unit contains the binary's path, which must be the installed one.
         let unit = shell::output(Command::new(program).args(["render", "--template"]))?;
         let unit = String::from_utf8_lossy(&unit);
         let unit = unit.replace(&program.display().to_string(), "/usr/bin/vaultyard").into_bytes();
@@ -77,7 +77,7 @@ impl Contents {
         })
     }
 
-    /// The archive that is unpacked anywhere; its name and its bytes.
+    /// Returns the name and contents of the relocatable archive.
     pub(super) fn archive(&self, program: &Program) -> Result<(String, Vec<u8>), String> {
         let name = format!("vaultyard-{VERSION}-linux-{}", program.architecture.name());
         let file = |path: &str, content: &[u8], mode| {

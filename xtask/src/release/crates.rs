@@ -1,5 +1,5 @@
-//! The crates that a program is built of, noted in the program itself as `cargo auditable` does it: whoever has the program can ask
-//! which vulnerabilities it has (rust-secure-code/cargo-auditable, PARSING.md).
+//! Embeds the list of crates in the binary, in the `cargo auditable` format, so that it can be scanned for
+//! vulnerabilities (rust-secure-code/cargo-auditable, PARSING.md).
 
 use std::collections::BTreeSet;
 use std::io::Write;
@@ -15,14 +15,14 @@ use crate::shell::{self, fault};
 
 /// The package of the program.
 const ROOT: &str = "vaultyard-cli";
-/// Where others look for the list.
+/// The ELF section in which scanners look for the list.
 const SECTION: &str = ".dep-v0";
 
-/// Writes the program once more, with the list in it, and says where.
+/// Writes a copy of the binary with the list embedded, and returns its path.
 pub(crate) fn note(program: &Path, architecture: Architecture) -> Result<PathBuf, String> {
     let target = format!("{}-unknown-linux-gnu", architecture.name());
     let mut tree = shell::cargo();
-    // What only helped to build it is no part of it.
+    // Build dependencies are not part of the binary.
     tree.args(["tree", "--locked", "--package", ROOT, "--target", &target]);
     tree.args(["--edges", "normal,no-proc-macro", "--prefix", "none", "--format", "{p}"]);
     let list = list(&String::from_utf8_lossy(&shell::output(&mut tree)?)).to_string();
@@ -43,7 +43,7 @@ pub(crate) fn note(program: &Path, architecture: Architecture) -> Result<PathBuf
     Ok(noted)
 }
 
-/// What cargo names, line by line: `NAME vVERSION`, and behind that where it lies if it is in no registry.
+/// Parses cargo's lines: `NAME vVERSION`, followed by a path for local crates.
 fn list(tree: &str) -> Value {
     let crates: BTreeSet<_> = tree
         .lines()

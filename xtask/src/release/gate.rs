@@ -1,4 +1,4 @@
-//! A release passes what it asks of other images: no known vulnerability for which there is a fix.
+//! Checks the release image against the default policy: no known vulnerability that has a fix.
 
 use std::path::Path;
 use std::process::Command;
@@ -8,19 +8,19 @@ use serde_json::Value;
 use crate::architecture::Architecture;
 use crate::shell;
 
-/// Whose advisories concern our program.
+/// The advisory source that applies to the binary.
 const SOURCE: &str = "crates.io";
 
-/// Has the program `own` check the image; refused, it is an error. What was checked.
+/// Checks the image with the binary `own`, and returns a summary. Fails if the image is rejected.
 pub(super) fn check(own: &Path, image: &Path) -> Result<&'static str, String> {
     let folder = image.parent().unwrap_or(image);
     let ask = |words: &[&str]| {
-        // Where no document lies that has a policy.
+        // Run in a directory with no document, so that no custom policy applies.
         shell::output(Command::new(own).current_dir(folder).arg("images").args(words))
     };
     let known = ask(&["advisories", "list", "--output", "json"])?;
     let known: Vec<Value> = serde_json::from_slice(&known)
-        .map_err(|error| format!("the list of advisories cannot be read: {error}"))?;
+        .map_err(|error| format!("cannot parse the list of advisories: {error}"))?;
     if !known.iter().any(|it| it["source"] == SOURCE) {
         return Ok(
             "not checked for known vulnerabilities: `vaultyard images advisories update crates.io` fetches them",

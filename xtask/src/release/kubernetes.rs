@@ -1,5 +1,5 @@
-//! What brings a cluster up without a `vaultyard` on one's own machine: a chart for Helm, and a manifest for
-//! kubectl. Both have `vaultyard up` run within Kubernetes; neither knows what it installs.
+//! The Helm chart and the kubectl manifest, which install a cluster without a local `vaultyard`. Both run
+//! `vaultyard up` inside Kubernetes and contain no knowledge of what it installs.
 
 use std::path::Path;
 
@@ -10,7 +10,7 @@ use crate::shell::{self, fault};
 /// Where their templates are.
 const FOLDER: &str = "xtask/src/release/kubernetes";
 
-/// The chart, for the image with this digest (<https://helm.sh/docs/topics/charts/>); its name and its bytes.
+/// Returns the name and contents of the chart for this image digest (<https://helm.sh/docs/topics/charts/>).
 pub(super) fn chart(digest: &str) -> Result<(String, Vec<u8>), String> {
     let name = format!("vaultyard-{VERSION}.tgz");
     let folder = shell::root().join(FOLDER).join("chart");
@@ -27,13 +27,13 @@ pub(super) fn chart(digest: &str) -> Result<(String, Vec<u8>), String> {
     Ok((name, packed.compressed))
 }
 
-/// The manifest that installs a cluster, or the one that runs a pipeline; its name and its bytes.
+/// Returns the name and contents of the installer manifest or the pipeline manifest.
 pub(super) fn manifest(which: &str, digest: &str) -> Result<(String, Vec<u8>), String> {
     let text = filled(&shell::root().join(FOLDER).join(format!("{which}.yaml")), digest)?;
     Ok((format!("vaultyard-{VERSION}-{which}.yaml"), text.into_bytes()))
 }
 
-/// The names of the files in a folder.
+/// Lists the file names in a directory.
 fn files(folder: &Path) -> Result<Vec<String>, String> {
     let entries = std::fs::read_dir(folder).map_err(|error| fault(folder, &error))?;
     let mut names = Vec::new();
@@ -46,7 +46,7 @@ fn files(folder: &Path) -> Result<Vec<String>, String> {
     Ok(names)
 }
 
-/// A file, with what a release knows.
+/// Reads a template and substitutes the release's values.
 fn filled(path: &Path, digest: &str) -> Result<String, String> {
     let text = std::fs::read_to_string(path).map_err(|error| fault(path, &error))?;
     Ok(text.replace("RELEASE_VERSION", VERSION).replace("RELEASE_DIGEST", digest))

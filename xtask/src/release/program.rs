@@ -1,4 +1,4 @@
-//! The program as it is released: static, and with the same bytes from whichever folder it is built.
+//! The release binary: static, and reproducible regardless of the build directory.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -8,23 +8,23 @@ use crate::builds;
 use crate::parts::compilers;
 use crate::shell::{self, fault};
 
-/// The program for one kind of machine.
+/// The binary for one architecture.
 pub(crate) struct Program {
     pub(crate) architecture: Architecture,
     pub(crate) bytes: Vec<u8>,
 }
 
-/// Builds it, and says where it is.
+/// Builds the binary and returns its path.
 pub(super) fn build(architecture: Architecture) -> Result<PathBuf, String> {
     let target = format!("{}-unknown-linux-gnu", architecture.name());
     if architecture != Architecture::own()? {
         compilers::install(architecture)?;
-        // It does nothing where the library is there.
+        // This does nothing if the target is already installed.
         shell::output(
             Command::new("rustup").current_dir(shell::root()).args(["target", "add", &target]),
         )?;
     }
-    // Where registries are unpacked is known once that is done.
+    // The registry source directories are only known after fetching.
     shell::run(shell::cargo().args(["fetch", "--quiet", "--locked", "--target", &target]))?;
     let folders = folders()?;
     let remapped = |flag: &str| -> Vec<String> {
@@ -35,7 +35,7 @@ pub(super) fn build(architecture: Architecture) -> Result<PathBuf, String> {
 
     let mut build = shell::cargo();
     build.args(["build", "--locked", "--release", "--package", "vaultyard-cli"]);
-    // Where a target is named, the flags are for the program alone, not for what builds it.
+    // With an explicit target, the flags do not apply to build scripts or procedural macros.
     build.args(["--target", &target, "--message-format", "json-render-diagnostics"]);
     build.env("CARGO_ENCODED_RUSTFLAGS", flags.join("\u{1f}"));
     build.env(
@@ -47,18 +47,18 @@ pub(super) fn build(architecture: Architecture) -> Result<PathBuf, String> {
         let variable = format!("CARGO_TARGET_{}_LINKER", target.replace('-', "_").to_uppercase());
         build.env(variable, format!("{}-linux-gnu-gcc", architecture.name()));
     }
-    // What it says to people goes to them.
+    // Diagnostics go to the terminal.
     let done = build.stderr(Stdio::inherit()).output();
     let done = done.map_err(|error| format!("cannot start cargo: {error}"))?;
     if !done.status.success() {
-        return Err(format!("vaultyard cannot be built for {target}: cargo says above why"));
+        return Err(format!("cannot build vaultyard for {target}: see cargo's output"));
     }
     let built =
-        builds::executable(&done.stdout).ok_or("cargo does not say where it built vaultyard")?;
+        builds::executable(&done.stdout).ok_or("cargo reported no executable for vaultyard")?;
     super::crates::note(&built, architecture)
 }
 
-/// Folders of this machine whose paths stand in messages of the program, and what stands there instead.
+/// Returns the host paths that would appear in the binary, and their replacements.
 fn folders() -> Result<Vec<(String, &'static str)>, String> {
     let home = std::env::var_os("CARGO_HOME").map(PathBuf::from);
     let home = home.or_else(|| std::env::home_dir().map(|home| home.join(".cargo")));

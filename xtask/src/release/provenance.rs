@@ -1,5 +1,5 @@
-//! What a release was made of, and with what: an in-toto statement about all its files (<https://slsa.dev/spec/v1.0/provenance>).
-//! Nothing of the moment is in it, so that it is the same for the same commit and compilers.
+//! Release provenance: an in-toto statement about all release files (<https://slsa.dev/spec/v1.0/provenance>).
+//! It has no timestamps, so it is the same for the same commit and compilers.
 
 use std::process::Command;
 
@@ -8,13 +8,13 @@ use serde_json::{Value, json};
 use super::{Package, VERSION, sum};
 use crate::shell::{self, fault};
 
-/// How it is built, and by whom.
+/// The build type and builder ID.
 const RELEASE: &str = "urn:vaultyard:make-release";
 
 /// The statement about these files.
 pub(super) fn of(packages: &[Package]) -> Result<Package, String> {
     let mut inputs: Vec<_> = commit().into_iter().collect();
-    // Every crate stands there with its sum.
+    // The lock file lists every crate with its checksum.
     for file in ["Cargo.lock", "rust-toolchain.toml"] {
         let path = shell::root().join(file);
         let bytes = std::fs::read(&path).map_err(|error| fault(&path, &error))?;
@@ -42,7 +42,7 @@ pub(super) fn of(packages: &[Package]) -> Result<Package, String> {
     Ok((format!("vaultyard-{VERSION}-provenance.json"), format!("{statement:#}\n").into_bytes()))
 }
 
-/// The commit; sources that came without their history have none.
+/// Returns the commit, or `None` for sources without git history.
 fn commit() -> Option<Value> {
     let git = |words: &[&str]| {
         let said =
@@ -58,7 +58,7 @@ fn commit() -> Option<Value> {
     Some(source)
 }
 
-/// What a compiler says that it is.
+/// Returns a compiler's version string.
 fn version(compiler: &str) -> Result<String, String> {
     let mut asked = Command::new(compiler);
     let said = shell::output(asked.current_dir(shell::root()).arg("--version"))?;

@@ -1,4 +1,4 @@
-//! What is in each package (SBOM, CycloneDX 1.6). The released program lists its own image: packages hold the same program.
+//! The SBOM of each package (CycloneDX 1.6). The release binary scans its own image; all packages hold that binary.
 
 use std::path::Path;
 use std::process::Command;
@@ -9,7 +9,7 @@ use super::{Package, VERSION, sum};
 use crate::architecture::Architecture;
 use crate::shell;
 
-/// What the program `own` finds in the image for one architecture.
+/// Lists the components of the image for one architecture, using the binary `own`.
 pub(super) fn list(own: &Path, image: &Path, architecture: Architecture) -> Result<Value, String> {
     let mut list = Command::new(own);
     list.args(["images", "list", "--output", "json", "--platform"]);
@@ -18,14 +18,14 @@ pub(super) fn list(own: &Path, image: &Path, architecture: Architecture) -> Resu
     serde_json::from_slice(&said).map_err(|error| format!("the list of {own:?}: {error}"))
 }
 
-/// The document for a package that holds what was listed, once for each architecture.
+/// Returns the SBOM of a package, given one component list per architecture.
 pub(super) fn of(lists: &[&Value], (name, bytes): &Package) -> Result<Package, String> {
     let mut document = lists.first().copied().cloned().unwrap_or_default();
     let mut components: Vec<Value> = Vec::new();
     for listed in lists.iter().filter_map(|list| list["components"].as_array()).flatten() {
         let mut component = listed.clone();
         if let Some(fields) = component.as_object_mut() {
-            // They say where the program lies in the image.
+            // These give the binary's path in the image.
             fields.remove("properties");
         }
         if !components.contains(&component) {
@@ -33,11 +33,11 @@ pub(super) fn of(lists: &[&Value], (name, bytes): &Package) -> Result<Package, S
         }
     }
     if components.is_empty() {
-        return Err(format!("{name}: nothing is known of what it is built of"));
+        return Err(format!("cannot create the SBOM of {name}: no components found"));
     }
     document["components"] = components.into();
     if let Some(metadata) = document["metadata"].as_object_mut() {
-        // The image says no moment either.
+        // The image has no timestamp either.
         metadata.remove("timestamp");
     }
     document["metadata"]["component"] = json!({

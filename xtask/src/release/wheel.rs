@@ -15,10 +15,10 @@ use super::program::Program;
 use crate::image::layer::Packing;
 use crate::shell;
 
-/// Its name and its bytes.
+/// Returns the wheel's name and contents.
 pub(super) fn make(contents: &Contents, program: &Program) -> Result<(String, Vec<u8>), String> {
     let architecture = program.architecture.name();
-    // A program without libraries runs beside every C library, and so under the tags of both.
+    // A static binary works with any C library, so it gets both platform tags.
     let platform = format!("manylinux_2_17_{architecture}.musllinux_1_1_{architecture}");
     let name = format!("vaultyard-{VERSION}-py3-none-{platform}.whl");
     let readme = shell::root().join("README.md");
@@ -49,7 +49,7 @@ fn metadata(readme: &str) -> String {
     )
 }
 
-/// Packs the files, and with them the record of their sums.
+/// Packs the files and the RECORD of their checksums.
 fn pack(files: &[(String, Vec<u8>, u32)], record: &str, packing: Packing) -> io::Result<Vec<u8>> {
     let mut archive = ZipWriter::new(Cursor::new(Vec::new()));
     let (method, level) = match packing {

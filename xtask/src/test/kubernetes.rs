@@ -1,4 +1,4 @@
-//! The tests that need a Kubernetes: on the test cluster, which is brought up for them.
+//! Starts the test cluster and runs the Kubernetes tests on it.
 
 use std::ffi::OsString;
 use std::path::PathBuf;
@@ -7,7 +7,7 @@ use std::process::Command;
 use super::slowest;
 use crate::{builds, cluster, parts, release, released, shell};
 
-/// Refuses where the test cluster cannot be made, before anything else is begun.
+/// Fails early if this machine cannot run the test cluster.
 pub(super) fn require() -> Result<(), String> {
     cluster::require().map_err(|reason| {
         format!(
@@ -16,23 +16,23 @@ pub(super) fn require() -> Result<(), String> {
     })
 }
 
-/// Builds other people's servers; a step of its own, so that it is timed apart from our tests.
+/// Builds the third-party servers. This is a separate step so that it is timed separately.
 pub(super) fn build() -> Result<(), String> {
     cluster::build()
 }
 
-/// Brings the test cluster up unless it is, and takes it down afterwards unless it was.
+/// Runs the tests. If the cluster is not up, starts it first and removes it afterwards.
 pub(super) fn run() -> Result<(), String> {
     on_the_cluster(|tests| {
-        // Of the crate that speaks to the API server.
+        // The tests of the API server client.
         tests.run("real_cluster", &["--test-threads=4"])?;
-        // How many of them really run is seen to by the tests themselves, by what the processors do.
+        // The tests limit their own concurrency according to CPU load.
         let at_once = format!("--test-threads={}", super::processors() + 1);
         tests.run("kubernetes", &["--skip", "soak::", &at_once])
     })
 }
 
-/// Runs what `run` leaves out, and shows what it measures.
+/// Runs the tests that `run` skips, and prints their measurements.
 pub(super) fn soak(name: &str) -> Result<(), String> {
     // A test starts it, and nothing can be fetched where tests run.
     cluster::policy_enforcer()?;
@@ -50,19 +50,19 @@ fn on_the_cluster(work: impl FnOnce(Tests) -> Result<(), String>) -> Result<(), 
     if was_up { worked } else { worked.and(cluster::run(&["down"])) }
 }
 
-/// What the tests are run with.
+/// The environment of the tests.
 struct Tests {
     images: cluster::References,
     program: PathBuf,
-    /// This one.
+    /// The xtask binary.
     tool: PathBuf,
-    /// What is set beside that.
+    /// Additional environment variables.
     variables: Vec<(&'static str, OsString)>,
 }
 
 impl Tests {
     fn ready() -> Result<Self, String> {
-        // Nothing can be fetched any more where the tests run.
+        // The tests run without network access, so fetch everything first.
         parts::nginx()?;
         parts::helm::fetch()?;
         parts::plugins::fetch()?;
@@ -73,7 +73,7 @@ impl Tests {
         let packages = release::for_tests()?;
         let program = builds::binary_with_faults()?;
         let tool = std::env::current_exe();
-        let tool = tool.map_err(|error| format!("xtask's own program: {error}"))?;
+        let tool = tool.map_err(|error| format!("cannot find xtask: {error}"))?;
         Ok(Self { images, program, tool, variables: vec![("VAULTYARD_PACKAGES", packages.into())] })
     }
 

@@ -1,5 +1,4 @@
-//! Runs the programs of unit and integration tests, several at once. cargo runs one after the other, and
-//! many of them wait for servers most of the time.
+//! Runs test binaries in parallel. cargo runs them sequentially, although many mostly wait for servers.
 
 use std::collections::VecDeque;
 use std::path::PathBuf;
@@ -12,23 +11,22 @@ use serde_json::Value;
 use crate::builds::parsed;
 use crate::shell;
 
-/// A program that holds tests, and the folder of its package, where cargo would run it.
+/// A test binary and the package directory in which cargo would run it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Program {
     name: String,
     path: PathBuf,
     folder: PathBuf,
-    /// Whether it is a file of `tests/`: those take longest and are begun first.
+    /// Whether it is an integration test. These take longest and start first.
     integration: bool,
 }
 
-/// Builds with `test`, which is a `cargo test`, and runs what it has built. Each program that fails is
-/// shown with all that it said.
+/// Builds the tests with the `cargo test` command `test`, and runs them. Shows the full output of each that fails.
 pub(super) fn run(mut test: Command, at_once: usize) -> Result<(), String> {
     test.args(["--no-run", "--message-format", "json-render-diagnostics"]);
     let mut programs = programs(&shell::output(&mut test)?);
     if programs.is_empty() {
-        return Err("cargo does not say which programs of tests it has built".to_owned());
+        return Err("cargo reported no test binaries".to_owned());
     }
     programs.sort_by_key(|program| !program.integration);
     let open = Mutex::new(VecDeque::from(programs));
@@ -58,7 +56,7 @@ fn run_one(program: &Program) -> Result<(), String> {
     Ok(())
 }
 
-/// The programs of tests in cargo's JSON messages, one a line.
+/// Extracts the test binaries from cargo's JSON messages.
 fn programs(messages: &[u8]) -> Vec<Program> {
     parsed(messages).filter_map(|message| program(&message)).collect()
 }

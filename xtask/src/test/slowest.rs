@@ -1,19 +1,19 @@
-//! Runs tests of which each takes seconds or minutes, and tells in the end which took longest.
+//! Runs slow tests and reports which took longest.
 
 use std::io::{BufRead, BufReader};
 use std::process::{Command, Stdio};
 
 use crate::shell;
 
-/// For cargo: test programs find this variable, which opens [`TIMED`] to them. Set for cargo itself it would have everything built anew.
+/// Cargo arguments that enable [`TIMED`] in test binaries. Setting the variable for cargo would rebuild everything.
 pub(crate) const RUNNER: [&str; 2] =
     ["--config", "target.'cfg(unix)'.runner=['env', 'RUSTC_BOOTSTRAP=1']"];
-/// For the test program: says behind each test how long it took.
+/// Test binary arguments that print each test's duration.
 pub(crate) const TIMED: [&str; 2] = ["-Zunstable-options", "--report-time"];
-/// How many are told.
+/// The number of tests to report.
 const TOLD: usize = 10;
 
-/// Runs it with its output on the terminal, and tells the slowest tests, whatever came of them.
+/// Runs the command with its output on the terminal, then prints the slowest tests, passed or failed.
 pub(super) fn run(command: &mut Command) -> Result<(), String> {
     let mut child = command.stdout(Stdio::piped()).spawn().map_err(|error| error.to_string())?;
     let mut times = Vec::new();
@@ -29,7 +29,7 @@ pub(super) fn run(command: &mut Command) -> Result<(), String> {
     if status.success() { Ok(()) } else { Err(shell::failed(status, command)) }
 }
 
-/// Of a line such as `test kills::a_killed_leader ... ok <21.345s>`.
+/// Parses a line such as `test kills::a_killed_leader ... ok <21.345s>`.
 fn time(line: &str) -> Option<(f64, String)> {
     let (test, rest) = line.strip_prefix("test ")?.split_once(" ... ")?;
     let seconds = rest.split_once('<')?.1.strip_suffix("s>")?.parse().ok()?;

@@ -1,14 +1,14 @@
-//! Files that import each other in a circle can only be read together. Small circles are often a type and what makes it; a
-//! large one has no beginning.
+//! Limits import cycles, whose files can only be read together. A small cycle is often a type and its constructor; a
+//! large one has no starting point.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::File;
 
-/// So many files may be in one circle: as many as in the largest there is. The number only goes down.
+/// The maximum number of files in a cycle. It equals the largest existing cycle and must only decrease.
 const MOST: usize = 6;
 
-/// A module: its crate's folder, then its path in the crate.
+/// A module: its crate's directory, then its path in the crate.
 type Module = Vec<String>;
 
 pub(super) fn faults(files: &[File]) -> Vec<String> {
@@ -33,7 +33,7 @@ pub(super) fn faults(files: &[File]) -> Vec<String> {
             let names: Vec<_> =
                 circle.iter().map(|it| modules[*it].path.display().to_string()).collect();
             faults.push(format!(
-                "{} files import each other in a circle, at most {MOST} may: {}",
+                "{} files form an import cycle (the limit is {MOST}): {}",
                 names.len(),
                 names.join(", ")
             ));
@@ -43,7 +43,7 @@ pub(super) fn faults(files: &[File]) -> Vec<String> {
     faults
 }
 
-/// `None` for what is no module of a crate.
+/// Returns the file's module, or `None` if it is not part of a crate.
 fn module_of(file: &File) -> Option<Module> {
     let path = file.path.to_str()?.strip_suffix(".rs")?;
     let (folder, within) = path.split_once("/src/")?;
@@ -115,7 +115,7 @@ fn resolved<'a>(
     None
 }
 
-/// All that `from` imports, by whatever way.
+/// Returns the transitive imports of `from`.
 fn reached<'a>(
     from: &'a Module,
     imports: &BTreeMap<&'a Module, BTreeSet<&'a Module>>,
@@ -135,7 +135,7 @@ fn reached<'a>(
 mod tests {
     use super::*;
 
-    /// So many files, each of which imports the next one, by two ways of writing it.
+    /// Returns files that each import the next, using two import styles.
     fn ring(length: usize) -> Vec<File> {
         let file = |at: usize| {
             let next = (at + 1) % length;

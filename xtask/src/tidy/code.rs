@@ -1,5 +1,4 @@
-//! The code of a Rust file without what only looks like code: comments and literals are blanked,
-//! line breaks stay, so that line numbers hold.
+//! Blanks the comments and literals in Rust source. Line breaks are preserved, so line numbers stay valid.
 
 /// The text with every comment and every string or character literal blanked.
 pub(super) fn only(source: &str) -> String {

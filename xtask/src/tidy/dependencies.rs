@@ -1,5 +1,5 @@
-//! The rule for the list of dependencies: each stands below a line that says why it is there.
-//! Those of one family (`clap`, `clap_complete`) share the line.
+//! Requires a comment above each workspace dependency that explains why it is needed. Related crates (`clap`,
+//! `clap_complete`) share one comment.
 
 use super::Fault;
 

@@ -1,10 +1,10 @@
-//! Rules for documents: what they point at is there.
+//! Checks that the links and paths in documents exist.
 
 use std::path::Path;
 
 use super::Fault;
 
-/// Folders of the checkout. A path in backticks that begins with one of them must exist.
+/// Top-level directories. A path in backticks that starts with one of them must exist.
 const FOLDERS: [&str; 4] = ["crates/", "e2e/", "xtask/", "docs/"];
 
 pub(super) fn faults(root: &Path, path: &Path, content: &str) -> Vec<Fault> {
@@ -45,14 +45,14 @@ fn paths_in_backticks(line: &str) -> impl Iterator<Item = &str> {
     })
 }
 
-/// What is wrong with a link from `content`, which lies in `folder`.
+/// Checks one link in `content`, a document in `folder`.
 fn broken_link(folder: &Path, content: &str, target: &str) -> Option<String> {
     if target.contains("://") || target.starts_with("mailto:") {
         return None;
     }
     let (file, anchor) = target.split_once('#').unwrap_or((target, ""));
     if !file.is_empty() && !folder.join(file).exists() {
-        return Some(format!("the link leads nowhere: {target}"));
+        return Some(format!("broken link: {target}"));
     }
     if anchor.is_empty() {
         return None;
@@ -69,7 +69,7 @@ fn broken_link(folder: &Path, content: &str, target: &str) -> Option<String> {
     (!found).then(|| format!("no heading #{anchor} there: {target}"))
 }
 
-/// The anchor that a heading gets where such documents are shown.
+/// Returns the anchor that Markdown renderers give a heading.
 fn slug(heading: &str) -> String {
     let kept = heading.trim().chars().filter(|c| c.is_alphanumeric() || " -_".contains(*c));
     kept.flat_map(char::to_lowercase).map(|c| if c == ' ' { '-' } else { c }).collect()
@@ -79,7 +79,7 @@ fn slug(heading: &str) -> String {
 mod tests {
     use super::*;
 
-    /// Faults of a README in this package's folder, where `Cargo.toml` and `src` are.
+    /// Checks a README in this package's directory, which holds `Cargo.toml` and `src`.
     #[track_caller]
     fn check(content: &str, expected: &[(usize, &str)]) {
         let root = Path::new(env!("CARGO_MANIFEST_DIR"));
@@ -91,7 +91,7 @@ mod tests {
     #[test]
     fn a_link_leads_somewhere() {
         check("[a](Cargo.toml) [b](src/tidy.rs) [c](https://example.org/x)\n", &[]);
-        check("one\n[a](gone.md)\n", &[(2, "the link leads nowhere: gone.md")]);
+        check("one\n[a](gone.md)\n", &[(2, "broken link: gone.md")]);
     }
 
     #[test]

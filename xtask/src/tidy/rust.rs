@@ -5,10 +5,10 @@ use std::path::{Path, PathBuf};
 
 use super::{Fault, File, code};
 
-/// What ends the program where an error should be returned.
+/// Calls that panic where an error should be returned.
 const ENDS_THE_PROGRAM: [&str; 3] = [".unwrap()", ".expect(", "panic!("];
 
-/// What breaks a rule in a file, all of which may be `for_tests`.
+/// Returns the violations in a file. `for_tests` is true if the whole file is test code.
 pub(super) fn faults(content: &str, for_tests: bool) -> Vec<Fault> {
     let code = code::only(content);
     let product = if for_tests { 0 } else { lines_before_tests(&code) };
@@ -30,10 +30,10 @@ pub(super) fn faults(content: &str, for_tests: bool) -> Vec<Fault> {
 /// The crates whose errors `cli` turns into hints and exit codes.
 const BELOW_CLI: [&str; 4] =
     ["crates/runtime", "crates/daemon", "crates/controllers", "crates/installer"];
-/// What makes those.
+/// The code patterns for hints and exit codes.
 const MADE_IN_CLI: [&str; 2] = [".hint(", "ExitCode"];
 
-/// Hints and exit codes that are not made in `cli`.
+/// Finds hints and exit codes in crates below `cli`.
 pub(super) fn advice(path: &Path, content: &str) -> Vec<Fault> {
     if !BELOW_CLI.iter().any(|folder| path.starts_with(folder)) {
         return Vec::new();
@@ -41,7 +41,7 @@ pub(super) fn advice(path: &Path, content: &str) -> Vec<Fault> {
     let code = code::only(content);
     let made = |line: &str| MADE_IN_CLI.iter().find(|word| line.contains(**word));
     let faults = code.lines().enumerate().filter_map(|(at, line)| Some((at, made(line)?)));
-    let what = |word| format!("{word} below cli: return a typed error, and say there what to do");
+    let what = |word| format!("{word} below cli: return a typed error, and add the hint in cli");
     faults.map(|(at, word)| Fault::new(at + 1, what(word))).collect()
 }
 
@@ -51,20 +51,20 @@ pub(super) fn uses_unsafe(content: &str) -> bool {
     code.split(|c: char| !(c.is_alphanumeric() || c == '_')).any(|word| word == "unsafe")
 }
 
-/// Files that are tests as a whole by their place: nothing of them is in the product.
+/// Returns whether the file's path marks it as test-only.
 pub(super) fn is_for_tests(path: &Path) -> bool {
     ["e2e", "crates/testkit", "crates/emulators"].iter().any(|folder| path.starts_with(folder))
         || path.iter().any(|part| part == "tests")
         || path.file_name().is_some_and(|name| name == "tests.rs")
 }
 
-/// Files that are tests as a whole because `#[cfg(test)] mod NAME;` says so.
+/// Returns the files that are declared with `#[cfg(test)] mod NAME;`.
 pub(super) fn modules_for_tests(files: &[File]) -> BTreeSet<PathBuf> {
     let rust = files.iter().filter(|file| file.is_rust());
     rust.flat_map(|file| declared_for_tests(&file.path, &code::only(&file.content))).collect()
 }
 
-/// The files of the modules that `code`, which stands at `path`, declares for tests only.
+/// Returns the files of the test-only modules that `code`, at `path`, declares.
 fn declared_for_tests(path: &Path, code: &str) -> Vec<PathBuf> {
     let is_root = path.file_name().is_some_and(|name| name == "lib.rs" || name == "main.rs");
     let folder = if is_root { path.with_file_name("") } else { path.with_extension("") };
@@ -76,7 +76,7 @@ fn declared_for_tests(path: &Path, code: &str) -> Vec<PathBuf> {
     declared.map(|name| folder.join(name).with_extension("rs")).collect()
 }
 
-/// The number of lines before the module of tests, which stands at the end of a file.
+/// Returns the number of lines before the test module at the end of a file.
 fn lines_before_tests(code: &str) -> usize {
     let lines: Vec<&str> = code.lines().collect();
     let opens_module = |line: &str| {
@@ -89,7 +89,7 @@ fn lines_before_tests(code: &str) -> usize {
     tests.unwrap_or(lines.len())
 }
 
-/// `#[allow]` and `#[expect]` say why: in the attribute or in a comment above or beside it.
+/// Finds `#[allow]` and `#[expect]` with no reason in the attribute or an adjacent comment.
 fn allowances_without_reason(content: &str, code: &str) -> Vec<Fault> {
     let lines: Vec<&str> = content.lines().collect();
     let opens = |line: &str| ["#[allow(", "#![allow("].iter().any(|word| line.contains(word));

@@ -1,12 +1,12 @@
-//! What grows without anybody meaning it: crates, and the README.
+//! Size limits for crates and the README.
 
 use std::collections::BTreeMap;
 
 use super::File;
 
-/// No crate has more lines of Rust: a reader finds his way in it, and cargo builds others beside it.
+/// The maximum lines of Rust per crate. Small crates are easier to navigate and build in parallel.
 const MOST_OF_A_CRATE: usize = 12_000;
-/// The README shows at one glance what this is; all else is for the pages under docs/.
+/// The maximum lines of the README. Details belong under docs/.
 const MOST_OF_THE_README: usize = 100;
 
 pub(super) fn faults(files: &[File]) -> Vec<String> {

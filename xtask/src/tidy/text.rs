@@ -2,10 +2,10 @@
 
 use super::Fault;
 
-/// No file is longer, tests included.
+/// The maximum lines per file, including tests.
 const MOST_LINES: usize = 800;
 
-/// Notes to oneself, spelt apart so that this file does not break its own rule.
+/// Markers of unfinished work, split so that this file passes its own check.
 const NOTES: [&str; 3] = [concat!("TO", "DO"), concat!("FIX", "ME"), concat!("XX", "X")];
 
 pub(super) fn faults(content: &str) -> Vec<Fault> {
@@ -23,12 +23,12 @@ pub(super) fn faults(content: &str) -> Vec<Fault> {
         }
     }
     if !content.is_empty() && !content.ends_with('\n') {
-        faults.push(Fault::new(count, "the last line has no end"));
+        faults.push(Fault::new(count, "no newline at end of file"));
     }
     faults
 }
 
-/// Whether `word` stands in `line` and is not a part of a longer word.
+/// Returns whether `line` contains `word` as a whole word.
 fn has_word(line: &str, word: &str) -> bool {
     line.match_indices(word).any(|(at, _)| {
         let before = line[..at].chars().next_back();
@@ -61,7 +61,7 @@ mod tests {
 
     #[test]
     fn the_last_line_ends() {
-        check("a", &[(1, "the last line has no end")]);
+        check("a", &[(1, "no newline at end of file")]);
     }
 
     #[test]

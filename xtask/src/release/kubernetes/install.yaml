@@ -1,11 +1,11 @@
-# Brings up one cluster with Vaultyard RELEASE_VERSION. Write your repositories in the place of REPOSITORY and
-# SERVERS, change the document below as you like, and apply this file:
+# Installs one cluster with Vaultyard RELEASE_VERSION. Replace REPOSITORY and SERVERS with your repositories,
+# edit the document below as needed, and apply this file:
 #
 #   kubectl apply -f vaultyard-RELEASE_VERSION-install.yaml
 #   kubectl logs --namespace vaultyard-installer --follow job/vaultyard
 #
-# The job runs `vaultyard up`, again until the cluster is ready. Then it gives its rights back and goes. After a
-# change of this file, apply it again. To delete it deletes nothing of the cluster; `vaultyard destroy` does.
+# The job retries `vaultyard up` until the cluster is ready, then drops its permissions and is removed. Apply this
+# file again after changing it. Deleting its objects does not delete the cluster; use `vaultyard destroy` for that.
 apiVersion: v1
 kind: Namespace
 metadata:

@@ -1,10 +1,10 @@
-# Delivers each commit of a git branch with Vaultyard RELEASE_VERSION. Before you apply this file, write
+# Delivers each commit of a git branch with Vaultyard RELEASE_VERSION. Before you apply this file, replace:
 #
 #   REPOSITORY   the repository of Vaultyard's image
 #   GIT_IMAGE    any image with git and a shell
 #   GIT_URL      the repository with pipeline.yaml
 #
-# It gives no rights. docs/pipelines.md says which the account vaultyard-pipeline:vaultyard needs.
+# It grants no permissions. docs/pipelines.md lists those that the account vaultyard-pipeline:vaultyard needs.
 apiVersion: v1
 kind: Namespace
 metadata:
@@ -37,7 +37,7 @@ spec:
     metadata: {labels: {app.kubernetes.io/name: vaultyard-pipeline}}
     spec:
       serviceAccountName: vaultyard
-      # The pod's first process then collects those that have ended in the background.
+      # This lets the pod's first process reap background processes.
       shareProcessNamespace: true
       securityContext:
         {runAsNonRoot: true, runAsUser: 65532, fsGroup: 65532, seccompProfile: {type: RuntimeDefault}}
@@ -45,9 +45,9 @@ spec:
       - {name: state, persistentVolumeClaim: {claimName: vaultyard}}
       - {name: commits, emptyDir: {}}
       - {name: tmp, emptyDir: {}}
-      # Its entry .netrc logs in to the repository.
+      # Its .netrc key holds the credentials for the repository.
       - {name: git, secret: {secretName: vaultyard-git, optional: true, defaultMode: 0440}}
-      # What the pipeline and its checks name in /etc/vault: passwords, the key that signs the logs.
+      # The files that the pipeline and its checks read from /etc/vault: passwords and the log signing key.
       - {name: files, secret: {secretName: vaultyard-files, optional: true, defaultMode: 0440}}
       containers:
       - name: vaultyard

@@ -11,5 +11,5 @@ spec:
   template:
     spec:
       {{- include "pod" . | nindent 6 }}
-        # `helm --timeout` ends it earlier.
+        # `helm --timeout` can stop it earlier.
         args: [up, --file=/document/vaultyard.yaml, --timeout=1h]
