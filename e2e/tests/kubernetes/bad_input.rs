@@ -1,5 +1,5 @@
-//! What cannot succeed is refused with a sentence that names the object, the reason and what to do,
-//! before anything is written; what is found out only later is told while it is waited for.
+//! Input that cannot succeed is rejected before anything is written, with the object, the reason and a remedy.
+//! Problems that appear only later are reported while `up` waits.
 
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ mod kubeconfigs;
 const BAD_INPUT: Option<i32> = Some(2);
 const LATE: Option<i32> = Some(4);
 
-/// `up` and `check` are refused alike with each of `words`, and nothing was written.
+/// Asserts that `up` and `check` both fail with each of `words` and write nothing.
 #[track_caller]
 fn refuses(cluster: &Kube, words: &[&str]) {
     for said in [cluster.check(&[]), cluster.up_within("20s", &[])] {
@@ -25,7 +25,7 @@ fn refuses(cluster: &Kube, words: &[&str]) {
     assert_ne!(operations.code, Some(0), "something was written: {operations:#?}");
 }
 
-/// `up` gives up waiting with each of `words` in what it says last.
+/// Asserts that `up` times out and prints each of `words`.
 #[track_caller]
 fn is_late(cluster: &Kube, patience: &str, flags: &[&str], words: &[&str]) {
     let said = cluster.up_within(patience, flags);
@@ -41,7 +41,7 @@ fn a_cluster_that_nothing_is_in_the_way_of() {
     let cluster = Kube::declared("");
     let said = cluster.check(&[]);
     assert_eq!(said.code, Some(0), "{said:#?}");
-    for word in ["all that `up` takes", "local-a, local-b, local-c", "StorageClass local", ":8200"]
+    for word in ["sufficient for `up`", "local-a, local-b, local-c", "StorageClass local", ":8200"]
     {
         assert!(said.stdout.contains(word), "{word:?} is missing: {said:#?}");
     }
@@ -56,7 +56,7 @@ fn a_zone_that_no_node_is_in() {
     refuses(&cluster, &["the zone elsewhere", "spec.servers.zones", "local-a, local-b, local-c"]);
 }
 
-/// What belongs to all clusters on these machines: changed for a moment, with nobody else there.
+/// Briefly changes cluster-scoped objects, so it needs exclusive use of the nodes.
 #[test]
 fn a_definition_or_a_machine_that_does_not_fit() {
     let machines = Machines::own();
@@ -75,12 +75,12 @@ fn a_definition_or_a_machine_that_does_not_fit() {
     let (yes, no) = (format!("{is_default}=true"), format!("{is_default}=false"));
     let undo = Undo::of(&machines, &mark(&yes));
     let _ = cluster.kubectl(&mark(&no).each_ref().map(String::as_str));
-    refuses(&cluster, &["no StorageClass is the default one", "annotate storageclass local"]);
+    refuses(&cluster, &["there is no default StorageClass", "annotate storageclass local"]);
     drop(undo);
 
     let name = "vaultclusters.vaultyard.dev";
     let file = cluster.write("definition.yaml", &cluster.definition());
-    // It may be there already: every cluster on these machines has the same one.
+    // The CRD may already exist: all test clusters share it.
     let _ = cluster.kubectl(&["apply", "--server-side", "--field-manager=vaultyard", "-f", &file]);
     let definition = cluster.object(&["customresourcedefinition", name]);
     let mut other = definition.expect("it was just applied")["spec"]["versions"][0].clone();
@@ -89,8 +89,7 @@ fn a_definition_or_a_machine_that_does_not_fit() {
     let patch = |operation: &str| {
         let patch = json!([{"op": operation, "path": "/spec/versions/1", "value": other}]);
         let patch = patch.to_string();
-        // Under our own name: else the fields would be somebody else's afterwards, and a later `up`
-        // with another definition would be refused.
+        // Use Vaultyard's field manager, or a later `up` with a different CRD would get a conflict.
         let words = ["patch", "customresourcedefinition", name, "--field-manager=vaultyard"];
         [&words[..], &["--type=json", "-p", &patch]]
             .concat()
@@ -117,14 +116,15 @@ fn objects_of_somebody_else_are_taken_over_only_when_that_is_asked_for() {
     refuses(
         &cluster,
         &[
-            &format!("the Service {name} in the namespace {name} is there already"),
+            &format!("the Service {name} in the namespace {name} already exists"),
             "belongs to Helm",
             "--adopt",
         ],
     );
     let said = cluster.up(&["--adopt"]);
     assert_eq!(said.code, Some(0), "{said:#?}\n{}", cluster.all_there_is());
-    assert!(said.stderr.contains("is taken over from Helm"), "{said:#?}");
+    let adopted = format!("adopted the Service {name} in the namespace {name} from Helm");
+    assert!(said.stderr.contains(&adopted), "{said:#?}");
     let service = cluster.object(&["service", name]).unwrap();
     assert_eq!(service["metadata"]["labels"]["app.kubernetes.io/managed-by"], "vaultyard");
 
@@ -155,7 +155,7 @@ fn a_quota_that_has_no_room() {
         &[],
         &[&controller, "exceeded quota: none", "raise the namespace's quota"],
     );
-    // Room for the controllers alone.
+    // Allow only the controller pods.
     let _ = cluster.kubectl(&["delete", "quota", "none", "-n", &cluster.operations()]);
     let replicasets = ["delete", "replicasets", "--all", "-n", &cluster.operations()];
     let _ = cluster.kubectl(&replicasets);
@@ -170,7 +170,7 @@ fn an_image_that_cannot_be_pulled() {
     let ours = own_image();
     let repository = ours.split_once('@').unwrap().0;
     let image = format!("{repository}@sha256:{}", "0".repeat(64));
-    let words = [&image, "cannot be pulled", "see that its registry has it"];
+    let words = [&image, "cannot pull the image", "check that the registry has it"];
     is_late(&cluster, "15s", &["--image", &image], &words);
 }
 
@@ -182,8 +182,7 @@ fn an_image_that_is_named_by_a_tag() {
     assert!(said.stderr.contains("@sha256:DIGEST"), "{said:#?}");
 }
 
-/// Vaultyard's pods meet the level `restricted`, so that only those are refused that somebody changes
-/// on their way.
+/// Vaultyard's pods meet the `restricted` level, so they are rejected only if admission mutates them.
 #[test]
 fn pods_that_pod_security_refuses() {
     let _machines = Machines::shared();
@@ -221,7 +220,7 @@ fn pods_that_pod_security_refuses() {
         let file = cluster.write(file, &object.to_string());
         let _ = cluster.kubectl(&["create", "-f", &file]);
     }
-    // The API server takes its time before it goes by it.
+    // The API server needs some time to start enforcing the policy.
     let _ = cluster.kubectl(&["create", "namespace", &tries]);
     let tried = ["run", "tried", "--image", "none", "--dry-run=server"];
     let tried = [&tried, &["--namespace", &tries, "--output", "jsonpath={.spec.hostNetwork}"][..]];
@@ -235,7 +234,7 @@ fn pods_that_pod_security_refuses() {
     }
     assert_eq!(said.code, LATE, "{said:#?}");
     let controller = format!("a pod of {}-cluster-controller cannot be created", cluster.name());
-    for word in [&controller, "violates PodSecurity \"restricted", "find out what changes them"] {
+    for word in [&controller, "violates PodSecurity \"restricted", "find out what mutates them"] {
         assert!(said.stderr.contains(word), "{word:?} is missing: {said:#?}");
     }
 }

@@ -1,4 +1,4 @@
-//! From a document to a secret written through the proxy, and what then stands there.
+//! The first run, from a document to a secret written through the proxy, and the resulting objects.
 
 use std::process::Command;
 
@@ -8,7 +8,7 @@ use vaultyard_e2e::kubernetes::Kube;
 
 use crate::questions;
 
-/// Of the built-in document.
+/// Expects a cluster with the built-in document.
 pub(crate) fn a_cluster_comes_up_takes_a_secret_and_answers(cluster: &Kube) {
     let status = cluster.wait_until_ready();
     assert_eq!(status.target, "kubernetes");
@@ -29,30 +29,30 @@ pub(crate) fn a_cluster_comes_up_takes_a_secret_and_answers(cluster: &Kube) {
 
     let again = cluster.up(&[]);
     assert_eq!(again.code, Some(0), "{again:#?}");
-    assert!(again.stderr.contains("objects are as they should be"), "{}", again.stderr);
+    assert!(again.stderr.contains("objects are up to date"), "{}", again.stderr);
     assert_eq!(cluster.faults_of(&journal), []);
     questions::are_answered_for_each_server(cluster);
     questions::keys_are_verified_and_handed_to_people(cluster);
 }
 
-/// Whoever wants to see it all before, or has it applied by what applies everything else.
+/// Covers users who review the manifests first or apply them with their own tools.
 pub(crate) fn what_is_rendered_is_applied_by_kubectl_and_brought_up_afterwards(cluster: &Kube) {
     let rendered = cluster.render();
     let apply = |what: &str| {
         let file = cluster.write("rendered.yaml", what);
         Said::of(Command::new("kubectl").args(["apply", "--server-side", "-f", &file])).done()
     };
-    // kubectl looks all kinds up before it makes any of them.
+    // kubectl resolves all kinds before it creates any object.
     let _ = apply(&cluster.definition());
     let said = apply(&rendered);
     assert!(said.contains(&format!("statefulset.apps/{} ", cluster.name())), "{said}");
-    // kubectl is somebody else.
+    // kubectl is a different field manager.
     let up = cluster.up(&["--adopt"]);
     assert_eq!(up.code, Some(0), "{up:#?}\n{}", cluster.all_there_is());
     assert!(cluster.wait_until_ready().is_ready());
 }
 
-/// Everything but what somebody else has put there, and that keeps its namespace.
+/// `destroy` deletes everything except objects of other owners and the namespace that contains them.
 pub(crate) fn it_goes_without_a_trace(cluster: &Kube) {
     let name = cluster.name().to_owned();
     let claim = format!("data-{name}-7");
@@ -65,7 +65,7 @@ pub(crate) fn it_goes_without_a_trace(cluster: &Kube) {
     let words = ["destroy", "--yes", &name, "--volumes", "--keys"];
     let destroyed = cluster.vaultyard(&words);
     assert_eq!(destroyed.code, Some(0), "{destroyed:#?}");
-    for said in [&claim, "which no server of this cluster has had", "in which there is more"] {
+    for said in [&claim, "not used by a server of this cluster", "it contains other objects"] {
         assert!(destroyed.stderr.contains(said), "{said:?} is missing: {destroyed:#?}");
     }
     assert_eq!(cluster.object(&["namespace", &cluster.operations()]), None);
@@ -80,7 +80,7 @@ pub(crate) fn it_goes_without_a_trace(cluster: &Kube) {
     let wide = cluster.object(&[kinds, "-l", &wide]).unwrap();
     assert_eq!(wide["items"].as_array().unwrap().len(), 0, "{wide:#}");
 
-    // Nothing is left to be destroyed, and it says so.
+    // A second `destroy` reports that nothing is left.
     let again = cluster.vaultyard(&words);
     assert_eq!(again.code, Some(2), "{again:#?}");
 }
@@ -93,7 +93,7 @@ pub(crate) fn what_was_stopped_or_destroyed_comes_back_with_its_data(cluster: &K
     let down = cluster.vaultyard(&["down"]);
     assert_eq!(down.code, Some(0), "{down:#?}");
     assert_eq!(cluster.pods(), Some(Vec::new()));
-    let status = cluster.wait_for("stopped", |status| status.reason.contains("was stopped"));
+    let status = cluster.wait_for("stopped", |status| status.reason.contains("the cluster is stopped"));
     assert_eq!(status.phase, "Pending");
 
     let said = cluster.up(&[]);

@@ -1,4 +1,4 @@
-//! Snapshots of the data: taken, listed and checked.
+//! Snapshots are taken, listed, verified and restored.
 
 use std::net::Ipv4Addr;
 use std::os::unix::fs::PermissionsExt;
@@ -35,7 +35,7 @@ fn a_snapshot_is_kept_encrypted_and_one_that_was_changed_is_told() {
     let listed: Value = serde_json::from_str(&listed).unwrap();
     assert!(listed[0]["proven"].is_string(), "{listed:#}");
     let status = home.run(&["status"]).done();
-    assert!(status.contains("the newest that is proven"), "{status}");
+    assert!(status.contains("the newest restore-tested one is"), "{status}");
 
     let file = home.state().join(format!("snapshots/{name}.snapshot"));
     assert_eq!(std::fs::metadata(&file).unwrap().permissions().mode() & 0o777, 0o600);
@@ -49,7 +49,7 @@ fn a_snapshot_is_kept_encrypted_and_one_that_was_changed_is_told() {
     }
     std::fs::write(&file, &good).unwrap();
 
-    // Nothing of it needs a server that runs, but taking one does.
+    // Taking a snapshot requires a running server; verifying one does not.
     let home = cluster.stop();
     let taken = home.run(&["snapshot", "take"]);
     assert_eq!(taken.code, Some(1), "{taken:#?}");
@@ -73,10 +73,10 @@ fn names(home: &Home) -> Vec<String> {
     listed.iter().filter_map(|kept| kept["name"].as_str().map(str::to_owned)).collect()
 }
 
-/// The first that is taken by itself, and one behind it.
+/// Returns the first scheduled snapshot and a manual one taken after it.
 fn one_by_itself_and_one_asked_for(home: &Home) -> (String, String) {
     let first = wait("one is taken", Duration::from_secs(60), || names(home).first().cloned());
-    // Names are seconds.
+    // Snapshot names have a resolution of one second.
     let asked = wait("another second has begun", Duration::from_secs(5), || {
         let taken = home.run(&["snapshot", "take"]);
         (taken.code == Some(0)).then(|| taken.stdout.trim().to_owned())
@@ -84,7 +84,7 @@ fn one_by_itself_and_one_asked_for(home: &Home) -> (String, String) {
     (first, asked)
 }
 
-/// What somebody has asked for stays until somebody removes it.
+/// A manual snapshot is kept until it is deleted manually.
 #[test]
 fn snapshots_are_taken_by_themselves_and_of_those_the_oldest_go() {
     let home = Home::new();
@@ -128,10 +128,10 @@ fn a_snapshot_is_restored_by_schedule_and_one_that_was_changed_is_told() {
             (told && condition.message.contains(what)).then(|| condition.message.clone())
         })
     };
-    told("there is no snapshot yet", false);
+    told("there is no snapshot to restore yet", false);
     let first = home.run(&["snapshot", "take"]).done().trim().to_owned();
     assert!(told("was restored at", true).contains(&first));
-    assert!(home.run(&["status"]).done().contains("the newest that is proven"));
+    assert!(home.run(&["status"]).done().contains("the newest restore-tested one is"));
 
     let changed = home.run(&["snapshot", "take"]).done().trim().to_owned();
     let file = home.state().join(format!("snapshots/{changed}.snapshot"));
@@ -139,14 +139,14 @@ fn a_snapshot_is_restored_by_schedule_and_one_that_was_changed_is_told() {
     let middle = bytes.len() / 2;
     bytes[middle] ^= 1;
     std::fs::write(&file, &bytes).unwrap();
-    assert!(told("was not restored", false).contains(&changed));
-    // It is not what clients feel.
+    assert!(told("cannot restore snapshot", false).contains(&changed));
+    // A failed restore test does not affect clients.
     assert!(home.run(&["status"]).done().contains(": Ready\n"));
     let _ = home.run(&["snapshot", "delete", &changed, "--yes", "vault"]).done();
     assert!(told("was restored at", true).contains(&first));
 }
 
-/// What the state directory has of snapshots.
+/// Counts the snapshot files in the state directory.
 fn files(home: &Home) -> usize {
     std::fs::read_dir(home.state().join("snapshots")).map_or(0, Iterator::count)
 }
@@ -162,7 +162,7 @@ fn snapshots_in_a_bucket_are_proven_put_in_place_and_removed_from_there() {
     );
     let _ = home.write("vaultyard.yaml", &document);
     let checked = home.run(&["check"]).done();
-    let works = "kept in gs://vault-keys/vault/snapshots: it does its part";
+    let works = "stored in gs://vault-keys/vault/snapshots: works";
     assert!(checked.contains(works), "{checked}");
     let mut cluster = Cluster::of(home, &[]);
     let home = cluster.home();
@@ -170,7 +170,7 @@ fn snapshots_in_a_bucket_are_proven_put_in_place_and_removed_from_there() {
     let listed = home.run(&["snapshot", "list"]).done();
     assert!(listed.contains("bucket gs://vault-keys/vault/snapshots"), "{listed}");
     let _ = home.run(&["snapshot", "verify", "--restore", &asked]).done();
-    assert!(home.run(&["status"]).done().contains("the newest that is proven"));
+    assert!(home.run(&["status"]).done().contains("the newest restore-tested one is"));
     let _ = home.run(&["snapshot", "restore", &asked, "--yes", "vault"]).done();
     assert!(cluster.wait_until_ready().is_ready());
 
@@ -185,7 +185,7 @@ fn snapshots_in_a_bucket_are_proven_put_in_place_and_removed_from_there() {
     drop(google);
     let taken = home.run(&["snapshot", "take"]);
     assert_eq!(taken.code, Some(1), "{taken:#?}");
-    let place = "the snapshot cannot be kept in bucket gs://vault-keys/vault/snapshots";
+    let place = "cannot store the snapshot in bucket gs://vault-keys/vault/snapshots";
     assert!(taken.stderr.contains(place), "{taken:#?}");
     wait("nothing is left of those that were taken in vain", Duration::from_secs(20), || {
         (files(home) == 0).then_some(())
@@ -195,7 +195,7 @@ fn snapshots_in_a_bucket_are_proven_put_in_place_and_removed_from_there() {
     let _ = home.run(&["status"]).done();
 }
 
-/// Logs in, and does this in the cluster's shell.
+/// Logs in and runs a shell command in the cluster's environment.
 pub(crate) fn with_token(cluster: &Cluster, line: &str) -> vaultyard_e2e::Said {
     let login = "eval \"$(vaultyard env)\"; vaultyard login 2>/dev/null;";
     cluster.home().shell(&format!("{login} {line}"))
@@ -225,13 +225,13 @@ fn a_restored_cluster_has_the_data_of_its_snapshot_and_goes_on() {
     assert_eq!(cluster.home().processes().servers(), servers, "a server was ended");
     cluster.keys_verify();
 
-    // It is the data of all servers, whoever leads then.
+    // Every server has the restored data, whichever becomes the leader.
     let cluster = Cluster::of(cluster.stop(), &[]);
     let _ = with_token(&cluster, "bao kv get secret/before").done();
     let _ = with_token(&cluster, "bao kv get secret/later").done();
 }
 
-/// A cluster whose servers have lost all data, and what else is named; the keys and a snapshot are left.
+/// Stops the cluster and deletes all server data and the directory `more`. The keys and snapshots remain.
 pub(crate) fn lost(cluster: Cluster, more: &str) -> Home {
     let home = cluster.stop();
     for server in SERVERS {
@@ -264,7 +264,7 @@ fn a_cluster_of_which_only_keys_and_a_snapshot_are_left_comes_back() {
         assert_eq!(with_token(&cluster, "bao kv get secret/after").code, Some(2));
         cluster.keys_verify();
     }
-    // The first one is from before the authority that certificates come from now.
+    // The first snapshot predates the current CA.
     let _ = cluster.home().run(&["snapshot", "verify", "--restore", &name]).done();
     let _ = cluster.home().run(&["snapshot", "take"]).done();
     let _ = cluster.home().run(&["snapshot", "verify", "--restore"]).done();

@@ -1,4 +1,4 @@
-//! Kubeconfigs that lead nowhere, or to nobody who may do anything.
+//! Kubeconfigs with an unreachable server, bad credentials or too few permissions.
 
 use serde_json::json;
 use vaultyard_e2e::kubernetes::{Kube, Machines};
@@ -6,7 +6,7 @@ use vaultyard_emulators::port::reserve;
 
 use super::BAD_INPUT;
 
-/// `check` and `up` with this kubeconfig end with this code and say each of `words`.
+/// Asserts that `check` and `up` with this kubeconfig exit with `code` and print each of `words`.
 #[track_caller]
 fn says(cluster: &Kube, kubeconfig: &str, code: Option<i32>, words: &[&str]) {
     let flags = ["--kubeconfig", kubeconfig];
@@ -30,7 +30,7 @@ fn an_account_without_rights() {
     let person = cluster.account(&namespace, "person");
     let roles = format!("roles.rbac.authorization.k8s.io {}", cluster.name());
     let words =
-        ["lacks rights", "VERBS", "customresourcedefinitions.apiextensions.k8s.io", "escalate"];
+        ["lacks permissions", "VERBS", "customresourcedefinitions.apiextensions.k8s.io", "escalate"];
     says(&cluster, person.kubeconfig(), BAD_INPUT, &words);
     let said = cluster.check(&["--kubeconfig", person.kubeconfig()]);
     let squeezed = said.stderr.split_whitespace().collect::<Vec<_>>().join(" ");
@@ -38,7 +38,7 @@ fn an_account_without_rights() {
     let _ = cluster.kubectl(&["delete", "namespace", &namespace, "--wait=false"]);
 }
 
-/// A right that is missing is found even where all others are there.
+/// A single missing permission is detected.
 #[test]
 fn an_account_that_lacks_one_right() {
     let _machines = Machines::shared();
@@ -86,7 +86,7 @@ fn an_account_that_lacks_one_right() {
 fn credentials_that_are_not_accepted() {
     let _machines = Machines::shared();
     let cluster = Kube::declared("");
-    let words = ["does not accept the credentials", "may have expired", "log in anew"];
+    let words = ["rejected the credentials", "may have expired", "log in again"];
     let token = cluster.kubeconfig(&json!({"token": "of-somebody-who-was-never-here"}));
     says(&cluster, &cluster.write("bad-token", &token), BAD_INPUT, &words);
     let (certificate, key) = cluster.expired_certificate();
@@ -98,7 +98,7 @@ fn credentials_that_are_not_accepted() {
 #[test]
 fn an_api_server_that_is_not_there() {
     let cluster = Kube::declared("");
-    // Nobody listens there, and no other test will.
+    // The port is reserved, so nothing listens on it.
     let port = reserve(std::net::Ipv4Addr::LOCALHOST).port();
     let address = format!("https://127.0.0.1:{port}");
     let kubeconfig = json!({
@@ -110,7 +110,7 @@ fn an_api_server_that_is_not_there() {
         "users": [{"name": "me", "user": {"token": "mine"}}],
     });
     let kubeconfig = cluster.write("nowhere", &kubeconfig.to_string());
-    let words = [&address, "cannot be reached", "check the network and the address"];
+    let words = [&address, "is unreachable", "check the network and the address"];
     says(&cluster, &kubeconfig, Some(1), &words);
 }
 
