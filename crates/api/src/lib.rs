@@ -5,6 +5,7 @@ mod dns;
 mod images;
 pub mod keys;
 mod listings;
+pub mod object;
 pub mod operation;
 pub mod plan;
 mod plugins;

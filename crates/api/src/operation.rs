@@ -5,10 +5,10 @@ use jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
+use crate::object::VaultCluster;
+
 /// The annotation that holds the request.
 pub const ASKED: &str = "vaultyard.dev/operation";
-/// The status field that holds the progress.
-pub const FIELD: &str = "operation";
 /// The status field that lists the snapshots.
 pub const SNAPSHOTS: &str = "snapshots";
 
@@ -137,19 +137,18 @@ impl Progress {
 
 /// Returns the request in a `VaultCluster`. A request that cannot be parsed is ignored.
 pub fn asked(object: &Value) -> Option<Operation> {
-    let text = object["metadata"]["annotations"][ASKED].as_str()?;
-    serde_json::from_str(text).ok()
+    serde_json::from_str(VaultCluster::new(object).annotations.operation?).ok()
 }
 
 /// Returns the progress of the last operation, from the status.
 pub fn written(object: &Value) -> Option<Progress> {
-    serde_json::from_value(object["status"][FIELD].clone()).ok()
+    VaultCluster::new(object).status().operation.into_option()
 }
 
 /// Returns the status patch for `progress`. It clears the fields of the previous operation.
 pub fn status(progress: &Progress) -> Value {
     let Progress { asked, phase, server, message, result } = progress;
-    json!({FIELD: {
+    json!({"operation": {
         "asked": asked, "phase": phase, "server": server, "message": message, "result": result,
     }})
 }

@@ -12,6 +12,7 @@ use futures_util::stream::{SelectAll, StreamExt};
 use jiff::Timestamp;
 use serde_json::Value;
 use tracing::info;
+use vaultyard_api::object::VaultCluster;
 use vaultyard_certificates::authority::rotation::{self, Asked, Rotation, Step};
 use vaultyard_certificates::leaves::{Content, UpToDate, bring_up_to_date};
 use vaultyard_certificates::{Authority, Ensured, Entries};
@@ -30,7 +31,7 @@ use vaultyard_target_kubernetes::secret_map::{Contents, SecretMap};
 use vaultyard_target_kubernetes::{Api, Reference};
 
 use self::needed::{of_identities, of_proxies, of_servers};
-use super::declared::{self, AUTHORITY, Changes, Followed};
+use super::declared::{self, Changes, Followed};
 use super::leader_election::{self, Context};
 use super::{instance, proxy, standing, trust};
 use crate::error::ControllerError;
@@ -104,7 +105,7 @@ async fn work(context: &Context) -> Result<std::convert::Infallible, Failure> {
 
 /// Returns the requested CA rotation step, if any.
 fn asked(object: Option<&Value>) -> Option<Asked> {
-    object?["metadata"]["annotations"][AUTHORITY].as_str()?.parse().ok()
+    VaultCluster::new(object?).annotations.authority?.parse().ok()
 }
 
 fn until(next: Timestamp, now: Timestamp) -> Duration {

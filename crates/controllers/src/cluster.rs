@@ -15,6 +15,7 @@ use std::convert::Infallible;
 use serde_json::Value;
 use tokio::sync::watch;
 use tracing::{info, warn};
+use vaultyard_api::object::{VaultCluster, set_standing};
 use vaultyard_render::kubernetes::config_map::{self, ROLLBACK_FILE};
 use vaultyard_render::kubernetes::controllers::CLUSTER;
 use vaultyard_render::kubernetes::{Ports, Release, at_rest, workload_of};
@@ -60,9 +61,9 @@ async fn work(context: &Context) -> Result<Infallible, Failure> {
             let Context { api, names, .. } = context;
             let settled = standing::settle(api, names, &object, now, cluster, MANAGER).await;
             let servers = settled.map_err(failed)?;
-            standing::note(now, servers);
+            set_standing(now, servers);
             let runs = servers + u8::from(standing::coming(now, cluster).is_some());
-            stands = Some((now["metadata"]["generation"].clone(), servers, runs));
+            stands = Some((VaultCluster::new(now).generation, servers, runs));
         }
         let standing = Standing::after(before.as_ref(), stands.as_ref());
         now = tokio::select! {
@@ -74,7 +75,7 @@ async fn work(context: &Context) -> Result<Infallible, Failure> {
 }
 
 /// The document's generation, the current number of servers, and the number of server pods.
-type Stands = (Value, u8, u8);
+type Stands = (Option<u64>, u8, u8);
 
 /// The current server counts.
 #[derive(Clone, Copy, Default)]

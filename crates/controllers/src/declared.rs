@@ -7,6 +7,9 @@ use jiff::Timestamp;
 use serde_json::{Value, json};
 use tracing::warn;
 use vaultyard_api as api;
+pub use vaultyard_api::object::annotation::{AUTHORITY, DNS_APPROVED, LEAVES, RESUMED, STOPPED};
+use vaultyard_api::object::annotation::{FORMER, WITHOUT_SNAPSHOT};
+use vaultyard_api::object::{Annotations, VaultCluster};
 use vaultyard_delivery::protection::Protection;
 use vaultyard_manifest::{API_VERSION, KIND, Target};
 use vaultyard_model::port::clock::Clock;
@@ -22,39 +25,16 @@ use vaultyard_target_kubernetes::cluster::ClusterObject;
 use vaultyard_target_kubernetes::kind::CONFIG_MAP;
 use vaultyard_target_kubernetes::{Api, ApiError, Reference};
 
-use super::protection::{self, Allowed, PERMIT};
-use super::rollback::{self, ROLLBACK};
-use super::{standing, version_change};
+use super::protection::{self, Allowed};
+use super::{rollback, version_change};
 use crate::error::ControllerError;
 
 /// The field manager for objects that the user applies.
 pub const MANAGER: &str = "vaultyard";
 
-/// The `VaultCluster` annotation that stops the servers (`vaultyard down`).
-pub const STOPPED: &str = "vaultyard.dev/stopped";
-
-/// The `VaultCluster` annotation with the time at which a frozen rollout was last resumed.
-pub const RESUMED: &str = "vaultyard.dev/rollout-resumed";
-
-/// The `VaultCluster` annotation that skips the snapshot before the next version change. Its value is the version and
-/// the time of the request, separated by a space.
-const WITHOUT_SNAPSHOT: &str = "vaultyard.dev/without-snapshot";
-
-/// The `VaultCluster` annotation with the hash of the approved DNS record deletions.
-pub const DNS_APPROVED: &str = "vaultyard.dev/dns-approved";
-
-/// The `VaultCluster` annotation that announces its deletion, so that its DNS records are removed first.
-pub const LEAVES: &str = "vaultyard.dev/leaves";
-
-/// The `VaultCluster` annotation that requests a CA rotation step.
-pub const AUTHORITY: &str = "vaultyard.dev/certificate-authority";
-
-/// The `VaultCluster` annotation with the previous document.
-const FORMER: &str = "vaultyard.dev/former-document";
-
 /// Returns the status of a `VaultCluster`, or `None` if none has been written.
 pub fn status(object: &Value) -> Option<api::Status> {
-    serde_json::from_value(object["status"].clone()).ok()
+    VaultCluster::new(object).summary()
 }
 
 /// Saves the current document before `next` replaces it.
@@ -75,7 +55,7 @@ pub async fn keep_former(
 
 /// Returns the previous document, if there is one that this version can parse.
 pub fn former(object: &Value) -> Option<Document> {
-    let text = object["metadata"]["annotations"][FORMER].as_str()?;
+    let text = VaultCluster::new(object).annotations.former?;
     document::parse("the previous document", text.to_owned(), Target::Kubernetes).ok()
 }
 
@@ -86,7 +66,7 @@ pub async fn want_snapshot(
     version: &Version,
     snapshot: bool,
 ) -> Result<(), Failure> {
-    let said = !standing["metadata"]["annotations"][WITHOUT_SNAPSHOT].is_null();
+    let said = VaultCluster::new(standing).annotations.without_snapshot.is_some();
     if snapshot && !said {
         return Ok(());
     }
@@ -99,8 +79,7 @@ pub async fn want_snapshot(
 /// version change has started.
 pub(crate) fn wants_snapshot(object: &Value, version: &Version) -> bool {
     let said = || {
-        let (of, at) =
-            object["metadata"]["annotations"][WITHOUT_SNAPSHOT].as_str()?.split_once(' ')?;
+        let (of, at) = VaultCluster::new(object).annotations.without_snapshot?.split_once(' ')?;
         let at: Timestamp = at.parse().ok()?;
         let is_open = version_change::read(object).is_none_or(|change| {
             change.taken < at || change.towards == *version && change.snapshot.is_none()
@@ -112,7 +91,7 @@ pub(crate) fn wants_snapshot(object: &Value, version: &Version) -> bool {
 
 /// Returns whether the user has stopped the cluster.
 pub fn is_stopped(object: &Value) -> bool {
-    object["metadata"]["annotations"][STOPPED] == "true"
+    VaultCluster::new(object).annotations.stopped
 }
 
 /// Parses the document in a `VaultCluster`.
@@ -125,11 +104,12 @@ pub fn read(object: &Value, names: &Names) -> Result<Document, Failure> {
 /// Returns the document as the ConfigMap stores it. Keys are sorted and fields added by Kubernetes are omitted, so the
 /// user's file and the API server's object give the same text.
 pub fn text(object: &Value) -> String {
+    let VaultCluster { name, namespace, spec, .. } = VaultCluster::new(object);
     let mut document = json!({
         "apiVersion": API_VERSION,
         "kind": KIND,
-        "metadata": {"name": object["metadata"]["name"], "namespace": object["metadata"]["namespace"]},
-        "spec": object["spec"],
+        "metadata": {"name": name, "namespace": namespace},
+        "spec": spec,
     });
     document.sort_all_objects();
     format!("{document:#}\n")
@@ -247,25 +227,27 @@ pub(crate) type Changes = Pin<Box<dyn Stream<Item = Result<Option<Value>, ApiErr
 /// Waits until the `VaultCluster` differs from `before` in its spec, its request annotations or its server count.
 /// Other status changes are frequent and do not restart the reconcile loop.
 pub async fn next(changes: &mut Changes, before: Option<&Value>) -> Result<Option<Value>, Failure> {
-    let identity = |object: &Value| {
-        let metadata = &object["metadata"];
-        let said = |annotation| &metadata["annotations"][annotation];
-        let (uid, generation) = (&metadata["uid"], &metadata["generation"]);
-        let asked = [RESUMED, WITHOUT_SNAPSHOT, DNS_APPROVED, AUTHORITY, LEAVES, PERMIT, ROLLBACK]
-            .map(|it| said(it).clone());
-        (uid.clone(), generation.clone(), asked, is_stopped(object), standing::identity(object))
-    };
     loop {
         let ended = || failed(ControllerError::TaskEnded("the VaultCluster watch"));
         let now = changes.next().await.ok_or_else(ended)?.map_err(failed)?;
-        if before.is_none() || now.as_ref().map(identity) != before.map(identity) {
+        if before.zip(now.as_ref()).is_none_or(|(before, now)| inputs(before) != inputs(now)) {
             return Ok(now);
         }
     }
 }
 
+/// Returns the parts of a `VaultCluster` whose change restarts the reconcile loop.
+fn inputs(object: &Value) -> impl PartialEq {
+    let cluster = VaultCluster::new(object);
+    let requests = Annotations { former: None, operation: None, ..cluster.annotations };
+    let status = cluster.status();
+    let servers = (status.standing.into_option(), status.coming.into_option());
+    (cluster.uid, cluster.generation, requests, servers)
+}
+
 #[cfg(test)]
 mod tests {
+    use vaultyard_api::object::annotation::ROLLBACK;
     use vaultyard_model::port::rollout::VersionChange;
 
     use super::*;
@@ -301,7 +283,7 @@ mod tests {
                 taken: taken.parse().unwrap(),
                 led: false,
             };
-            object["status"] = json!({version_change::FIELD: version_change::write(&change)});
+            object["status"] = json!({"versionChange": version_change::write(&change)});
             wants_snapshot(&object, &version("2.7.2"))
         };
         assert!(!last("2.7.1", "2026-11-30T11:00:00Z", Some("s")), "before it was said");

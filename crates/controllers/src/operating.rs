@@ -12,7 +12,7 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 use tracing::{info, warn};
 use vaultyard_api::Listed;
-use vaultyard_api::operation::{Operation, Phase, Progress, Work};
+use vaultyard_api::operation::{Operation, Phase, Progress, Work, written};
 use vaultyard_keys::envelope::Header as Keys;
 use vaultyard_keys::generate_root::record::RootRecord;
 use vaultyard_keys::rekey::{Ports, Wanted, reinstate, rekey, rewrap};
@@ -64,7 +64,7 @@ pub(crate) struct OperationKeeper {
 pub(crate) struct Looked {
     at: Timestamp,
     /// The cluster's last operation and this unsealer's change count at that time.
-    operation: Value,
+    operation: Option<Progress>,
     changes: u64,
     repository: Arc<SnapshotRepository>,
 }
@@ -111,7 +111,7 @@ impl OperationKeeper {
     fn may_differ(
         &self,
         repository: &Arc<SnapshotRepository>,
-        operation: &Value,
+        operation: Option<&Progress>,
         now: Timestamp,
     ) -> bool {
         let Some(looked) = self.looked.as_ref().filter(|_| repository.is_elsewhere()) else {
@@ -121,13 +121,13 @@ impl OperationKeeper {
         age >= LOOK_ELSEWHERE
             || !Arc::ptr_eq(&looked.repository, repository)
             || looked.changes != repository.changes()
-            || looked.operation != *operation
+            || looked.operation.as_ref() != operation
     }
 
     async fn look(&mut self, now: Timestamp) {
         let repository = self.leader_access.repository();
-        let operation = self.declared.borrow()["status"]["operation"].clone();
-        if !self.may_differ(&repository, &operation, now) {
+        let operation = written(&self.declared.borrow());
+        if !self.may_differ(&repository, operation.as_ref(), now) {
             return;
         }
         let changes = repository.changes();

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use serde_json::Value;
 use tokio::sync::watch;
+use vaultyard_api::object::VaultCluster;
 use vaultyard_model::cluster::Plugin;
 use vaultyard_model::{Cluster, ServerName};
 use vaultyard_render::kubernetes::pull_secrets;
@@ -15,7 +16,6 @@ use vaultyard_runtime::plugins::{self, Logins};
 use vaultyard_runtime::progress::Progress;
 use vaultyard_vault::Client;
 
-use crate::declared;
 use crate::leader_access::LeaderAccess;
 
 /// Downloads the plugins that are not on the volume yet.
@@ -43,12 +43,12 @@ impl Site for PodSite {
     fn situation(&self) -> Option<Situation> {
         folder()?;
         let object = self.declared.borrow();
-        let is_current = object["status"]["observedGeneration"] == object["metadata"]["generation"];
+        let cluster = VaultCluster::new(&object);
         Some(Situation {
             declared: self.plugins.clone(),
             leader: self.leader_access.leader().filter(|it| *it == self.leader_access.server),
-            rolled_out: is_current
-                && declared::status(&object).is_some_and(|it| it.under_way().is_none()),
+            rolled_out: cluster.is_observed()
+                && cluster.summary().is_some_and(|it| it.under_way().is_none()),
         })
     }
 

@@ -5,6 +5,8 @@ use std::path::Path;
 
 use jiff::Timestamp;
 use serde_json::Value;
+use vaultyard_api::object::VaultCluster;
+pub use vaultyard_api::object::annotation::PERMIT;
 use vaultyard_delivery::protection::{Permit, Permitted, Protection};
 use vaultyard_durable as durable;
 use vaultyard_manifest::Target;
@@ -15,9 +17,6 @@ use vaultyard_render::kubernetes::{Names, Object, Release};
 use vaultyard_runtime::failure::{Failure, cannot, failed, refused};
 use vaultyard_target_kubernetes::kind::CONFIG_MAP;
 use vaultyard_target_kubernetes::{Api, Reference};
-
-/// The annotation that holds the permit.
-pub const PERMIT: &str = "vaultyard.dev/permit";
 
 /// A change to a protected environment was not approved.
 #[derive(Debug, thiserror::Error)]
@@ -68,7 +67,7 @@ pub struct Allowed {
 impl Allowed {
     /// Evaluates the permit in this `VaultCluster` against the previously accepted protection.
     pub fn of(before: Option<Protection>, object: &Value, now: Timestamp) -> Self {
-        let text = object["metadata"]["annotations"][PERMIT].as_str();
+        let text = VaultCluster::new(object).annotations.permit;
         let permit: Option<Permit> = text.and_then(|text| serde_json::from_str(text).ok());
         let release = permit.as_ref().ok_or_else(|| "no release was provided".to_owned());
         let release = release.and_then(|permit| permit.judge(before.as_ref(), now));

@@ -12,10 +12,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::select_all;
-use serde_json::{Value, json};
+use serde_json::Value;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use vaultyard_api::Record;
+use vaultyard_api::object::{ClusterStatus, Field, VaultCluster};
 use vaultyard_api::report::KeepersTold;
 use vaultyard_engine::keeping::Running;
 use vaultyard_engine::reports::Heard;
@@ -39,7 +40,6 @@ use vaultyard_target_kubernetes::cluster::ClusterObject;
 use vaultyard_target_kubernetes::kind::SECRET;
 use zeroize::Zeroizing;
 
-use super::declared::{DNS_APPROVED, LEAVES};
 use super::leader_election::Context;
 use crate::certificates::MANAGER;
 use crate::error::ControllerError;
@@ -92,11 +92,9 @@ impl PublicKeepers {
         declared: Option<&Value>,
         instance: String,
     ) {
-        let said = |annotation: &str| {
-            declared?["metadata"]["annotations"][annotation].as_str().map(str::to_owned)
-        };
-        self.approved.send_replace(said(DNS_APPROVED));
-        self.leaves.send_replace(said(LEAVES).is_some());
+        let annotations = VaultCluster::new(declared.unwrap_or(&Value::Null)).annotations;
+        self.approved.send_replace(annotations.dns_approved.map(str::to_owned));
+        self.leaves.send_replace(annotations.leaves);
         if self.of.as_ref().is_some_and(|of| is_same(of, cluster)) {
             return;
         }
@@ -142,7 +140,9 @@ async fn keep(context: Context, cluster: Cluster, words: Words) {
                     let mut looking = running.heard.iter().filter(is_of_names);
                     let is_known = looking.all(|it| it.report.borrow().begun);
                     if is_known && written.as_ref() != Some(&now) {
-                        match object.patch_status(MANAGER, &json!({"names": now})).await {
+                        let names = Field::Valid(now.clone());
+                        let patch = ClusterStatus { names, ..Default::default() }.to_patch();
+                        match object.patch_status(MANAGER, &patch).await {
                             Ok(_) => written = Some(now),
                             Err(error) => tracing::warn!("{error}"),
                         }

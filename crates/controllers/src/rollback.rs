@@ -7,6 +7,8 @@
 use std::path::Path;
 
 use serde_json::Value;
+use vaultyard_api::object::VaultCluster;
+pub use vaultyard_api::object::annotation::ROLLBACK;
 use vaultyard_durable as durable;
 use vaultyard_model::Cluster;
 use vaultyard_render::kubernetes::config_map::ROLLBACK_FILE;
@@ -17,12 +19,9 @@ use vaultyard_target_kubernetes::pod::{Paths, files};
 
 use crate::version_change;
 
-/// The annotation. Its value is the snapshot in `status.versionChange`.
-pub const ROLLBACK: &str = "vaultyard.dev/rollback";
-
 /// Returns the snapshot name in the annotation.
 pub fn annotated(object: &Value) -> Option<&str> {
-    object["metadata"]["annotations"][ROLLBACK].as_str()
+    VaultCluster::new(object).annotations.rollback
 }
 
 /// Returns the rollback that this `VaultCluster` requests, if `old` has the version that it

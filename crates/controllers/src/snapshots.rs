@@ -9,6 +9,7 @@ use jiff::Timestamp;
 use serde_json::Value;
 use tokio::sync::watch;
 use tracing::{info, warn};
+use vaultyard_api::object::VaultCluster;
 use vaultyard_api::report::AskedSnapshot;
 use vaultyard_model::port::keeper::{Keeper, Round};
 use vaultyard_runtime::failure::{Failure, failed};
@@ -17,9 +18,6 @@ use vaultyard_runtime::snapshots::Moment;
 
 use super::leader_access::LeaderAccess;
 use crate::error::ControllerError;
-
-/// The status field that requests a snapshot.
-pub const ASKED: &str = "snapshotAsked";
 
 /// The delay after a failed attempt.
 const AGAIN: Duration = Duration::from_secs(5);
@@ -53,7 +51,8 @@ impl Keeper for SnapshotKeeper {
 
 impl SnapshotKeeper {
     async fn advance(&self, now: Timestamp) -> Result<Option<&'static str>, Failure> {
-        let asked = self.declared.borrow()["status"][ASKED].as_str().map(str::to_owned);
+        let asked =
+            VaultCluster::new(&self.declared.borrow()).status().snapshot_asked.into_option();
         let Some(asked) = asked.filter(|_| self.leader_access.leads()) else { return Ok(None) };
         if self.answered.borrow().as_ref().is_some_and(|answered| answered.asked == asked) {
             return Ok(None);

@@ -6,9 +6,10 @@
 
 use std::time::Duration;
 
-use serde_json::{Value, json};
+use serde_json::Value;
 use tokio::sync::watch;
 use tokio::time::timeout;
+use vaultyard_api::object::{ClusterStatus, Field, Leaving, VaultCluster};
 use vaultyard_model::{Cluster, ServerName};
 use vaultyard_render::kubernetes::Names;
 use vaultyard_target_kubernetes::cluster::ClusterObject;
@@ -18,19 +19,13 @@ use vaultyard_target_kubernetes::{Api, ApiError, Reference};
 use super::declared;
 use super::pod::ServerPod;
 
-/// The status field with the current number of servers.
-const STANDING: &str = "standing";
-/// The status field with the name of the joining server, whose pod is being created.
-const COMING: &str = "coming";
-/// The status field with the name of the leaving server and the generation that removed it.
-const LEAVING: &str = "leaving";
 /// How long to wait for the status at startup before falling back to the document's server count.
 const FIRST_LOOK: Duration = Duration::from_secs(2);
 
 /// Returns the current number of servers, or `None` if it was never recorded.
 pub fn of(object: &Value) -> Option<u8> {
-    let noted = object["status"][STANDING].as_u64()?;
-    u8::try_from(noted).ok().filter(|servers| (1..=9).contains(servers))
+    let noted = VaultCluster::new(object).status().standing.into_option();
+    noted.filter(|servers| (1..=9).contains(servers))
 }
 
 /// Returns whether no server has been initialised yet. Returns `false` if the object is unknown.
@@ -49,24 +44,19 @@ pub(crate) fn largest(object: Option<&Value>, cluster: &Cluster) -> u8 {
 /// Returns the joining server. It may already be a Raft member, so it finishes joining even if the document changes,
 /// and is removed afterwards.
 pub(crate) fn coming(object: &Value, cluster: &Cluster) -> Option<ServerName> {
-    let coming = cluster.name.server_named(object["status"][COMING].as_str()?)?;
+    let coming = cluster.name.server_named(VaultCluster::new(object).status().coming.get()?)?;
     (of(object) == Some(coming.ordinal())).then_some(coming)
-}
-
-/// Returns the status fields whose change restarts the reconcile loop.
-pub fn identity(object: &Value) -> [Value; 2] {
-    [STANDING, COMING].map(|field| object["status"][field].clone())
 }
 
 /// Returns the leaving server, which must be the last one and absent from the document, so that write access to the
 /// status is not enough to remove a server. A removal recorded for another generation is ignored.
 pub fn leaving(object: &Value, names: &Names) -> Option<ServerName> {
+    let view = VaultCluster::new(object);
+    let Leaving { server, generation } = view.status().leaving.into_option()?;
     let cluster = declared::read(object, names).ok()?.cluster;
-    let said = &object["status"][LEAVING];
-    let leaving = cluster.name.server_named(said["server"].as_str()?)?;
+    let leaving = cluster.name.server_named(&server)?;
     let is_last = of(object).is_none_or(|standing| leaving.ordinal() + 1 >= standing);
-    let generation = &object["metadata"]["generation"];
-    let of_this = generation.is_u64() && said["generation"] == *generation;
+    let of_this = view.generation == Some(generation);
     (of_this && is_last && !cluster.wanted().contains(&leaving)).then_some(leaving)
 }
 
@@ -89,10 +79,12 @@ pub(crate) async fn settle(
         let run = noted + u8::from(coming(declared, cluster).is_some());
         *noted >= wanted || runs.is_none_or(|runs| runs <= run)
     });
-    let over = !declared["status"][LEAVING].is_null() && leaving(declared, names).is_none();
+    let over =
+        VaultCluster::new(declared).status().leaving.is_set() && leaving(declared, names).is_none();
     if let Some(standing) = noted {
         if over {
-            object.patch_status(manager, &json!({LEAVING: null})).await?;
+            let patch = ClusterStatus { leaving: Field::Null, ..Default::default() }.to_patch();
+            object.patch_status(manager, &patch).await?;
         }
         return Ok(standing);
     }
@@ -101,24 +93,21 @@ pub(crate) async fn settle(
     Ok(standing)
 }
 
-/// Sets the number of servers in a local copy of the object, to match the stored one.
-pub fn note(object: &mut Value, servers: u8) {
-    object["status"][STANDING] = servers.into();
-}
-
 /// Returns the status patch for this number of servers, with none joining or leaving.
 pub fn stands(servers: u8) -> Value {
-    json!({STANDING: servers, COMING: null, LEAVING: null})
+    let (standing, coming, leaving) = (Field::Valid(servers), Field::Null, Field::Null);
+    ClusterStatus { standing, coming, leaving, ..Default::default() }.to_patch()
 }
 
 /// Returns the status patch that marks this server as joining.
 pub fn comes(server: &ServerName) -> Value {
-    json!({COMING: server.as_str()})
+    ClusterStatus { coming: Field::Valid(server.to_string()), ..Default::default() }.to_patch()
 }
 
 /// Returns the status patch that marks this server as leaving in this generation.
 pub fn leaves(server: &ServerName, generation: u64) -> Value {
-    json!({LEAVING: {"server": server.as_str(), "generation": generation}})
+    let leaving = Field::Valid(Leaving { server: server.to_string(), generation });
+    ClusterStatus { leaving, ..Default::default() }.to_patch()
 }
 
 /// The membership that an unsealer runs with. It restarts when this changes.
@@ -177,9 +166,14 @@ impl Part {
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
     use vaultyard_testkit::sample;
 
     use super::*;
+
+    const STANDING: &str = "standing";
+    const COMING: &str = "coming";
+    const LEAVING: &str = "leaving";
 
     fn object(replicas: u8, status: &Value) -> Value {
         json!({
@@ -187,6 +181,15 @@ mod tests {
             "metadata": {"name": "vault", "namespace": "vault", "generation": 7},
             "spec": {"servers": {"replicas": replicas}}, "status": status,
         })
+    }
+
+    #[test]
+    fn a_patch_has_only_its_own_fields() {
+        let server = sample::cluster(1).name.server(3);
+        assert_eq!(stands(3).to_string(), r#"{"standing":3,"coming":null,"leaving":null}"#);
+        assert_eq!(comes(&server), json!({COMING: server.as_str()}));
+        let leaving = json!({LEAVING: {"server": server.as_str(), "generation": 7}});
+        assert_eq!(leaves(&server, 7), leaving);
     }
 
     #[test]

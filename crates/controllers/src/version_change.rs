@@ -2,56 +2,59 @@
 
 use std::collections::BTreeSet;
 
-use serde_json::{Value, json};
+use serde::Deserialize;
+use serde_json::Value;
+use vaultyard_api::object::{Field, VaultCluster, VersionChangeStatus};
 use vaultyard_model::Version;
 use vaultyard_model::port::rollout::VersionChange;
 
-/// The status field.
-pub const FIELD: &str = "versionChange";
-/// The nested field that records that the snapshot was skipped.
-const WITHOUT: &str = "withoutSnapshot";
-
 /// Reads the version change. Returns `None` if it is missing or malformed, which counts as a change without a snapshot.
 pub fn read(object: &Value) -> Option<VersionChange> {
-    let change = &object["status"][FIELD];
-    let version = |text: &Value| Version::new(text.as_str()?).ok();
-    let from = change["from"].as_array()?.iter().map(version);
+    let change = VaultCluster::new(object).status().version_change.into_option()?;
+    let from = change.from.iter().map(|version| Version::new(version).ok());
     Some(VersionChange {
         from: from.collect::<Option<_>>()?,
-        towards: version(&change["towards"])?,
-        snapshot: match change["snapshot"].as_str() {
-            None if change[WITHOUT] == true => None,
-            named => Some(named?.to_owned()),
+        towards: Version::new(&change.towards).ok()?,
+        snapshot: match change.snapshot.into_option() {
+            None if change.without_snapshot == Field::Valid(true) => None,
+            named => Some(named?),
         },
-        taken: change["taken"].as_str()?.parse().ok()?,
-        led: change["led"].as_bool()?,
+        taken: change.taken,
+        led: change.led,
     })
 }
 
-/// Serialises a version change for the status.
-pub fn write(change: &VersionChange) -> Value {
+/// Converts a version change to its form in the status.
+pub(crate) fn write(change: &VersionChange) -> VersionChangeStatus {
     let VersionChange { from, towards, snapshot, taken, led } = change;
-    let from: Vec<_> = from.iter().map(Version::to_string).collect();
-    json!({
-        "from": from,
-        "towards": towards.to_string(),
-        "snapshot": snapshot,
-        // A merge patch drops null fields, so a skipped snapshot needs an explicit marker.
-        WITHOUT: snapshot.is_none().then_some(true),
-        "taken": taken.to_string(),
-        "led": led,
-    })
+    VersionChangeStatus {
+        from: from.iter().map(Version::to_string).collect(),
+        towards: towards.to_string(),
+        snapshot: snapshot.clone().into(),
+        without_snapshot: snapshot.is_none().then_some(true).into(),
+        taken: *taken,
+        led: *led,
+    }
 }
 
 /// Returns the server versions in the status, or `None` if any is unknown.
 pub fn running(object: &Value) -> Option<BTreeSet<Version>> {
-    let servers = object["status"]["servers"].as_array().filter(|servers| !servers.is_empty())?;
-    servers.iter().map(|server| Version::new(server["version"].as_str()?).ok()).collect()
+    #[derive(Deserialize)]
+    struct Server {
+        version: String,
+    }
+    let servers = VaultCluster::new(object).status().servers.project::<Vec<Server>>();
+    let servers = servers.filter(|servers| !servers.is_empty())?;
+    servers.iter().map(|server| Version::new(&server.version).ok()).collect()
 }
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
+
+    const FIELD: &str = "versionChange";
 
     #[test]
     fn what_is_kept_is_read_again_and_anything_else_is_no_change() {
@@ -68,7 +71,9 @@ mod tests {
         object["status"][FIELD]["snapshot"] = Value::Null;
         assert_eq!(read(&object), None, "the snapshot is not marked as skipped");
         let without = VersionChange { snapshot: None, ..change };
-        object["status"][FIELD] = write(&without);
+        object["status"][FIELD] = json!(write(&without));
+        let patch = r#"{"from":["2.6.1","2.6.2"],"towards":"2.7.2","snapshot":null,"withoutSnapshot":true,"taken":"2026-11-29T22:56:20Z","led":true}"#;
+        assert_eq!(object["status"][FIELD].to_string(), patch);
         assert_eq!(read(&object), Some(without));
         object["status"][FIELD]["led"] = json!("perhaps");
         assert_eq!(read(&object), None);

@@ -1,5 +1,7 @@
 //! Generates the JSON schemas for editors and the CRD for Kubernetes.
 
+mod status;
+
 use serde_json::{Map, Value as Json, json};
 
 use crate::format::Format;
@@ -116,10 +118,7 @@ fn root(shape: &Shape) -> Json {
         properties.insert("kind".to_owned(), json!({"type": "string"}));
         properties
             .insert("metadata".to_owned(), json!({"type": "object", "properties": {"name": name}}));
-        properties.insert(
-            "status".to_owned(),
-            json!({"type": "object", "x-kubernetes-preserve-unknown-fields": true}),
-        );
+        properties.insert("status".to_owned(), status::schema());
     }
     root.remove("required");
     Json::Object(root)

@@ -43,6 +43,13 @@ pub enum Phase {
 }
 
 impl Phase {
+    /// Returns the phase with this name, if there is one.
+    pub fn parse(name: &str) -> Option<Self> {
+        use Phase::{Degraded, Failed, Initialising, Pending, Ready, Upgrading};
+        let all = [Pending, Initialising, Ready, Degraded, Upgrading, Failed];
+        all.into_iter().find(|phase| phase.as_str() == name)
+    }
+
     /// Returns the phase name.
     pub fn as_str(self) -> &'static str {
         match self {

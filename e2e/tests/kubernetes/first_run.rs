@@ -19,6 +19,10 @@ pub(crate) fn a_cluster_comes_up_takes_a_secret_and_answers(cluster: &Kube) {
     assert_eq!(status.holds("RootTokenRevoked"), Some(true));
     assert_eq!(status.holds("ServiceAccountLogins"), Some(true));
     assert_eq!(status.holds("KeyBesideData"), Some(true));
+    let explained = cluster.kubectl(&["explain", "vaultcluster.status"]);
+    for field in ["phase\t<string>", "conditions\t<[]Object>"] {
+        assert!(explained.contains(field), "{explained}");
+    }
 
     questions::a_secret_is_written_from_a_terminal(cluster);
     let writing = cluster.start_writing();

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use serde_json::{Value, json};
+use serde_json::Value;
 use tracing::warn;
 use vaultyard_api::Listed;
-use vaultyard_api::operation::{self, Progress, SNAPSHOTS};
+use vaultyard_api::object::{ClusterStatus, Field, VaultCluster};
+use vaultyard_api::operation::{self, Progress};
 use vaultyard_model::ServerName;
 use vaultyard_target_kubernetes::cluster::ClusterObject;
 
@@ -26,10 +27,10 @@ pub(super) struct Operations {
 impl Operations {
     /// Starts from the status that a previous controller wrote.
     pub(super) fn new(declared: &Value) -> Self {
-        let snapshots = serde_json::from_value(declared["status"][SNAPSHOTS].clone());
+        let status = VaultCluster::new(declared).status();
         Self {
-            written: operation::written(declared),
-            snapshots: snapshots.ok(),
+            written: status.operation.into_option(),
+            snapshots: status.snapshots.into_option(),
             on_volumes: BTreeMap::new(),
         }
     }
@@ -47,8 +48,9 @@ impl Operations {
         let all_known = told.keys().all(|server| self.on_volumes.contains_key(server));
         let snapshots = all_known.then(|| newest(self.on_volumes.values().flatten()));
         if let Some(snapshots) = snapshots.filter(|all| self.snapshots.as_ref() != Some(all)) {
-            let status = json!({SNAPSHOTS: snapshots});
-            match object.patch_status(MANAGER, &status).await {
+            let status =
+                ClusterStatus { snapshots: Field::Valid(snapshots.clone()), ..Default::default() };
+            match object.patch_status(MANAGER, &status.to_patch()).await {
                 Ok(_) => self.snapshots = Some(snapshots),
                 Err(error) => warn!("{error}"),
             }

@@ -14,6 +14,7 @@ use points::Pointed;
 use port::PodRollout;
 use serde_json::Value;
 use tokio::sync::watch;
+use vaultyard_api::object::VaultCluster;
 use vaultyard_api::report::{self, AskedSnapshot};
 use vaultyard_engine::keeping;
 use vaultyard_engine::rollout::Roller;
@@ -31,7 +32,6 @@ use super::{MANAGER, Standing, status};
 use crate::declared::wants_snapshot;
 use crate::leader_election::Context;
 use crate::leaving::LEFT;
-use crate::snapshots::ASKED;
 use crate::{rollback, standing, version_change};
 
 /// One observation of the server pods.
@@ -74,6 +74,7 @@ pub(super) fn begin(
     let (observed, looks) = watch::channel(None);
     let (pods, of_pods) = watch::channel(None);
     let (publish, report) = watch::channel(Report::default());
+    let view = VaultCluster::new(declared);
     let port = PodRollout {
         api: context.api.clone(),
         nodes: Nodes::new(context.api.clone(), context.names.clone()),
@@ -83,14 +84,14 @@ pub(super) fn begin(
         servers: cluster.wanted().into_iter().chain(standing::coming(declared, cluster)).collect(),
         standing: stands.servers,
         comes: stands.runs > stands.servers,
-        generation: declared["metadata"]["generation"].as_u64().unwrap_or_default(),
+        generation: view.generation.unwrap_or_default(),
         wants_snapshot: cluster.servers.bucket.is_none()
             && wants_snapshot(declared, &cluster.servers.version),
         rollback: rollback::requested(declared, cluster),
         pods: of_pods.clone(),
         object: object.clone(),
         change: Mutex::new(version_change::read(declared)),
-        asked: Mutex::new(declared["status"][ASKED].as_str().map(str::to_owned)),
+        asked: Mutex::new(view.status().snapshot_asked.into_option()),
     };
     let port = Pointed { pods: port, faults: faults::hook() };
     let roller = Roller::new(Arc::new(port), looks);

@@ -5,9 +5,12 @@ use std::convert::Infallible;
 use std::time::Duration;
 
 use futures_util::stream::StreamExt;
-use serde_json::{Value, json};
+use serde_json::Value;
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout};
+use vaultyard_api::Condition;
+use vaultyard_api::object::Field::{Absent, Valid};
+use vaultyard_api::object::{ClusterStatus, TimedCondition, VaultCluster};
 use vaultyard_model::Cluster;
 use vaultyard_model::port::clock::Clock;
 use vaultyard_model::port::keeper::Report;
@@ -47,21 +50,25 @@ pub(super) async fn refused(
     declared: &Value,
     why: &str,
 ) -> Result<(), ApiError> {
-    let status = json!({
-        "name": declared["metadata"]["name"],
-        "target": "kubernetes",
-        "phase": Phase::Failed.as_str(),
-        "reason": why,
-        "address": "",
-        "servers": [],
-        "controllers": [],
-        "conditions": [
-            {"type": "Ready", "status": "False", "reason": "Refused", "message": why},
-            {"type": "Stalled", "status": "True", "reason": "Refused", "message": why},
-        ],
-        "observedGeneration": declared["metadata"]["generation"],
-    });
-    object.patch_status(MANAGER, &status).await.map(drop)
+    let VaultCluster { name, generation, .. } = VaultCluster::new(declared);
+    let condition = |kind: &str, status: &str| {
+        let (reason, message) = ("Refused".to_owned(), why.to_owned());
+        let condition = Condition { kind: kind.into(), status: status.into(), reason, message };
+        Valid(TimedCondition { condition, last_transition_time: Absent })
+    };
+    let status = ClusterStatus {
+        name: name.map(str::to_owned).into(),
+        target: Valid("kubernetes".to_owned()),
+        phase: Valid(Phase::Failed.as_str().to_owned()),
+        reason: Valid(why.to_owned()),
+        address: Valid(String::new()),
+        servers: Valid(Vec::new()),
+        controllers: Valid(Vec::new()),
+        conditions: Valid(vec![condition("Ready", "False"), condition("Stalled", "True")]),
+        observed_generation: generation.into(),
+        ..Default::default()
+    };
+    object.patch_status(MANAGER, &status.to_patch()).await.map(drop)
 }
 
 /// The inputs of the status other than observations.
@@ -108,9 +115,9 @@ async fn look(
 ) -> Result<Infallible, Failure> {
     let began = Instant::now();
     let mut scene = Scene::new(context, cluster)?;
-    let served = ["Ready", "Degraded", "Upgrading"].map(Value::from);
-    let mut history =
-        History { in_service: served.contains(&declared["status"]["phase"]), ..History::default() };
+    let phase = VaultCluster::new(declared).status().phase();
+    let in_service = matches!(phase, Some(Phase::Ready | Phase::Degraded | Phase::Upgrading));
+    let mut history = History { in_service, ..History::default() };
     let mut written = Written::new(declared);
     let mut operations = Operations::new(declared);
     let mut workloads = observe::workloads(&context.api, &context.names, &scene);

@@ -6,10 +6,10 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use futures_util::StreamExt;
-use serde_json::json;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 use tracing::info;
+use vaultyard_api::object::{ClusterStatus, Field};
 use vaultyard_api::report::AskedSnapshot;
 use vaultyard_model::port::clock::Clock;
 use vaultyard_model::port::host::HostError;
@@ -26,7 +26,7 @@ use vaultyard_target_kubernetes::{Api, ApiError, Reason, Reference};
 
 use super::cordoned::Nodes;
 use super::{MANAGER, Pods};
-use crate::snapshots::{ASKED, bound_in, question};
+use crate::snapshots::{bound_in, question};
 use crate::{standing, version_change};
 
 /// How long a new pod may take to get an address, and the usual upper bound for its DNS record to appear after that.
@@ -88,8 +88,12 @@ impl PodRollout {
     }
 
     async fn keep(&self, what: &str, change: VersionChange) -> Result<(), HostError> {
-        let status = json!({version_change::FIELD: version_change::write(&change), ASKED: null});
-        let kept = self.object.patch_status(MANAGER, &status).await;
+        let status = ClusterStatus {
+            version_change: Field::Valid(version_change::write(&change)),
+            snapshot_asked: Field::Null,
+            ..Default::default()
+        };
+        let kept = self.object.patch_status(MANAGER, &status.to_patch()).await;
         kept.map_err(|error| refused(what, &error.to_string()))?;
         *lock(&self.change) = Some(change);
         *lock(&self.asked) = None;
@@ -103,9 +107,8 @@ impl PodRollout {
             return Ok(asked);
         }
         let asked = question(SystemClock.now(), bound);
-        let put = self.object.patch_status(MANAGER, &json!({ASKED: asked})).await;
+        let put = self.set_request(Some(asked.clone())).await;
         put.map_err(|error| refused(what, &error.to_string()))?;
-        *lock(&self.asked) = Some(asked.clone());
         Ok(asked)
     }
 
@@ -114,9 +117,15 @@ impl PodRollout {
         if lock(&self.asked).is_none() {
             return Ok(());
         }
-        let nothing = self.object.patch_status(MANAGER, &json!({ASKED: null})).await;
-        nothing.map_err(|error| refused("withdraw the snapshot request", &error.to_string()))?;
-        *lock(&self.asked) = None;
+        let withdrawn = self.set_request(None).await;
+        withdrawn.map_err(|error| refused("withdraw the snapshot request", &error.to_string()))
+    }
+
+    /// Writes or removes the snapshot request in the status.
+    async fn set_request(&self, asked: Option<String>) -> Result<(), ApiError> {
+        let status = ClusterStatus { snapshot_asked: asked.clone().into(), ..Default::default() };
+        self.object.patch_status(MANAGER, &status.to_patch()).await?;
+        *lock(&self.asked) = asked;
         Ok(())
     }
 

@@ -3,47 +3,44 @@
 use std::time::Duration;
 
 use jiff::Timestamp;
-use serde_json::{Value, json};
+use serde_json::Value;
 use tokio::time::Instant;
 use vaultyard_api as api;
+use vaultyard_api::object::Field::{self, Valid};
+use vaultyard_api::object::{ClusterStatus, Frozen, TimedCondition, VaultCluster};
 use vaultyard_model::status::{Phase, Status};
 use vaultyard_target_kubernetes::cluster::ClusterObject;
 use vaultyard_target_kubernetes::event::Severity;
 
 use crate::cluster::MANAGER;
-use crate::declared::RESUMED;
-
-/// The status field that records why a rollout is frozen, so that it stays frozen when the controller fails over.
-const FROZEN: &str = "frozen";
 
 /// How often the status is written if only counters and timestamps have changed.
 const NUMBERS_EVERY: Duration = Duration::from_secs(120);
 
 /// Returns why the rollout of this generation is frozen, unless the user has resumed it since.
 pub(in crate::cluster) fn frozen(declared: &Value) -> Option<String> {
-    let (metadata, status) = (&declared["metadata"], &declared["status"]);
-    let of_this = status["observedGeneration"] == metadata["generation"]
-        && status[FROZEN]["resumed"] == metadata["annotations"][RESUMED];
-    status[FROZEN]["why"].as_str().filter(|_| of_this).map(str::to_owned)
+    let cluster = VaultCluster::new(declared);
+    let Frozen { why, resumed } = cluster.status().frozen.into_option()?;
+    let is_resumed = resumed.get().map(String::as_str) != cluster.annotations.resumed;
+    (cluster.is_observed() && !is_resumed).then_some(why)
 }
 
 /// The last written status.
 pub(super) struct Written {
-    status: Value,
+    status: ClusterStatus,
     /// When it was written, or `None` if a previous controller wrote it.
     at: Option<Instant>,
-    generation: Value,
+    generation: Option<u64>,
     /// The value of the annotation that resumes a frozen rollout.
-    resumed: Value,
+    resumed: Option<String>,
 }
 
 impl Written {
     /// Starts from the status that a previous controller wrote.
     pub(super) fn new(declared: &Value) -> Self {
-        let metadata = &declared["metadata"];
-        let resumed = metadata["annotations"][RESUMED].clone();
-        let generation = metadata["generation"].clone();
-        Self { status: declared["status"].clone(), at: None, generation, resumed }
+        let cluster = VaultCluster::new(declared);
+        let resumed = cluster.annotations.resumed.map(str::to_owned);
+        Self { status: cluster.status(), at: None, generation: cluster.generation, resumed }
     }
 
     /// Writes the status if it has changed, and returns the event to record. Changes to counters alone are
@@ -56,22 +53,20 @@ impl Written {
         frozen: Option<Option<String>>,
         now: Timestamp,
     ) -> Option<News> {
-        let mut status = whole(status, &self.generation, &self.status, now);
-        match frozen {
-            Some(Some(why)) => status[FROZEN] = json!({"why": why, "resumed": self.resumed}),
-            Some(None) if self.status[FROZEN].is_object() => status[FROZEN] = Value::Null,
-            None if self.status[FROZEN].is_object() => {
-                status[FROZEN] = self.status[FROZEN].clone();
-            }
-            _ => {}
-        }
+        let mut status = whole(status, self.generation, &self.status, now);
+        status.frozen = match frozen {
+            Some(Some(why)) => Valid(Frozen { why, resumed: self.resumed.clone().into() }),
+            _ if !self.status.frozen.is_set() => Field::Absent,
+            Some(None) => Field::Null,
+            None => self.status.frozen.clone(),
+        };
         let recently = self.at.is_some_and(|at| at.elapsed() < NUMBERS_EVERY);
         if self.status == status
             || recently && without_numbers(&self.status) == without_numbers(&status)
         {
             return None;
         }
-        if let Err(error) = object.patch_status(MANAGER, &status).await {
+        if let Err(error) = object.patch_status(MANAGER, &status.to_patch()).await {
             tracing::warn!("{error}");
             return None;
         }
@@ -93,48 +88,70 @@ pub(super) struct News {
 
 impl News {
     /// Returns an event if the phase has changed, or the reason of a phase other than `Ready`.
-    fn between(before: &Value, after: &Value) -> Option<Self> {
-        let text =
-            |status: &Value, field: &str| status[field].as_str().unwrap_or_default().to_owned();
-        let (phase, why) = (text(after, "phase"), text(after, "reason"));
-        let ready = phase == Phase::Ready.as_str();
-        if phase == text(before, "phase") && (ready || why == text(before, "reason")) {
+    fn between(before: &ClusterStatus, after: &ClusterStatus) -> Option<Self> {
+        let phase = after.phase()?;
+        let same_reason = after.reason == before.reason;
+        if before.phase() == Some(phase) && (phase == Phase::Ready || same_reason) {
             return None;
         }
-        let expected = [Phase::Ready, Phase::Initialising, Phase::Pending, Phase::Upgrading];
-        let expected = expected.iter().any(|it| it.as_str() == phase);
-        let severity = if expected { Severity::Normal } else { Severity::Warning };
-        Some(Self { severity, reason: phase, message: why })
+        let severity = match phase {
+            Phase::Ready | Phase::Initialising | Phase::Pending | Phase::Upgrading => {
+                Severity::Normal
+            }
+            Phase::Degraded | Phase::Failed => Severity::Warning,
+        };
+        let message = after.reason.get().cloned().unwrap_or_default();
+        Some(Self { severity, reason: phase.as_str().to_owned(), message })
     }
 }
 
 /// Returns the fields of `status --output json`, plus `observedGeneration` and each condition's `lastTransitionTime`.
-fn whole(status: &Status, generation: &Value, before: &Value, now: Timestamp) -> Value {
-    let mut json = serde_json::to_value(api::Status::from(status)).unwrap_or_default();
-    json["observedGeneration"] = generation.clone();
-    for condition in json["conditions"].as_array_mut().into_iter().flatten() {
-        let all = before["conditions"].as_array().into_iter().flatten();
-        let same = all
-            .into_iter()
-            .find(|old| old["type"] == condition["type"] && old["status"] == condition["status"]);
-        let since = same.map(|old| old["lastTransitionTime"].clone()).filter(Value::is_string);
-        condition["lastTransitionTime"] = since.unwrap_or_else(|| json!(format!("{now:.0}")));
+fn whole(
+    status: &Status,
+    generation: Option<u64>,
+    before: &ClusterStatus,
+    now: Timestamp,
+) -> ClusterStatus {
+    let timed = |condition: api::Condition| {
+        let mut all = before.conditions.get().into_iter().flatten().filter_map(Field::get);
+        let same = all.find(|old| {
+            old.condition.kind == condition.kind && old.condition.status == condition.status
+        });
+        let since = same.and_then(|old| old.last_transition_time.get().cloned());
+        let last_transition_time = Valid(since.unwrap_or_else(|| format!("{now:.0}")));
+        Valid(TimedCondition { condition, last_transition_time })
+    };
+    let summary = api::Status::from(status);
+    ClusterStatus {
+        name: Valid(summary.name),
+        target: Valid(summary.target),
+        phase: Valid(status.phase.as_str().to_owned()),
+        reason: Valid(summary.reason),
+        address: Valid(summary.address),
+        servers: Valid(summary.servers),
+        controllers: Valid(summary.controllers),
+        conditions: Valid(summary.conditions.into_iter().map(timed).collect()),
+        observed_generation: generation.into(),
+        ..Default::default()
     }
-    json
 }
 
 /// Returns the status without the fields that change constantly.
-fn without_numbers(status: &Value) -> Value {
+fn without_numbers(status: &ClusterStatus) -> ClusterStatus {
     let mut status = status.clone();
-    let servers = status["servers"].as_array_mut().into_iter().flatten();
-    servers.for_each(|server| server["appliedIndex"] = Value::Null);
-    let controllers = status["controllers"].as_array_mut().into_iter().flatten();
-    controllers.for_each(|controller| controller["lastSuccess"] = Value::Null);
+    if let Valid(servers) = &mut status.servers {
+        servers.iter_mut().for_each(|server| server.applied_index = None);
+    }
+    if let Valid(controllers) = &mut status.controllers {
+        controllers.iter_mut().for_each(|controller| controller.last_success = None);
+    }
     status
 }
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+    use vaultyard_api::object::annotation::RESUMED;
     use vaultyard_model::ClusterName;
     use vaultyard_model::status::{Condition, ControllerStatus};
 
@@ -168,14 +185,18 @@ mod tests {
         Timestamp::from_second(second).unwrap()
     }
 
-    fn since(status: &Value) -> &str {
-        status["conditions"][0]["lastTransitionTime"].as_str().unwrap()
+    fn since(status: &ClusterStatus) -> Value {
+        status.to_patch()["conditions"][0]["lastTransitionTime"].take()
     }
 
     #[test]
     fn another_phase_is_news_and_so_is_another_reason_of_a_trouble() {
-        let status = |phase: &str, why: &str| json!({"phase": phase, "reason": why});
-        let news = |before: &Value, after: &Value| {
+        let status = |phase: &str, why: &str| ClusterStatus {
+            phase: Valid(phase.into()),
+            reason: Valid(why.into()),
+            ..Default::default()
+        };
+        let news = |before: &ClusterStatus, after: &ClusterStatus| {
             News::between(before, after).map(|news| (news.severity, news.reason, news.message))
         };
         let (ready, sealed) = (status("Ready", "0 leads"), status("Degraded", "1: it is sealed"));
@@ -185,17 +206,26 @@ mod tests {
         assert_eq!(news(&sealed, &status("Degraded", "no leader")), warning("no leader"));
         assert_eq!(news(&ready, &status("Ready", "2 leads")), None);
         let normal = Some((Severity::Normal, "Ready".into(), "0 leads".into()));
-        assert_eq!(news(&Value::Null, &ready), normal);
+        assert_eq!(news(&ClusterStatus::default(), &ready), normal);
+    }
+
+    #[test]
+    fn the_patch_is_the_json_status_with_the_generation_and_transition_times() {
+        let mut expected = json!(api::Status::from(&status(true, 1)));
+        expected["observedGeneration"] = 7.into();
+        expected["conditions"][0]["lastTransitionTime"] = "1970-01-01T00:01:00Z".into();
+        let written = whole(&status(true, 1), Some(7), &ClusterStatus::default(), at(60));
+        assert_eq!(written.to_patch().to_string(), expected.to_string());
     }
 
     #[test]
     fn a_condition_tells_since_when_it_is_as_it_is() {
-        let first = whole(&status(true, 1), &json!(7), &Value::Null, at(60));
-        assert_eq!(first["observedGeneration"], 7);
+        let first = whole(&status(true, 1), Some(7), &ClusterStatus::default(), at(60));
+        assert_eq!(first.observed_generation, Valid(7));
         assert_eq!(since(&first), "1970-01-01T00:01:00Z");
-        let still = whole(&status(true, 2), &json!(7), &first, at(90));
+        let still = whole(&status(true, 2), Some(7), &first, at(90));
         assert_eq!(since(&still), "1970-01-01T00:01:00Z");
-        let other = whole(&status(false, 3), &json!(7), &still, at(120));
+        let other = whole(&status(false, 3), Some(7), &still, at(120));
         assert_eq!(since(&other), "1970-01-01T00:02:00Z");
     }
 
@@ -207,7 +237,7 @@ mod tests {
         };
         let frozen_when = |resumed: Option<&str>| {
             let frozen = json!({"why": "it is frozen", "resumed": resumed});
-            json!({"observedGeneration": 7, FROZEN: frozen})
+            json!({"observedGeneration": 7, "frozen": frozen})
         };
         let why = Some("it is frozen".to_owned());
         assert_eq!(frozen(&declared(7, None, frozen_when(None))), why);
@@ -219,11 +249,11 @@ mod tests {
 
     #[test]
     fn the_time_of_the_last_success_alone_is_no_news() {
-        let first = whole(&status(true, 1), &json!(1), &Value::Null, at(60));
-        let later = whole(&status(true, 99), &json!(1), &first, at(90));
+        let first = whole(&status(true, 1), Some(1), &ClusterStatus::default(), at(60));
+        let later = whole(&status(true, 99), Some(1), &first, at(90));
         assert_ne!(first, later);
         assert_eq!(without_numbers(&first), without_numbers(&later));
-        let worse = whole(&status(false, 1), &json!(1), &first, at(90));
+        let worse = whole(&status(false, 1), Some(1), &first, at(90));
         assert_ne!(without_numbers(&first), without_numbers(&worse));
     }
 }
