@@ -329,7 +329,7 @@ impl StateDirectory {
         files::remove_folder(&paths.servers()).map_err(unusable(paths.servers()))?;
         if let Some(folder) = keys_elsewhere {
             remove_where(folder, is_key_object)?;
-            remove_where(folder, |name| name.starts_with("owner-"))?;
+            remove_where(folder, |name| is_object("owner-", name))?;
         }
         let folders = [
             paths.snapshots(),
@@ -346,6 +346,7 @@ impl StateDirectory {
         let ours = [
             paths.control_socket(),
             paths.log(),
+            paths.rotated_log(),
             paths.last_unsealed(),
             paths.root_tokens(),
             paths.version_change(),
@@ -380,14 +381,16 @@ impl StateDirectory {
 }
 
 /// The files that are written atomically, through a temporary file.
-const WRITTEN_WHOLE: [&str; 7] = [
+const WRITTEN_WHOLE: [&str; 9] = [
     "state.json",
     "cluster.yaml",
+    "former-cluster.yaml",
     "network.json",
     "standing.json",
     "last-unsealed.json",
     "root-tokens.json",
     "version-change.json",
+    paths::PROTECTED,
 ];
 
 /// Returns whether this is a temporary file left by a killed Vaultyard.
@@ -397,8 +400,13 @@ fn is_half_written(name: &str) -> bool {
 
 /// Returns whether a file in a key store is Vaultyard's.
 fn is_key_object(name: &str) -> bool {
-    let ours = |prefix: &&str| name.starts_with(prefix) || durable::is_temporary_of(prefix, name);
-    ["intent-", "keys-", "rekey-", "rekeyed-", "probe-"].iter().any(ours)
+    let prefixes = ["intent-", "keys-", "rekey-", "rekeyed-", "probe-"];
+    prefixes.iter().any(|prefix| is_object(prefix, name))
+}
+
+/// Returns whether a file is an object with this prefix, or the temporary file of one.
+fn is_object(prefix: &str, name: &str) -> bool {
+    name.starts_with(prefix) || durable::is_temporary_of(prefix, name)
 }
 
 /// Removes the files in `folder` whose names match `ours`. A missing directory is not an error.

@@ -15,8 +15,9 @@ pub const PROTECTED: &str = "protected";
 /// lock                 held by the running `up`; contains its process id
 /// network.json         the first loopback address
 /// cluster.yaml         the last applied document
+/// former-cluster.yaml  the previous document
 /// control.sock         the control socket of the running `up`
-/// vaultyard.log
+/// vaultyard.log        with .1
 /// binaries/VERSION/    fetched binaries
 /// declared-plugins     a link to binaries/plugins, created with the first plugin
 /// protected            present if a pipeline protects the cluster
@@ -89,6 +90,11 @@ impl Paths {
     /// Vaultyard's own log.
     pub fn log(&self) -> PathBuf {
         self.at("vaultyard.log")
+    }
+
+    /// The log from before the last rotation.
+    pub(super) fn rotated_log(&self) -> PathBuf {
+        self.at("vaultyard.log.1")
     }
 
     /// The temporary server that recovers lost data from a snapshot.

@@ -140,6 +140,18 @@ fn destroying_leaves_what_is_not_ours() {
 }
 
 #[test]
+fn destroying_removes_the_rotated_log() {
+    let above = tempfile::tempdir().unwrap();
+    let folder = above.path().join("state");
+    let (state, lock) = take(&folder).unwrap();
+    for name in ["vaultyard.log", "vaultyard.log.1"] {
+        std::fs::write(folder.join(name), "").unwrap();
+    }
+    state.destroy(None, lock).unwrap();
+    assert!(!folder.exists());
+}
+
+#[test]
 fn a_program_that_was_fetched_before_the_first_start_is_not_foreign() {
     let folder = tempfile::tempdir().unwrap();
     std::fs::create_dir_all(folder.path().join("binaries/2.7.2")).unwrap();
@@ -152,7 +164,12 @@ fn destroying_removes_what_a_killed_vaultyard_had_half_written() {
     let above = tempfile::tempdir().unwrap();
     let folder = above.path().join("state");
     let (state, lock) = take(&folder).unwrap();
-    for name in [".cluster.yaml.Ab1cD2.new", ".last-unsealed.json.Ab1cD2.new"] {
+    for name in [
+        ".cluster.yaml.Ab1cD2.new",
+        ".former-cluster.yaml.Ab1cD2.new",
+        ".protected.Ab1cD2.new",
+        ".last-unsealed.json.Ab1cD2.new",
+    ] {
         std::fs::write(folder.join(name), "").unwrap();
     }
     state.destroy(None, lock).unwrap();
@@ -172,6 +189,8 @@ fn destroying_removes_our_keys_from_a_store_elsewhere_and_nothing_else() {
         "intent-0001.json",
         "probe-ab",
         ".keys-0001.json.Ab1cD2.new",
+        "owner-0001.json",
+        ".owner-0001.json.Ab1cD2.new",
         "letter.txt",
     ] {
         std::fs::write(store.join(name), "").unwrap();
