@@ -21,15 +21,13 @@ use vaultyard_engine::prober::{self, Probed};
 use vaultyard_engine::reports::Reports;
 use vaultyard_engine::watcher::{Looks, Watched, Watcher};
 use vaultyard_keys::access::Settings;
-use vaultyard_keys::envelope::Split;
 use vaultyard_keys::generate_root::record::RootRecord;
-use vaultyard_keys::initialise::{self, Subject, Unsealer};
 use vaultyard_keys::last_unsealed::UnsealLog;
 use vaultyard_keys::volume::directory::DirectoryVolume;
 use vaultyard_model::access::Identity;
 use vaultyard_model::cluster::Snapshots;
 use vaultyard_model::layout::API_PORT;
-use vaultyard_model::port::clock::{Clock, Random};
+use vaultyard_model::port::clock::Clock;
 use vaultyard_model::port::custody::{KeyEncryption, KeyStore};
 use vaultyard_model::port::host::Host;
 use vaultyard_model::port::server::Server;
@@ -37,25 +35,18 @@ use vaultyard_model::{Cluster, ServerName};
 use vaultyard_plan::history::History;
 use vaultyard_plan::keepers;
 use vaultyard_runtime::failure::{Failure, cannot, failed};
-use vaultyard_runtime::keepers::access::{self, AccessKeeper, Ways};
-use vaultyard_runtime::keepers::key_check::{self, KeyCheck};
-use vaultyard_runtime::keepers::never;
-use vaultyard_runtime::keepers::ownership::OwnershipKeeper;
-use vaultyard_runtime::keepers::plugins::PluginKeeper;
-use vaultyard_runtime::keepers::reload::ConfigurationKeeper;
-use vaultyard_runtime::keepers::restore_schedule::RestoreTestKeeper;
+use vaultyard_runtime::identities;
+use vaultyard_runtime::keepers::access::Ways;
 use vaultyard_runtime::keepers::served_certificate::Loading;
-use vaultyard_runtime::keepers::snapshot_schedule::ScheduleKeeper;
-use vaultyard_runtime::keepers::unseal::UnsealKeeper;
+use vaultyard_runtime::keepers::{Ports, ServerPorts, never, start_per_cluster, start_per_server};
 use vaultyard_runtime::ownership::Stores;
 use vaultyard_runtime::stops::Stops;
-use vaultyard_runtime::system::{self, SystemClock, SystemRandom};
-use vaultyard_runtime::{faults, identities};
+use vaultyard_runtime::system::{self, SystemClock};
 use vaultyard_snapshots::repository::SnapshotRepository;
 use vaultyard_target_kubernetes::Api;
 use vaultyard_target_kubernetes::cluster::ClusterObject;
 use vaultyard_target_kubernetes::pod::{Looker, Paths, PodHost, watch_server};
-use vaultyard_vault::{Client, Session};
+use vaultyard_vault::Client;
 
 use super::configuring::PodConfiguration;
 use super::delivery::DeliveryKeeper;
@@ -123,7 +114,7 @@ pub async fn run() -> Result<(), Failure> {
     let mut running = Running::new(Arc::new(SystemClock));
     let stop = running.stop.clone();
     let work = async {
-        let target_ports = ServerPorts::lay(pod.clone(), api, &unsealer_api).await?;
+        let target_ports = PodPorts::lay(pod.clone(), api, &unsealer_api).await?;
         // Wait for the other pods only in a new cluster.
         if standing::is_new(&declared.borrow()) {
             let others = pod.cluster.wanted().into_iter().filter(|server| *server != pod.server);
@@ -153,12 +144,11 @@ pub async fn run() -> Result<(), Failure> {
 }
 
 /// The clients, stores and host of one server pod.
-struct ServerPorts {
+struct PodPorts {
     pod: Arc<ServerPod>,
     paths: Paths,
     api: Api,
     clock: Arc<dyn Clock>,
-    random: Arc<dyn Random>,
     store: Arc<dyn KeyStore>,
     encryption: Arc<dyn KeyEncryption>,
     host: PodHost,
@@ -180,14 +170,13 @@ struct ServerPorts {
     client_authorities: String,
 }
 
-impl ServerPorts {
+impl PodPorts {
     async fn lay(
         pod: Arc<ServerPod>,
         api: Api,
         unsealer_api: &UnsealerApi,
     ) -> Result<Self, Failure> {
         let clock: Arc<dyn Clock> = Arc::new(SystemClock);
-        let random: Arc<dyn Random> = Arc::new(SystemRandom);
         let paths = Paths::default();
         let (store, encryption) = loop {
             match key_store::open(&api, &pod.cluster).await {
@@ -227,7 +216,6 @@ impl ServerPorts {
             paths,
             api,
             clock,
-            random,
             store,
             encryption,
             host,
@@ -253,70 +241,103 @@ impl ServerPorts {
         running: &mut Running,
         loops: &mut JoinSet<()>,
     ) -> Result<(), Failure> {
-        let unsealer = self.unsealer()?;
-        let session = Arc::new(self.session()?);
         let trust = client_config(self.root.as_bytes(), None, &[]).map_err(failed)?;
-        let Self {
-            pod,
-            paths,
-            api,
-            clock,
-            store,
-            encryption,
-            host,
-            looker,
-            logins,
-            clients,
-            administrators,
-            ..
-        } = self;
+        let Self { pod, paths, api, host, logins, clients, log, inner, .. } = self;
+        let sites = sites::of(&pod.cluster)?;
+        let new_session = || Arc::new(identities::session(&pod.cluster, &sites, clients.clone()));
+        let session = new_session();
         let missing = || failed(ControllerError::NoClient(pod.server.clone()));
-        let administrator = administrators.get(&pod.server).cloned().ok_or_else(missing)?;
+        let client = clients.get(&pod.server).ok_or_else(missing)?;
+        let administrator = self.administrators.get(&pod.server).cloned().ok_or_else(missing)?;
         let inner_tls =
             server_config(self.served.shown.clone(), self.client_authorities.as_bytes());
         let inner_tls = inner_tls.map_err(failed)?;
-        let (log, inner, client_authorities) = (self.log, self.inner, self.client_authorities);
         let shown = logins.iter().chain([&self.served]).map(|mounted| mounted.shown.clone());
         let trusted = Trusted {
-            believed: format!("{}{client_authorities}", self.root),
+            believed: format!("{}{}", self.root, self.client_authorities),
             shown: shown.collect(),
         };
         let (observed_in, observed) = watch::channel(None);
         let (probed_in, probed) = watch::channel(Probed::default());
         let (root_token_in, root_token) = watch::channel(None);
         let (served_in, served) = watch::channel(BTreeMap::new());
-        let (process, wake) = watch::channel(());
-        loops.spawn(wake_on_change(host.watch_process(), process));
-        let server = Some(&pod.server);
         let stores = key_store::stores(&api, &pod.cluster)?;
-        let unsealer = UnsealKeeper::new(unsealer, &pod.cluster, stores.clone(), &log);
-        running.start(&keepers::UNSEALER, server, unsealer, wake);
+        let (shelf_in, repository) = watch::channel(repository(&stores, &pod.cluster));
+        let (stores_in, stores) = watch::channel(stores);
+        let (wanted_in, snapshots) = watch::channel(pod.cluster.snapshots.clone());
+        loops.spawn(follow_schedule(wanted_in, (shelf_in, stores_in), api.clone()));
         let ways = Ways {
-            vaultyard: clients.get(&pod.server).cloned().ok_or_else(missing)?,
+            vaultyard: client.clone(),
             administrator: administrator.clone(),
             socket: Client::unix(paths.admin_socket()),
         };
-        let settings = pod.access_settings(&client_authorities);
-        let access = AccessKeeper::new(access::Parts {
+        let settings = pod.access_settings(&self.client_authorities);
+        let leader_access = Arc::new(LeaderAccess {
             cluster: pod.cluster.name.clone(),
-            software: pod.cluster.servers.software,
-            settings: settings.clone(),
-            store: store.clone(),
-            encryption: encryption.clone(),
-            record: RootRecord::new(paths.root_tokens()),
-            ways: watch::channel(Arc::new(BTreeMap::from([(pod.server.clone(), ways)]))).1,
-            session: session.clone(),
+            server: pod.server.clone(),
+            store: self.store.clone(),
+            encryption: self.encryption.clone(),
+            administrators: self.administrators,
             observed: observed.clone(),
-            root_token: root_token_in,
+            repository,
         });
-        let access = running.start(&keepers::ACCESS, server, access, never());
+        let stage = ThrowAwayServer {
+            cluster: pod.cluster.clone(),
+            paths: paths.clone(),
+            administrator: self.administrator,
+            vaultyard: inner.clone(),
+            name: self.own.1.clone(),
+            // Service account logins are set up later, once the data is on a server that clients reach.
+            access: Settings { service_accounts: None, ..settings.clone() },
+            taken: Mutex::default(),
+        };
+        let restore_tests = Arc::new(RestoreTests { leader_access: leader_access.clone(), stage });
+        let ports = Ports {
+            cluster: pod.cluster.clone(),
+            server: Some(pod.server.clone()),
+            generation: watch::channel(0).1,
+            observed: observed.clone(),
+            store: self.store,
+            encryption: self.encryption,
+            stores,
+            session: session.clone(),
+            ways: watch::channel(Arc::new(BTreeMap::from([(pod.server.clone(), ways)]))).1,
+            settings,
+            record: RootRecord::new(paths.root_tokens()),
+            root_token: root_token_in,
+            plugins: Arc::new(PodSite {
+                plugins: pod.cluster.servers.plugins.clone(),
+                leader_access: leader_access.clone(),
+                declared: declared.clone(),
+            }),
+            snapshots,
+            taking: leader_access.clone(),
+            restoring: restore_tests.clone(),
+        };
+        let volume =
+            DirectoryVolume::open(paths.records()).map_err(cannot("use", paths.records()))?;
+        let server_ports = ServerPorts {
+            name: &pod.server,
+            client,
+            clients: &clients,
+            authority: &self.root,
+            operator: new_session(),
+            host: Arc::new(host.clone()),
+            process: host.watch_process(),
+            volume: Arc::new(volume),
+            log: &log,
+            configuration: Arc::new(PodConfiguration { paths: paths.clone() }),
+        };
+        start_per_server(&ports, &server_ports, running);
+        start_per_cluster(&ports, running);
+        let server = Some(&pod.server);
         let reviewer = Reviewer::new(
             api.clone(),
             pod.names.clone(),
             pod.server.clone(),
             administrator,
             observed.clone(),
-            access,
+            running.report(&keepers::ACCESS),
         )?;
         running.start(&keepers::LOGINS, server, reviewer, never());
         let own_logins = OwnLogins {
@@ -326,39 +347,13 @@ impl ServerPorts {
             given: None,
         };
         running.start(&keepers::OWN_LOGINS, server, own_logins, never());
-        let (shelf_in, repository) = watch::channel(repository(&stores, &pod.cluster));
-        let (stores_in, stores) = watch::channel(stores);
-        let ownership = OwnershipKeeper::new(stores, server.cloned(), observed.clone());
-        running.start(&keepers::OWNERSHIP, server, ownership, never());
-        let leader_access = Arc::new(LeaderAccess {
-            cluster: pod.cluster.name.clone(),
-            server: pod.server.clone(),
-            store: store.clone(),
-            encryption: encryption.clone(),
-            administrators,
-            observed: observed.clone(),
-            repository,
-        });
-        let plugins = PluginKeeper::new(PodSite {
-            plugins: pod.cluster.servers.plugins.clone(),
-            leader_access: leader_access.clone(),
-            declared: declared.clone(),
-        });
-        running.start(&keepers::PLUGINS, server, plugins, never());
-        let (asked_in, asked) = watch::channel(());
-        let (wanted_in, wanted) = watch::channel(pod.cluster.snapshots.clone());
-        loops.spawn(wake_on_change(declared.clone(), asked_in));
-        loops.spawn(follow_schedule(wanted_in, (shelf_in, stores_in), api.clone()));
         let (answered_in, answered) = watch::channel(None);
         let snapshots = SnapshotKeeper {
             leader_access: leader_access.clone(),
             declared: declared.clone(),
             answered: answered_in,
         };
-        running.start(&keepers::ASKED_SNAPSHOTS, server, snapshots, asked.clone());
-        let (taking, ours) = (leader_access.clone(), None);
-        let schedule = ScheduleKeeper { wanted: wanted.clone(), taking, ours };
-        running.start(&keepers::SNAPSHOTS, server, schedule, never());
+        running.start(&keepers::ASKED_SNAPSHOTS, server, snapshots, declared.clone());
         let departures = DepartureKeeper {
             server: pod.server.clone(),
             names: pod.names.clone(),
@@ -366,47 +361,19 @@ impl ServerPorts {
             observed: observed.clone(),
             operator: session.clone(),
         };
-        running.start(&keepers::DEPARTURES, server, departures, asked.clone());
+        running.start(&keepers::DEPARTURES, server, departures, declared.clone());
         let (operation_in, operation) = watch::channel(None);
         let (kept_in, kept_snapshots) = watch::channel(None);
-        let stage = ThrowAwayServer {
-            cluster: pod.cluster.clone(),
-            paths: paths.clone(),
-            administrator: self.administrator,
-            vaultyard: inner.clone(),
-            name: self.own.1.clone(),
-            // Service account logins are set up later, once the data is on a server that clients reach.
-            access: Settings { service_accounts: None, ..settings },
-            taken: Mutex::default(),
-        };
-        let restore_tests = Arc::new(RestoreTests { leader_access: leader_access.clone(), stage });
-        let tests = RestoreTestKeeper::new(wanted, leader_access.clone(), restore_tests.clone());
-        running.start(&keepers::RESTORE_TEST, server, tests, never());
         let operations = OperationKeeper {
             leader_access,
-            declared,
+            declared: declared.clone(),
             told: operation_in,
             restore_tests,
             host: host.clone(),
             kept: kept_in,
             looked: None,
         };
-        running.start(&keepers::OPERATIONS, server, operations, asked);
-        let key_check = KeyCheck::new(key_check::Parts {
-            cluster: pod.cluster.name.clone(),
-            store,
-            encryption: encryption.clone(),
-            random: Arc::new(SystemRandom),
-            server: Some(pod.server.clone()),
-            observed: observed.clone(),
-        });
-        running.start(&keepers::KEY_CHECK, server, key_check, never());
-        let configuration = ConfigurationKeeper::new(
-            pod.server.clone(),
-            Arc::new(PodConfiguration { paths: paths.clone() }),
-            Arc::new(host.clone()),
-        );
-        running.start(&keepers::CONFIGURATION, server, configuration, never());
+        running.start(&keepers::OPERATIONS, server, operations, declared);
         let delivery = DeliveryKeeper {
             server: pod.server.clone(),
             paths,
@@ -427,7 +394,7 @@ impl ServerPorts {
         };
         let keeper_reports =
             Reports { keepers: running.heard.clone(), root_token, served, proxy_leader: None };
-        let key_beside_data = encryption.describe().key_beside_data;
+        let key_beside_data = ports.encryption.describe().key_beside_data;
         let (looks, looks_asked) = Looks::new();
         unsealer_api.begin(Begun {
             key_beside_data,
@@ -446,15 +413,16 @@ impl ServerPorts {
             let answers = answers.clone();
             async move { answers.answer_inner(&caller, &request).await }
         }));
-        let others = sites::of(&pod.cluster)?.into_iter().filter(|site| site.name != pod.server);
-        let others = others.map(|site| (site.name, site.address.host.to_string())).collect();
+        let others = sites.iter().filter(|site| site.name != pod.server);
+        let others =
+            others.map(|site| (site.name.clone(), site.address.host.to_string())).collect();
         loops.spawn(unseal_log_sync::ask(others, inner, log));
         let watcher = Watcher {
             history: History::default(),
             cluster: watch::channel(pod.cluster.clone()).1,
             target: "kubernetes",
             url: sites::url(&pod.names),
-            sites: sites::of(&pod.cluster)?,
+            sites,
             servers: clients.into_iter().map(watched).collect(),
             keeper_reports,
             key_beside_data,
@@ -463,55 +431,13 @@ impl ServerPorts {
             asked: looks_asked,
             observed: observed_in,
             status: watch::channel(None).0,
-            clock: clock.clone(),
+            clock: self.clock,
             began: tokio::time::Instant::now(),
         };
-        loops.spawn(looker.run());
+        loops.spawn(self.looker.run());
         loops.spawn(prober::probe(session, observed, probed_in));
         loops.spawn(watcher.run());
         Ok(())
-    }
-
-    /// Returns Vaultyard's own session.
-    fn session(&self) -> Result<Session, Failure> {
-        let cluster = &self.pod.cluster;
-        Ok(identities::session(cluster, &sites::of(cluster)?, self.clients.clone()))
-    }
-
-    fn unsealer(&self) -> Result<Unsealer, Failure> {
-        let ServerPod { cluster, server, .. } = &*self.pod;
-        let subject = Subject {
-            cluster: cluster.name.clone(),
-            server: server.clone(),
-            split: Split {
-                kind: cluster.key_kind(),
-                shares: cluster.keys.shares,
-                threshold: cluster.keys.threshold,
-            },
-            software: cluster.servers.software,
-            authority: self.root.clone(),
-            bucket: cluster.servers.bucket.as_ref().map(ToString::to_string),
-        };
-        let api = |client: &Arc<Client>| -> Arc<dyn Server> { client.clone() };
-        let own = self.clients.get(server).map(api);
-        let unknown = || failed(ControllerError::NoClient(server.clone()));
-        let peers = self.clients.iter().filter(|(peer, _)| *peer != server);
-        let session = Arc::new(self.session()?);
-        let volume = DirectoryVolume::open(self.paths.records())
-            .map_err(cannot("use", self.paths.records()))?;
-        let ports = initialise::Ports {
-            own: own.ok_or_else(unknown)?,
-            peers: peers.map(|(name, client)| (name.clone(), api(client))).collect(),
-            host: Arc::new(self.host.clone()),
-            volume: Arc::new(volume),
-            store: self.store.clone(),
-            encryption: self.encryption.clone(),
-            random: self.random.clone(),
-            operator: Some(session),
-            log: Some(self.log.clone()),
-            faults: faults::hook(),
-        };
-        Ok(Unsealer::new(subject, ports))
     }
 }
 
@@ -552,12 +478,5 @@ async fn follow_schedule(
                 news
             });
         }
-    }
-}
-
-/// Signals `wake` whenever `watched` changes.
-async fn wake_on_change<T>(mut watched: watch::Receiver<T>, wake: watch::Sender<()>) {
-    while watched.changed().await.is_ok() {
-        wake.send_replace(());
     }
 }

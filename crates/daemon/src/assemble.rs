@@ -38,7 +38,6 @@ use self::channels::{Channels, Stand};
 use self::cluster_keepers::ClusterKeepers;
 pub use self::ending::{give_way, stop};
 use self::listeners::Listeners;
-use self::server_keepers::ServerKeepers;
 use self::target_ports::TargetPorts;
 use super::change::Changer;
 use super::inheritance::Sockets;
@@ -305,14 +304,18 @@ impl Assembly {
         let Self { target_ports, servers, channels, proxy, cluster_keepers, .. } = self;
         let observed = channels.observed.subscribe();
         let probed = watch::Sender::new(Probed::default());
-        let mut server_keepers = ServerKeepers::new(target_ports);
-        server_keepers.start_unsealers(servers)?;
-        server_keepers.start_configuration(servers, &channels.generation.subscribe());
-        let served = server_keepers.start_certificates(servers, self.public.clone());
-        let Running { tasks, stop, heard, .. } = server_keepers.running;
+        let mut running = Running::new(target_ports.clock.clone());
+        server_keepers::start_shared(target_ports, &cluster_keepers.ports, servers, &mut running)?;
+        let served = server_keepers::start_certificates(
+            target_ports,
+            servers,
+            self.public.clone(),
+            &mut running,
+        );
+        let Running { tasks, stop, heard, .. } = running;
         let keeper_reports = Reports {
             keepers: heard.into_iter().chain(cluster_keepers.running.heard.clone()).collect(),
-            root_token: cluster_keepers.root_token.clone(),
+            root_token: cluster_keepers.ports.root_token.subscribe(),
             served,
             proxy_leader: Some(proxy.handle.leader()),
         };

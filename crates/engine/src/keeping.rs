@@ -45,6 +45,12 @@ impl Running {
         self.heard.push(Heard { row, server: server.cloned(), report: report.clone() });
         report
     }
+
+    /// Subscribes to a row's report. A reconciler that was not started never completes a round.
+    pub fn report(&self, row: &Row) -> watch::Receiver<Report> {
+        let heard = self.heard.iter().find(|heard| heard.row.name == row.name);
+        heard.map_or_else(|| watch::channel(Report::default()).1, |heard| heard.report.clone())
+    }
 }
 
 /// The minimum delay after an idle round, which prevents a busy loop.

@@ -1,5 +1,5 @@
-//! The table of keepers (reconcilers). `status`, conditions, metrics and unsealer reports iterate over its rows, so a
-//! new reconciler needs a row here, its own file, and one line in each target that starts it.
+//! The table of keepers (reconcilers). `status`, conditions, metrics and unsealer reports iterate over its rows, and
+//! both targets start the shared reconcilers from it.
 
 mod reports;
 
@@ -58,140 +58,136 @@ impl Shown {
     }
 }
 
-/// All reconcilers, in `status` order.
-pub static ALL: [&Row; 18] = [
-    &UNSEALER,
-    &CONFIGURATION,
-    &ACCESS,
-    &LOGINS,
-    &KEY_CHECK,
-    &OWNERSHIP,
-    &CERTIFICATES,
-    &PUBLIC_CERTIFICATE,
-    &NAMES,
-    &ROLLOUT,
-    &PLUGINS,
-    &SNAPSHOTS,
-    &RESTORE_TEST,
-    &IMAGE_POLICY,
-    &ASKED_SNAPSHOTS,
-    &OWN_LOGINS,
-    &DEPARTURES,
-    &OPERATIONS,
-];
+/// Passes the table of reconcilers, in `status` order, to the macro `$expand`.
+///
+/// An entry that ends in `per_server` or `per_cluster` runs on both targets, and names the function in
+/// `vaultyard_runtime::keepers` that builds it. Each target starts the other entries itself. The table is a macro
+/// because this crate performs no I/O and cannot depend on those functions.
+#[macro_export]
+macro_rules! keeper_table {
+    ($expand:ident) => { $expand! {
+        /// Initialises and unseals a server.
+        UNSEALER = row("unsealer", Told::OfEveryServer), per_server: unseal::build;
+        /// Applies reloadable configuration with SIGHUP.
+        CONFIGURATION = row("configuration", Told::OfEveryServer), per_server: reload::build;
+        /// Keeps logins working without a root token.
+        ACCESS = row("access", Told::OfLeader), per_cluster: access::build;
+        /// Keeps logins with service accounts working, on Kubernetes.
+        LOGINS = Row {
+            condition: Some(Shown {
+                kind: "ServiceAccountLogins",
+                holds: ("Proven", "a login with a service account works"),
+                waits: ["Refused"; 2],
+            }),
+            ..row("logins", Told::OfLeader)
+        };
+        /// Checks that the keys are still stored and can be decrypted.
+        KEY_CHECK = Row {
+            trusted: true,
+            condition: Some(Shown {
+                kind: "KeysKept",
+                holds: ("Readable", "the keys are in their store and can be decrypted"),
+                waits: ["Lost"; 2],
+            }),
+            ..row("custody", Told::OfLeader)
+        }, per_cluster: key_check::build;
+        /// Claims the stores outside the cluster, and reports those that another cluster owns.
+        OWNERSHIP = Row {
+            trusted: true,
+            quiet: true,
+            condition: Some(Shown {
+                kind: "StoresOwned",
+                holds: ("Owned", "no other cluster owns a store of this one"),
+                waits: ["Unknown", "Foreign"],
+            }),
+            ..row("ownership", Told::OfLeader)
+        }, per_cluster: ownership::build;
+        /// Renews certificates and makes the servers load them.
+        CERTIFICATES = row("certificates", Told::OfEveryServer);
+        /// Maintains the publicly trusted certificate, if the document requests one.
+        PUBLIC_CERTIFICATE = Row {
+            wanted: |cluster| !matches!(cluster.certificates.public, Issuer::PrivateCa(_)),
+            condition: Some(Shown {
+                kind: "PublicCertificate",
+                holds: ("Served", "the certificate is served to clients that connect by host name"),
+                waits: ["NotServed", "Refused"],
+            }),
+            ..row("public-certificate", Told::OfCluster)
+        };
+        /// Reconciles the cluster's DNS records, if the document specifies a provider.
+        NAMES = Row {
+            wanted: |cluster| cluster.dns.provider != DnsProvider::Embedded,
+            condition: Some(Shown {
+                kind: "NamesPublished",
+                holds: ("Answered", "every authoritative server returns the desired records"),
+                waits: ["NotAnswered", "Refused"],
+            }),
+            ..row("names", Told::OfCluster)
+        };
+        /// Replaces servers that do not match the document.
+        ROLLOUT = Row {
+            condition: Some(Shown {
+                kind: "RolledOut",
+                holds: ("Complete", "every server matches the document"),
+                waits: ["Progressing", "Frozen"],
+            }),
+            ..row("rollout", Told::OfCluster)
+        };
+        /// Registers plugins and moves mounts to them. Also runs after the last plugin is removed from the document.
+        PLUGINS = Row {
+            quiet: true,
+            condition: Some(Shown {
+                kind: "PluginsRunning",
+                holds: ("AsDeclared", "the plugin catalog and mounts match the document"),
+                waits: ["Progressing", "Failed"],
+            }),
+            ..row("plugins", Told::OfLeader)
+        }, per_cluster: plugins::build;
+        /// Takes scheduled snapshots.
+        SNAPSHOTS = Row {
+            reported_as: "schedule",
+            wanted: |cluster| cluster.snapshots.interval.is_some(),
+            ..row("snapshots", Told::OfLeader)
+        }, per_cluster: snapshot_schedule::build;
+        /// Runs scheduled restore tests on a temporary server.
+        RESTORE_TEST = Row {
+            wanted: |cluster| cluster.snapshots.restore_test.is_some(),
+            condition: Some(Shown {
+                kind: "SnapshotRestored",
+                holds: ("Proven", "a snapshot was restored and its data was read"),
+                waits: ["NotProven"; 2],
+            }),
+            ..row("restore-test", Told::OfLeader)
+        }, per_cluster: restore_schedule::build;
+        /// Checks running images against the image policy, if the document has one.
+        IMAGE_POLICY = Row {
+            wanted: |cluster| cluster.images.policy.is_some(),
+            condition: Some(Shown {
+                kind: "ImagesAllowed",
+                holds: ("Allowed", "the policy allows the running images"),
+                waits: ["NotKnown", "Refused"],
+            }),
+            ..row("image-policy", Told::OfCluster)
+        };
+        /// Takes the snapshot before a version change, on Kubernetes.
+        ASKED_SNAPSHOTS = Row { reported_as: "snapshots", ..row("asked-snapshots", Told::Within) };
+        /// Maintains the accounts that an unsealer uses to test logins, on Kubernetes.
+        OWN_LOGINS = row("own-logins", Told::Within);
+        /// Removes a departing server from raft, on Kubernetes.
+        DEPARTURES = row("departures", Told::Within);
+        /// Runs operations that users request, on Kubernetes.
+        OPERATIONS = row("operations", Told::Within);
+    } };
+}
 
-/// Initialises and unseals a server.
-pub static UNSEALER: Row = row("unsealer", Told::OfEveryServer);
-/// Applies reloadable configuration with SIGHUP.
-pub static CONFIGURATION: Row = row("configuration", Told::OfEveryServer);
-/// Keeps logins working without a root token.
-pub static ACCESS: Row = row("access", Told::OfLeader);
-/// Keeps logins with service accounts working, on Kubernetes.
-pub static LOGINS: Row = Row {
-    condition: Some(Shown {
-        kind: "ServiceAccountLogins",
-        holds: ("Proven", "a login with a service account works"),
-        waits: ["Refused"; 2],
-    }),
-    ..row("logins", Told::OfLeader)
-};
-/// Checks that the keys are still stored and can be decrypted.
-pub static KEY_CHECK: Row = Row {
-    trusted: true,
-    condition: Some(Shown {
-        kind: "KeysKept",
-        holds: ("Readable", "the keys are in their store and can be decrypted"),
-        waits: ["Lost"; 2],
-    }),
-    ..row("custody", Told::OfLeader)
-};
-/// Claims the stores outside the cluster, and reports those that another cluster owns.
-pub static OWNERSHIP: Row = Row {
-    trusted: true,
-    quiet: true,
-    condition: Some(Shown {
-        kind: "StoresOwned",
-        holds: ("Owned", "no other cluster owns a store of this one"),
-        waits: ["Unknown", "Foreign"],
-    }),
-    ..row("ownership", Told::OfLeader)
-};
-/// Renews certificates and makes the servers load them.
-pub static CERTIFICATES: Row = row("certificates", Told::OfEveryServer);
-/// Maintains the publicly trusted certificate, if the document requests one.
-pub static PUBLIC_CERTIFICATE: Row = Row {
-    wanted: |cluster| !matches!(cluster.certificates.public, Issuer::PrivateCa(_)),
-    condition: Some(Shown {
-        kind: "PublicCertificate",
-        holds: ("Served", "the certificate is served to clients that connect by host name"),
-        waits: ["NotServed", "Refused"],
-    }),
-    ..row("public-certificate", Told::OfCluster)
-};
-/// Reconciles the cluster's DNS records, if the document specifies a provider.
-pub static NAMES: Row = Row {
-    wanted: |cluster| cluster.dns.provider != DnsProvider::Embedded,
-    condition: Some(Shown {
-        kind: "NamesPublished",
-        holds: ("Answered", "every authoritative server returns the desired records"),
-        waits: ["NotAnswered", "Refused"],
-    }),
-    ..row("names", Told::OfCluster)
-};
-/// Replaces servers that do not match the document.
-pub static ROLLOUT: Row = Row {
-    condition: Some(Shown {
-        kind: "RolledOut",
-        holds: ("Complete", "every server matches the document"),
-        waits: ["Progressing", "Frozen"],
-    }),
-    ..row("rollout", Told::OfCluster)
-};
-/// Registers plugins and moves mounts to them. Also runs after the last plugin is removed from the document.
-pub static PLUGINS: Row = Row {
-    quiet: true,
-    condition: Some(Shown {
-        kind: "PluginsRunning",
-        holds: ("AsDeclared", "the plugin catalog and mounts match the document"),
-        waits: ["Progressing", "Failed"],
-    }),
-    ..row("plugins", Told::OfLeader)
-};
-/// Takes scheduled snapshots.
-pub static SNAPSHOTS: Row = Row {
-    reported_as: "schedule",
-    wanted: |cluster| cluster.snapshots.interval.is_some(),
-    ..row("snapshots", Told::OfLeader)
-};
-/// Runs scheduled restore tests on a temporary server.
-pub static RESTORE_TEST: Row = Row {
-    wanted: |cluster| cluster.snapshots.restore_test.is_some(),
-    condition: Some(Shown {
-        kind: "SnapshotRestored",
-        holds: ("Proven", "a snapshot was restored and its data was read"),
-        waits: ["NotProven"; 2],
-    }),
-    ..row("restore-test", Told::OfLeader)
-};
-/// Checks running images against the image policy, if the document has one.
-pub static IMAGE_POLICY: Row = Row {
-    wanted: |cluster| cluster.images.policy.is_some(),
-    condition: Some(Shown {
-        kind: "ImagesAllowed",
-        holds: ("Allowed", "the policy allows the running images"),
-        waits: ["NotKnown", "Refused"],
-    }),
-    ..row("image-policy", Told::OfCluster)
-};
-/// Takes the snapshot before a version change, on Kubernetes.
-pub static ASKED_SNAPSHOTS: Row =
-    Row { reported_as: "snapshots", ..row("asked-snapshots", Told::Within) };
-/// Maintains the accounts that an unsealer uses to test logins, on Kubernetes.
-pub static OWN_LOGINS: Row = row("own-logins", Told::Within);
-/// Removes a departing server from raft, on Kubernetes.
-pub static DEPARTURES: Row = row("departures", Told::Within);
-/// Runs operations that users request, on Kubernetes.
-pub static OPERATIONS: Row = row("operations", Told::Within);
+macro_rules! declare_rows {
+    ($($(#[$doc:meta])* $name:ident = $row:expr $(, $scope:ident: $build:path)?;)*) => {
+        $($(#[$doc])* pub static $name: Row = $row;)*
+        /// All reconcilers, in `status` order.
+        pub static ALL: [&Row; [$(stringify!($name)),*].len()] = [$(&$name),*];
+    };
+}
+keeper_table!(declare_rows);
 
 const fn row(name: &'static str, told: Told) -> Row {
     Row {

@@ -1,21 +1,53 @@
 //! The keepers (reconcilers) that both targets run.
+//!
+//! To add one, write a module whose `build` function takes the [`Ports`] and returns the reconciler and the channel
+//! that wakes it. Then add an entry to [`vaultyard_plan::keeper_table`].
 
 pub mod access;
 pub mod existing_certificate;
 pub mod image_policy;
-pub mod key_check;
+mod key_check;
 pub mod names;
-pub mod ownership;
+mod ownership;
 pub mod plugins;
+mod ports;
 pub mod public_certificate;
 pub mod reload;
 pub mod restore_schedule;
 pub mod served_certificate;
 pub mod snapshot_schedule;
-pub mod unseal;
+mod unseal;
 
 use tokio::sync::watch;
+use vaultyard_engine::keeping::Running;
 use vaultyard_model::port::keeper::{Report, Waiting};
+use vaultyard_plan::keepers;
+
+pub use self::ports::{Ports, ServerPorts};
+
+macro_rules! declare_starts {
+    ($(
+        $(#[$doc:meta])* $name:ident = $row:expr
+        $(, per_server: $for_server:path)? $(, per_cluster: $for_cluster:path)?;
+    )*) => {
+        /// Starts the table's `per_server` reconcilers for one server.
+        pub fn start_per_server(ports: &Ports, server: &ServerPorts<'_>, running: &mut Running) {
+            $($(if ports.runs(&keepers::$name) {
+                let (keeper, wake) = $for_server(ports, server);
+                running.start(&keepers::$name, Some(server.name), keeper, wake);
+            })?)*
+        }
+
+        /// Starts the table's `per_cluster` reconcilers. On Kubernetes, every server pod runs them.
+        pub fn start_per_cluster(ports: &Ports, running: &mut Running) {
+            $($(if ports.runs(&keepers::$name) {
+                let (keeper, wake) = $for_cluster(ports);
+                running.start(&keepers::$name, ports.server.as_ref(), keeper, wake);
+            })?)*
+        }
+    };
+}
+vaultyard_plan::keeper_table!(declare_starts);
 
 /// Returns a wake-up channel that never fires, for reconcilers that run only on a timer.
 pub fn never() -> watch::Receiver<()> {

@@ -14,7 +14,6 @@ use vaultyard_engine::rollout::Roller;
 use vaultyard_keys::generate_root::record::RootRecord;
 use vaultyard_model::cluster::{Acme, Challenge, Dns, Existing};
 use vaultyard_model::port::challenge::Challenges;
-use vaultyard_model::port::keeper::Report;
 use vaultyard_model::port::zone::{RecordKind, RecordName};
 use vaultyard_model::{Layout, ServerName, chain};
 use vaultyard_plan::keepers;
@@ -22,18 +21,12 @@ use vaultyard_proxy::Handle;
 use vaultyard_runtime::acme::Standing;
 use vaultyard_runtime::failure::{Failure, failed};
 use vaultyard_runtime::http_challenges::HttpChallenges;
-use vaultyard_runtime::keepers::access::{self, AccessKeeper, Ways};
+use vaultyard_runtime::keepers::access::{self, Ways};
 use vaultyard_runtime::keepers::existing_certificate::ExistingCertificate;
 use vaultyard_runtime::keepers::image_policy::ImagePolicyKeeper;
-use vaultyard_runtime::keepers::key_check::{self, KeyCheck};
 use vaultyard_runtime::keepers::names::{Before, Desired, Names};
-use vaultyard_runtime::keepers::ownership::OwnershipKeeper;
-use vaultyard_runtime::keepers::plugins::PluginKeeper;
 use vaultyard_runtime::keepers::public_certificate::{Found, PublicCertificate};
-use vaultyard_runtime::keepers::restore_schedule::RestoreTestKeeper;
-use vaultyard_runtime::keepers::snapshot_schedule::ScheduleKeeper;
-use vaultyard_runtime::keepers::{After, never};
-use vaultyard_runtime::system::SystemRandom;
+use vaultyard_runtime::keepers::{After, Ports, never, start_per_cluster};
 use vaultyard_runtime::{faults, identities, images, names, system};
 use vaultyard_target_local::release::Record;
 use vaultyard_vault::Client;
@@ -54,8 +47,8 @@ type AllWays = Arc<BTreeMap<ServerName, Ways>>;
 pub(super) struct ClusterKeepers {
     /// Their tasks.
     pub(super) running: Running,
-    /// A description of the live root token, if any.
-    pub(super) root_token: watch::Receiver<Option<String>>,
+    /// The ports of the reconcilers that both targets run.
+    pub(super) ports: Ports,
     members: watch::Sender<Members>,
     ways: watch::Sender<AllWays>,
 }
@@ -68,18 +61,13 @@ impl ClusterKeepers {
         channels: &Channels,
         (proxy, by_host): (Handle, Arc<ByHost>),
     ) -> Result<Self, Failure> {
-        let (publish, root_token) = watch::channel(None);
-        let mut keepers = Self {
-            running: Running::new(target_ports.clock.clone()),
-            root_token,
-            members: watch::Sender::new(members),
-            ways: watch::Sender::new(ways(target_ports)?),
-        };
-        keepers.start_access(target_ports, channels, publish);
-        let key_check = keepers.start_key_check(target_ports, channels);
-        keepers.start_rollout(target_ports, channels, (proxy, key_check));
-        keepers.start_plugins(target_ports, channels);
-        keepers.start_snapshots(target_ports, channels);
+        let (members, ways) =
+            (watch::Sender::new(members), watch::Sender::new(ways(target_ports)?));
+        let ports = ports(target_ports, channels, members.subscribe(), ways.subscribe());
+        let mut running = Running::new(target_ports.clock.clone());
+        start_per_cluster(&ports, &mut running);
+        let mut keepers = Self { running, ports, members, ways };
+        keepers.start_rollout(target_ports, channels, proxy);
         keepers.start_image_policy(target_ports, channels);
         keepers.start_names(target_ports, channels, by_host)?;
         Ok(keepers)
@@ -87,74 +75,24 @@ impl ClusterKeepers {
 
     /// Updates the set of servers.
     pub(super) fn stand(
-        &self,
+        &mut self,
         target_ports: &TargetPorts,
         members: Members,
     ) -> Result<(), Failure> {
         self.ways.send_replace(ways(target_ports)?);
         self.members.send_replace(members);
+        self.ports.cluster = target_ports.cluster().clone();
         Ok(())
     }
 
-    /// Starts the reconciler for auth methods.
-    fn start_access(
-        &mut self,
-        target_ports: &TargetPorts,
-        channels: &Channels,
-        root_token: watch::Sender<Option<String>>,
-    ) {
-        let keeper = AccessKeeper::new(access::Parts {
-            cluster: target_ports.cluster().name.clone(),
-            software: target_ports.cluster().servers.software,
-            settings: access::settings(
-                target_ports.cluster(),
-                target_ports.prepared.document.built_in,
-                target_ports.prepared.authority.clients_pem(),
-            ),
-            store: target_ports.custody.store.clone(),
-            encryption: target_ports.custody.encryption.clone(),
-            record: RootRecord::new(target_ports.paths().root_tokens()),
-            ways: self.ways.subscribe(),
-            session: target_ports.session.clone(),
-            observed: channels.observed.subscribe(),
-            root_token,
-        });
-        self.running.start(&keepers::ACCESS, None, keeper, never());
-    }
-
-    /// Checks that the stores are this cluster's, and that the keys are still there.
-    fn start_key_check(
-        &mut self,
-        target_ports: &TargetPorts,
-        channels: &Channels,
-    ) -> watch::Receiver<Report> {
-        let stores = watch::channel(target_ports.custody.stores.clone()).1;
-        let keeper = OwnershipKeeper::new(stores, None, channels.observed.subscribe());
-        self.running.start(&keepers::OWNERSHIP, None, keeper, never());
-        let keeper = KeyCheck::new(key_check::Parts {
-            cluster: target_ports.cluster().name.clone(),
-            store: target_ports.custody.store.clone(),
-            encryption: target_ports.custody.encryption.clone(),
-            random: Arc::new(SystemRandom),
-            server: None,
-            observed: channels.observed.subscribe(),
-        });
-        self.running.start(&keepers::KEY_CHECK, None, keeper, never())
-    }
-
     /// Starts the rollout reconciler. A new document wakes it.
-    fn start_rollout(
-        &mut self,
-        target_ports: &TargetPorts,
-        channels: &Channels,
-        (proxy, key_check): (Handle, watch::Receiver<Report>),
-    ) {
+    fn start_rollout(&mut self, target_ports: &TargetPorts, channels: &Channels, proxy: Handle) {
         let rollout = LocalRollout {
             launcher: target_ports.launcher.clone(),
             members: self.members.subscribe(),
             operator: target_ports.session.clone(),
             proxy,
-            custody: (target_ports.custody.clone(), key_check),
+            custody: (target_ports.custody.clone(), self.running.report(&keepers::KEY_CHECK)),
             observed: channels.observed.subscribe(),
             cluster: channels.cluster.subscribe(),
             standing: channels.standing.clone(),
@@ -166,42 +104,6 @@ impl ClusterKeepers {
         let roller = Roller::new(Arc::new(rollout), channels.observed.subscribe());
         let wake = channels.generation.subscribe();
         self.running.start(&keepers::ROLLOUT, None, roller, wake);
-    }
-
-    /// Starts the reconciler for the plugin catalog and mounts.
-    fn start_plugins(&mut self, target_ports: &TargetPorts, channels: &Channels) {
-        let keeper = PluginKeeper::new(LocalSite {
-            paths: target_ports.paths().clone(),
-            launcher: target_ports.launcher.clone(),
-            cluster: channels.cluster.subscribe(),
-            observed: channels.observed.subscribe(),
-            ways: self.ways.subscribe(),
-        });
-        self.running.start(&keepers::PLUGINS, None, keeper, channels.generation.subscribe());
-    }
-
-    /// Starts scheduled snapshots and restore tests, if the document requests them.
-    fn start_snapshots(&mut self, target_ports: &TargetPorts, channels: &Channels) {
-        let cluster = target_ports.cluster();
-        let directory = target_ports.paths().snapshots();
-        let repository = target_ports.custody.stores.snapshots(directory, &cluster.snapshots.store);
-        let scheduled = Arc::new(Scheduled {
-            repository: Arc::new(repository),
-            custody: target_ports.custody.clone(),
-            members: self.members.subscribe(),
-            observed: channels.observed.subscribe(),
-        });
-        // Schedule changes take effect after `down` and `up`.
-        let wanted = watch::channel(cluster.snapshots.clone()).1;
-        if (keepers::SNAPSHOTS.wanted)(cluster) {
-            let (wanted, taking) = (wanted.clone(), scheduled.clone());
-            let keeper = ScheduleKeeper { wanted, taking, ours: None };
-            self.running.start(&keepers::SNAPSHOTS, None, keeper, never());
-        }
-        if (keepers::RESTORE_TEST.wanted)(cluster) {
-            let keeper = RestoreTestKeeper::new(wanted, scheduled.clone(), scheduled);
-            self.running.start(&keepers::RESTORE_TEST, None, keeper, never());
-        }
     }
 
     /// Starts checking the server binary against the image policy, if the document has one.
@@ -296,6 +198,49 @@ impl ClusterKeepers {
             self.running.start(&keepers::PUBLIC_CERTIFICATE, None, keeper, never());
         }
         Ok(())
+    }
+}
+
+/// Returns the local target's ports for the reconcilers that both targets run.
+fn ports(
+    target_ports: &TargetPorts,
+    channels: &Channels,
+    members: watch::Receiver<Members>,
+    ways: watch::Receiver<AllWays>,
+) -> Ports {
+    let TargetPorts { prepared, custody, launcher, session, .. } = target_ports;
+    let (cluster, paths) = (target_ports.cluster(), target_ports.paths());
+    let scheduled = Arc::new(Scheduled {
+        repository: Arc::new(custody.stores.snapshots(paths.snapshots(), &cluster.snapshots.store)),
+        custody: custody.clone(),
+        members,
+        observed: channels.observed.subscribe(),
+    });
+    let client_authorities = prepared.authority.clients_pem();
+    Ports {
+        cluster: cluster.clone(),
+        server: None,
+        generation: channels.generation.subscribe(),
+        observed: channels.observed.subscribe(),
+        store: custody.store.clone(),
+        encryption: custody.encryption.clone(),
+        stores: watch::channel(custody.stores.clone()).1,
+        session: session.clone(),
+        ways: ways.clone(),
+        settings: access::settings(cluster, prepared.document.built_in, client_authorities),
+        record: RootRecord::new(paths.root_tokens()),
+        root_token: watch::Sender::new(None),
+        plugins: Arc::new(LocalSite {
+            paths: paths.clone(),
+            launcher: launcher.clone(),
+            cluster: channels.cluster.subscribe(),
+            observed: channels.observed.subscribe(),
+            ways,
+        }),
+        // Schedule changes take effect after `down` and `up`.
+        snapshots: watch::channel(cluster.snapshots.clone()).1,
+        taking: scheduled.clone(),
+        restoring: scheduled,
     }
 }
 

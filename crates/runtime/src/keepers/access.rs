@@ -3,7 +3,6 @@
 
 mod damage;
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -14,16 +13,15 @@ use vaultyard_keys::access::decide::Reason;
 use vaultyard_keys::access::roots::{BEING_MADE, living_roots, root_accessors};
 use vaultyard_keys::access::step::Step;
 use vaultyard_keys::access::{Access, Leader, Settings};
-use vaultyard_keys::generate_root::record::RootRecord;
 use vaultyard_keys::stored::{self, LoadError};
 use vaultyard_model::observed::{Observed, Probe};
-use vaultyard_model::port::custody::{KeyEncryption, KeyStore};
 use vaultyard_model::port::keeper::{Keeper, Round, Waiting};
-use vaultyard_model::{Cluster, ClusterName, Secret, ServerName, Software};
+use vaultyard_model::{Cluster, Secret};
 use vaultyard_render::server_configuration::AUDIT_FILE;
-use vaultyard_vault::{Client, Session};
+use vaultyard_vault::Client;
 
 use self::damage::Damage;
+use super::{Ports, never};
 use crate::faults;
 
 /// The poll interval while waiting for another component. These polls are very cheap.
@@ -68,61 +66,37 @@ impl Ways {
     }
 }
 
-/// The dependencies of [`AccessKeeper`].
-pub struct Parts {
-    /// The cluster.
-    pub cluster: ClusterName,
-    /// The server software.
-    pub software: Software,
-    /// The settings to apply.
-    pub settings: Settings,
-    /// The key store.
-    pub store: Arc<dyn KeyStore>,
-    /// The key encryption.
-    pub encryption: Arc<dyn KeyEncryption>,
-    /// The record of generated root tokens.
-    pub record: RootRecord,
-    /// The reachable servers. Nothing is done while any other server is the leader.
-    pub ways: watch::Receiver<Arc<BTreeMap<ServerName, Ways>>>,
-    /// Vaultyard's own login.
-    pub session: Arc<Session>,
-    /// The latest observation, which identifies the leader.
-    pub observed: watch::Receiver<Option<Observed>>,
-    /// Reports a live root token to `status`.
-    pub root_token: watch::Sender<Option<String>>,
-}
-
 /// The reconciler for access to a cluster.
-pub struct AccessKeeper {
-    parts: Parts,
+pub(super) struct AccessKeeper {
+    ports: Ports,
     /// The setup state, once the keys are loaded.
     access: Option<Access>,
     established: bool,
     damage: Damage,
 }
 
-impl AccessKeeper {
-    /// Creates the reconciler.
-    pub fn new(parts: Parts) -> Self {
-        Self { parts, access: None, established: false, damage: Damage::default() }
-    }
+pub(super) fn build(ports: &Ports) -> (AccessKeeper, watch::Receiver<()>) {
+    let (ports, damage) = (ports.clone(), Damage::default());
+    (AccessKeeper { ports, access: None, established: false, damage }, never())
+}
 
+impl AccessKeeper {
     /// Starts or resumes the setup.
     async fn set_up(&mut self, now: Timestamp) -> Round {
-        let leader = self.parts.observed.borrow().as_ref().and_then(Observed::leader).cloned();
+        let leader = self.ports.observed.borrow().as_ref().and_then(Observed::leader).cloned();
         let Some(leader) = leader else {
             return waits("waiting for a leader before setting up auth methods", SOON);
         };
-        let all = self.parts.ways.borrow().clone();
+        let all = self.ports.ways.borrow().clone();
         let Some(ways) = all.get(&leader) else {
             return Round { did: None, waiting: None, next: ELSEWHERE };
         };
         if self.access.is_none() {
-            let Parts { store, encryption, .. } = &self.parts;
-            match stored::load(&self.parts.cluster, &**store, &**encryption).await {
+            let Ports { cluster, store, encryption, .. } = &self.ports;
+            match stored::load(&cluster.name, &**store, &**encryption).await {
                 Ok(keys) => {
-                    let record = self.parts.record.clone();
-                    let settings = self.parts.settings.clone();
+                    let record = self.ports.record.clone();
+                    let settings = self.ports.settings.clone();
                     let access = Access::new(settings, Arc::new(keys), record, faults::hook());
                     self.access = Some(access);
                 }
@@ -148,7 +122,7 @@ impl AccessKeeper {
         let needs_logins =
             matches!(&round.held, Some(Reason::Failed { step, .. }) if !step.needs_root());
         let damage = match needs_logins {
-            true => self.damage.check(ways, &self.parts.settings, true, now).await,
+            true => self.damage.check(ways, &self.ports.settings, true, now).await,
             false => None,
         };
         if let Some(Reason::Failed { step: Step::ProveLogins | Step::Sweep, .. }) = &round.held {
@@ -175,22 +149,22 @@ impl AccessKeeper {
     /// Returns what the auth methods are missing, if this reconciler can reach the leader.
     async fn look_for_damage(&mut self, now: Timestamp) -> Option<Waiting> {
         let (leader, refused) = {
-            let observed = self.parts.observed.borrow();
+            let observed = self.ports.observed.borrow();
             let seen = observed.as_ref()?;
             (seen.leader()?.clone(), matches!(seen.probe, Probe::Answered(_)))
         };
-        let all = self.parts.ways.borrow().clone();
-        self.damage.check(all.get(&leader)?, &self.parts.settings, refused, now).await
+        let all = self.ports.ways.borrow().clone();
+        self.damage.check(all.get(&leader)?, &self.ports.settings, refused, now).await
     }
 
     /// Describes the live root tokens that were generated from the shares or created by such a token.
     async fn look_for_root(&self) -> Result<Option<String>, String> {
-        let tokens = self.parts.record.tokens().map_err(|error| error.to_string())?;
+        let tokens = self.ports.record.tokens().map_err(|error| error.to_string())?;
         if tokens.is_empty() {
             return Ok(None);
         }
         let made: Vec<_> = tokens.made.iter().map(|made| made.accessor.clone()).collect();
-        let client = &self.parts.session.leader().await.map_err(|error| error.to_string())?;
+        let client = &self.ports.session.leader().await.map_err(|error| error.to_string())?;
         let look = |token: Arc<Secret>| {
             let made = made.clone();
             async move {
@@ -200,9 +174,9 @@ impl AccessKeeper {
             }
         };
         let living =
-            self.parts.session.run(client, look).await.map_err(|error| error.to_string())?;
+            self.ports.session.run(client, look).await.map_err(|error| error.to_string())?;
         if living.is_empty() {
-            self.parts.record.swept(&tokens).map_err(|error| error.to_string())?;
+            self.ports.record.swept(&tokens).map_err(|error| error.to_string())?;
             return Ok(None);
         }
         let count = living.len();
@@ -215,7 +189,7 @@ impl AccessKeeper {
             "{what}, created by generate-root (accessor {}); revoke {them} with \
              `{} token revoke -accessor ACCESSOR`",
             living.join(", "),
-            self.parts.software.program()
+            self.ports.cluster.servers.software.program()
         )))
     }
 }
@@ -233,7 +207,7 @@ impl Keeper for AccessKeeper {
         }
         // Keep the previous result if the leader cannot be reached.
         if let Ok(found) = self.look_for_root().await {
-            self.parts.root_token.send_if_modified(|known| {
+            self.ports.root_token.send_if_modified(|known| {
                 let changed = *known != found;
                 *known = found;
                 changed

@@ -12,10 +12,12 @@ use tracing::warn;
 use vaultyard_keys::envelope::Header;
 use vaultyard_keys::{probe, stored};
 use vaultyard_model::observed::Observed;
-use vaultyard_model::port::clock::Random;
 use vaultyard_model::port::custody::{KeyEncryption, KeyStore};
 use vaultyard_model::port::keeper::{Keeper, Round, Waiting};
 use vaultyard_model::{ClusterName, ServerName};
+
+use super::{Ports, never};
+use crate::system::SystemRandom;
 
 /// The check intervals while healthy and while failing. A check costs four API server requests, or three store
 /// requests and two possibly billed KMS requests.
@@ -26,24 +28,17 @@ const LOOK: Duration = Duration::from_secs(1);
 /// The timeout of one check.
 const DEADLINE: Duration = Duration::from_secs(30);
 
-/// The dependencies of [`KeyCheck`].
-pub struct Parts {
-    /// The cluster.
-    pub cluster: ClusterName,
-    /// The key store.
-    pub store: Arc<dyn KeyStore>,
-    /// The key encryption.
-    pub encryption: Arc<dyn KeyEncryption>,
-    /// Randomness.
-    pub random: Arc<dyn Random>,
-    /// The server that must be the leader for this instance to check; `None` if there is only one instance.
-    pub server: Option<ServerName>,
-    /// The watcher's latest observation.
-    pub observed: watch::Receiver<Option<Observed>>,
+/// The [`Ports`] that [`KeyCheck`] uses.
+struct Parts {
+    cluster: ClusterName,
+    store: Arc<dyn KeyStore>,
+    encryption: Arc<dyn KeyEncryption>,
+    server: Option<ServerName>,
+    observed: watch::Receiver<Option<Observed>>,
 }
 
 /// The reconciler that checks the stored keys.
-pub struct KeyCheck {
+pub(super) struct KeyCheck {
     parts: Parts,
     looked: Option<Timestamp>,
     /// The header of the keys; `None` until they are loaded.
@@ -52,9 +47,13 @@ pub struct KeyCheck {
     lacks: Option<String>,
 }
 
+pub(super) fn build(ports: &Ports) -> (KeyCheck, watch::Receiver<()>) {
+    let Ports { cluster, store, encryption, server, observed, .. } = ports.clone();
+    (KeyCheck::new(Parts { cluster: cluster.name, store, encryption, server, observed }), never())
+}
+
 impl KeyCheck {
-    /// Creates the reconciler.
-    pub fn new(parts: Parts) -> Self {
+    fn new(parts: Parts) -> Self {
         Self { parts, looked: None, keys: None, lacks: None }
     }
 
@@ -65,7 +64,7 @@ impl KeyCheck {
 
     /// Returns a permanent problem with the keys. A temporary store or KMS outage does not count.
     async fn look(&mut self) -> Option<String> {
-        let Self { parts: Parts { cluster, store, encryption, random, .. }, keys, .. } = self;
+        let Self { parts: Parts { cluster, store, encryption, .. }, keys, .. } = self;
         let look = async {
             let loaded = match keys.as_ref() {
                 Some(known) => stored::load_again(cluster, known, &**store, &**encryption).await,
@@ -76,7 +75,7 @@ impl KeyCheck {
                 Err(error) => return (!error.is_retryable()).then(|| error.to_string()),
             }
             // Also check that the key-encryption key is still stored, not just cached.
-            let probed = probe::encryption(&**encryption, &**random).await.err()?;
+            let probed = probe::encryption(&**encryption, &SystemRandom).await.err()?;
             (!probed.is_retryable()).then(|| probed.to_string())
         };
         timeout(DEADLINE, look).await.unwrap_or_default()
@@ -151,7 +150,7 @@ mod tests {
         let store = Arc::new(FakeStore::default());
         let random = Arc::new(SeededRandom::new(1));
         let key = folder.path().join("key");
-        let encryption = LocalEncryption::open_or_create(key, &*store, random.clone()).await;
+        let encryption = LocalEncryption::open_or_create(key, &*store, random).await;
         let (see, observed) = watch::channel(None);
         let cluster = ClusterName::new("vault").unwrap();
         let mut keeper = KeyCheck::new(Parts {
@@ -159,7 +158,6 @@ mod tests {
             cluster,
             store,
             encryption: Arc::new(encryption.unwrap()),
-            random,
             observed,
         });
         assert_eq!(keeper.round(at(1)).await.waiting, None, "there is no leader");

@@ -11,6 +11,7 @@ use vaultyard_model::ServerName;
 use vaultyard_model::observed::Observed;
 use vaultyard_model::port::keeper::{Keeper, Round, Waiting};
 
+use super::{Ports, never};
 use crate::ownership::Stores;
 
 /// The time between two checks while all is well, and while it is not.
@@ -20,7 +21,7 @@ const AGAIN: SignedDuration = SignedDuration::from_secs(10);
 const LOOK: Duration = Duration::from_secs(1);
 
 /// The reconciler for store ownership.
-pub struct OwnershipKeeper {
+pub(super) struct OwnershipKeeper {
     stores: watch::Receiver<Arc<Stores>>,
     /// The server that must be the leader for this instance to act; `None` if there is only one instance.
     server: Option<ServerName>,
@@ -29,16 +30,12 @@ pub struct OwnershipKeeper {
     checked: Option<(Timestamp, Option<Waiting>)>,
 }
 
-impl OwnershipKeeper {
-    /// Creates the reconciler.
-    pub fn new(
-        stores: watch::Receiver<Arc<Stores>>,
-        server: Option<ServerName>,
-        observed: watch::Receiver<Option<Observed>>,
-    ) -> Self {
-        Self { stores, server, observed, checked: None }
-    }
+pub(super) fn build(ports: &Ports) -> (OwnershipKeeper, watch::Receiver<()>) {
+    let Ports { stores, server, observed, .. } = ports.clone();
+    (OwnershipKeeper { stores, server, observed, checked: None }, never())
+}
 
+impl OwnershipKeeper {
     /// A check is due only while the cluster is serving, which shows that the stored keys are its own.
     fn is_due(&self, now: Timestamp) -> bool {
         let observed = self.observed.borrow();

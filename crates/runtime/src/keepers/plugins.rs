@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use jiff::Timestamp;
+use tokio::sync::watch;
 use tokio::time::Instant;
 use vaultyard_model::ServerName;
 use vaultyard_model::access::Identity;
@@ -18,6 +19,7 @@ use vaultyard_plan::plugins::Step;
 use vaultyard_vault::{Authorised, Client};
 
 pub use self::steps::{PluginError, observe};
+use super::Ports;
 
 /// The poll interval for the [`Situation`], which needs no request.
 const GLANCE: Duration = Duration::from_millis(250);
@@ -49,8 +51,8 @@ pub trait Site: Send + Sync {
 }
 
 /// The reconciler for plugins.
-pub struct PluginKeeper<S> {
-    site: S,
+pub(super) struct PluginKeeper {
+    site: Arc<dyn Site>,
     /// The inputs of the last check, and when the next is due.
     looked: Option<(Situation, Instant)>,
     waiting: Option<Waiting>,
@@ -60,19 +62,14 @@ pub struct PluginKeeper<S> {
     given_up: BTreeMap<String, String>,
 }
 
-impl<S: Site> PluginKeeper<S> {
-    /// Creates the reconciler.
-    pub fn new(site: S) -> Self {
-        Self {
-            site,
-            looked: None,
-            waiting: None,
-            found: None,
-            failures: 0,
-            given_up: BTreeMap::new(),
-        }
-    }
+pub(super) fn build(ports: &Ports) -> (PluginKeeper, watch::Receiver<u64>) {
+    let (site, given_up) = (ports.plugins.clone(), BTreeMap::new());
+    let keeper =
+        PluginKeeper { site, looked: None, waiting: None, found: None, failures: 0, given_up };
+    (keeper, ports.generation.clone())
+}
 
+impl PluginKeeper {
     /// Reconciles against the leader, and returns the delay until the next check.
     async fn look(&mut self, now: &Situation) -> Duration {
         let same_leader = self.looked.as_ref().is_some_and(|(then, _)| then.leader == now.leader);
@@ -145,7 +142,7 @@ fn waits(reason: &str) -> Option<Waiting> {
 }
 
 #[async_trait]
-impl<S: Site> Keeper for PluginKeeper<S> {
+impl Keeper for PluginKeeper {
     async fn round(&mut self, _: Timestamp) -> Round {
         // Adding the first plugin changes the document, which wakes this reconciler, or replaces the pod.
         let Some(now) = self.site.situation() else {

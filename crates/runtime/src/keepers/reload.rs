@@ -6,10 +6,13 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use jiff::Timestamp;
+use tokio::sync::watch;
 use tracing::{info, warn};
 use vaultyard_model::ServerName;
 use vaultyard_model::port::host::{Host, HostError};
 use vaultyard_model::port::keeper::{Keeper, Round, Waiting};
+
+use super::{Ports, ServerPorts};
 
 /// The poll and retry interval.
 const LOOK: Duration = Duration::from_secs(5);
@@ -32,27 +35,25 @@ pub trait Configuration: Send + Sync {
 }
 
 /// The reconciler for a server's reloadable configuration.
-pub struct ConfigurationKeeper {
-    /// The server.
-    pub server: ServerName,
-    /// Its configuration.
-    pub configuration: Arc<dyn Configuration>,
-    /// Its process.
-    pub host: Arc<dyn Host>,
+pub(super) struct ConfigurationKeeper {
+    server: ServerName,
+    configuration: Arc<dyn Configuration>,
+    host: Arc<dyn Host>,
     /// The error of the last reload, if it failed.
-    pub failed: Option<String>,
+    failed: Option<String>,
+}
+
+pub(super) fn build(
+    ports: &Ports,
+    server: &ServerPorts<'_>,
+) -> (ConfigurationKeeper, watch::Receiver<u64>) {
+    let (configuration, host) = (server.configuration.clone(), server.host.clone());
+    let keeper =
+        ConfigurationKeeper { server: server.name.clone(), configuration, host, failed: None };
+    (keeper, ports.generation.clone())
 }
 
 impl ConfigurationKeeper {
-    /// Creates the reconciler for this server.
-    pub fn new(
-        server: ServerName,
-        configuration: Arc<dyn Configuration>,
-        host: Arc<dyn Host>,
-    ) -> Self {
-        Self { server, configuration, host, failed: None }
-    }
-
     async fn advance(&self) -> Result<Option<&'static str>, HostError> {
         let Some(text) = self.configuration.write().await? else { return Ok(None) };
         self.host.reload().await?;
@@ -111,7 +112,8 @@ mod tests {
         let fake = FakeCluster::new(&name, 1);
         let texts = Arc::new(Texts(Mutex::new(("new".to_owned(), "old".to_owned()))));
         let host = Arc::new(fake.host(0));
-        let mut keeper = ConfigurationKeeper::new(name.server(0), texts.clone(), host);
+        let (server, configuration) = (name.server(0), texts.clone());
+        let mut keeper = ConfigurationKeeper { server, configuration, host, failed: None };
         fake.set_dead(0, true);
         let round = keeper.round(Timestamp::UNIX_EPOCH).await;
         let why =

@@ -16,6 +16,7 @@ use vaultyard_snapshots::folder::Name;
 use vaultyard_snapshots::schedule::{is_due, last_proven, of_generation};
 
 use super::snapshot_schedule::Taking;
+use super::{Ports, never};
 use crate::failure::{Failure, failed};
 use crate::stops::Stops;
 
@@ -41,7 +42,7 @@ pub trait Restoring: Send + Sync {
 }
 
 /// The reconciler for scheduled restore tests.
-pub struct RestoreTestKeeper {
+pub(super) struct RestoreTestKeeper {
     wanted: watch::Receiver<Snapshots>,
     taking: Arc<dyn Taking>,
     restoring: Arc<dyn Restoring>,
@@ -60,9 +61,13 @@ struct UnderWay {
     _stop: watch::Sender<bool>,
 }
 
+pub(super) fn build(ports: &Ports) -> (RestoreTestKeeper, watch::Receiver<()>) {
+    let Ports { snapshots, taking, restoring, .. } = ports.clone();
+    (RestoreTestKeeper::new(snapshots, taking, restoring), never())
+}
+
 impl RestoreTestKeeper {
-    /// Creates the reconciler.
-    pub fn new(
+    fn new(
         wanted: watch::Receiver<Snapshots>,
         taking: Arc<dyn Taking>,
         restoring: Arc<dyn Restoring>,

@@ -15,6 +15,7 @@ use vaultyard_snapshots::repository::SnapshotRepository;
 use vaultyard_snapshots::schedule::{counting, is_due, newest, surplus};
 use vaultyard_snapshots::take::Taken;
 
+use super::{Ports, never};
 use crate::failure::{Failure, failed};
 
 /// The interval between checks for a due or requested snapshot.
@@ -41,13 +42,16 @@ pub trait Taking: Send + Sync {
 }
 
 /// The reconciler for scheduled snapshots.
-pub struct ScheduleKeeper {
-    /// The snapshot settings in the document.
-    pub wanted: watch::Receiver<Snapshots>,
-    /// The target.
-    pub taking: Arc<dyn Taking>,
+pub(super) struct ScheduleKeeper {
+    wanted: watch::Receiver<Snapshots>,
+    taking: Arc<dyn Taking>,
     /// The cluster's key generation, cached on first use.
-    pub ours: Option<Generation>,
+    ours: Option<Generation>,
+}
+
+pub(super) fn build(ports: &Ports) -> (ScheduleKeeper, watch::Receiver<()>) {
+    let (wanted, taking) = (ports.snapshots.clone(), ports.taking.clone());
+    (ScheduleKeeper { wanted, taking, ours: None }, never())
 }
 
 #[async_trait]

@@ -5,19 +5,24 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use jiff::Timestamp;
+use tokio::sync::watch;
+use vaultyard_keys::envelope::Split;
 use vaultyard_keys::initialise::reason::{Reason, Stuck};
-use vaultyard_keys::initialise::{self, Unsealer};
-use vaultyard_keys::last_unsealed::UnsealLog;
-use vaultyard_model::Cluster;
+use vaultyard_keys::initialise::{self, Subject, Unsealer};
+use vaultyard_model::observed::ProcessSeen;
 use vaultyard_model::port::keeper::{Keeper, Round, Waiting};
+use vaultyard_model::port::server::Server;
 
+use super::{Ports, ServerPorts};
+use crate::faults;
 use crate::ownership::{Role, Stores};
+use crate::system::SystemRandom;
 
 /// The time until the owner of a foreign store is read again.
 const AGAIN: Duration = Duration::from_secs(2);
 
 /// The reconciler that initialises and unseals one server.
-pub struct UnsealKeeper {
+pub(super) struct UnsealKeeper {
     unsealer: Unsealer,
     stores: Arc<Stores>,
     /// Whether the owner must be checked first. Raft keeps the data of two clusters apart, but in a
@@ -25,18 +30,39 @@ pub struct UnsealKeeper {
     unchecked: bool,
 }
 
-impl UnsealKeeper {
-    /// Creates the reconciler for an unsealer that writes to this log.
-    pub fn new(
-        unsealer: Unsealer,
-        cluster: &Cluster,
-        stores: Arc<Stores>,
-        log: &UnsealLog,
-    ) -> Self {
-        let unchecked = cluster.servers.bucket.is_some() && log.unsealings().is_empty();
-        Self { unsealer, stores, unchecked }
-    }
+pub(super) fn build(
+    ports: &Ports,
+    server: &ServerPorts<'_>,
+) -> (UnsealKeeper, watch::Receiver<ProcessSeen>) {
+    let Ports { cluster, store, encryption, stores, .. } = ports;
+    let (shares, threshold) = (cluster.keys.shares, cluster.keys.threshold);
+    let subject = Subject {
+        cluster: cluster.name.clone(),
+        server: server.name.clone(),
+        split: Split { kind: cluster.key_kind(), shares, threshold },
+        software: cluster.servers.software,
+        authority: server.authority.to_owned(),
+        bucket: cluster.servers.bucket.as_ref().map(ToString::to_string),
+    };
+    let peers = server.clients.iter().filter(|(name, _)| *name != server.name);
+    let ports = initialise::Ports {
+        own: server.client.clone(),
+        peers: peers.map(|(name, api)| (name.clone(), api.clone() as Arc<dyn Server>)).collect(),
+        host: server.host.clone(),
+        volume: server.volume.clone(),
+        store: store.clone(),
+        encryption: encryption.clone(),
+        random: Arc::new(SystemRandom),
+        operator: Some(server.operator.clone()),
+        log: Some(server.log.clone()),
+        faults: faults::hook(),
+    };
+    let unchecked = cluster.servers.bucket.is_some() && server.log.unsealings().is_empty();
+    let (unsealer, stores) = (Unsealer::new(subject, ports), stores.borrow().clone());
+    (UnsealKeeper { unsealer, stores, unchecked }, server.process.clone())
+}
 
+impl UnsealKeeper {
     /// Replaces a reason that only follows from a foreign store.
     async fn explain(&self, reason: Reason) -> Waiting {
         use Stuck::{DataLost, KeysMissing, KeysUnreadable, NotOurs, PeerInitialised};
