@@ -98,9 +98,8 @@ impl Build {
         // The compiler is faster with less frequent garbage collection.
         let settings = [("CGO_ENABLED", "0"), ("GOWORK", "off"), ("GOGC", "400")];
         build.current_dir(self.sources()).envs(settings).env("GOTMPDIR", &scratch);
-        shell::run(build.args(self.packages)).map_err(|reason| {
-            format!("{reason}\n{}: the build failed", work.display())
-        })?;
+        shell::run(build.args(self.packages))
+            .map_err(|reason| format!("{reason}\n{}: the build failed", work.display()))?;
         remove(&scratch)?;
         write(&work.join(FINISHED), inventory(&work)?)?;
         remove(folder)?;

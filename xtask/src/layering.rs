@@ -29,6 +29,9 @@ const XTASK: &str = "xtask";
 const ADAPTERS: &[&str] =
     &["hyper", "hyper-util", "rustls", "tokio-rustls", "hickory-*", "kube*", "google-cloud-*"];
 
+/// Arguments, prompts and terminals.
+const INTERACTIVE: &[&str] = &["clap*", "crossterm", "indicatif", "ratatui", "rpassword"];
+
 const RUNTIME: &str = "vaultyard-runtime";
 const DAEMON: &str = "vaultyard-daemon";
 const CONTROLLERS: &str = "vaultyard-controllers";
@@ -94,15 +97,12 @@ const LAYERS: &[Layer] = &[
         never: &["kube*", "clap*", "indicatif", "ratatui", "comfy-table"] },
     Layer { package: DAEMON, ours: &["vaultyard-*"],
         never: &["kube*", "clap*", "indicatif", "ratatui", "comfy-table", CONTROLLERS] },
-    // Environments are changed through Vaultyard's commands, so this depends on no target.
-    Layer { package: "vaultyard-pipeline", ours: &["vaultyard-*"],
-        never: &["kube*", "clap*", "indicatif", "ratatui", "comfy-table", CONTROLLERS] },
+    Layer { package: "vaultyard-pipeline", ours: &["vaultyard-*"], never: INTERACTIVE },
     Layer { package: CONTROLLERS, ours: &["vaultyard-*"],
         never: &["clap*", "indicatif", "ratatui", "comfy-table", DAEMON] },
     Layer { package: "vaultyard-terminal", ours: &["vaultyard-*"],
         never: &["clap"] },
-    Layer { package: "vaultyard-installer", ours: &["vaultyard-*"],
-        never: &["clap*", "indicatif", "ratatui", "comfy-table", DAEMON] },
+    Layer { package: "vaultyard-admin", ours: &["vaultyard-*"], never: INTERACTIVE },
     Layer { package: "vaultyard-cli", ours: &["vaultyard-*"], never: &[] },
     Layer { package: TESTKIT, ours: &[MODEL], never: &["hyper", "rustls", "kube*"] },
     Layer { package: EMULATORS, ours: &[], never: &["rustls", "kube*"] },

@@ -25,10 +25,7 @@ const WITHOUT_SERVERS: &[Step] = &[
 
 const QUICK: &[Step] = &[("unit tests, generated files", quick_tests)];
 
-const VAULT: Step = (
-    "HashiCorp Vault, built from source unless cached",
-    parts::vault::for_tests,
-);
+const VAULT: Step = ("HashiCorp Vault, built from source unless cached", parts::vault::for_tests);
 
 const WITH_SERVERS: &[Step] = &[
     ("test dependencies", parts::for_tests),

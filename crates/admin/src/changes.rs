@@ -4,7 +4,6 @@ use std::fmt;
 
 use vaultyard_api::{Phase, Role, Server, Status};
 
-
 /// A difference from the previous status.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Change {

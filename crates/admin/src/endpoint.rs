@@ -27,7 +27,9 @@ pub struct Endpoint {
 impl Endpoint {
     /// Returns the endpoint as the target of checks.
     pub fn target(&self) -> Result<Target> {
-        let invalid = || Failure::text(Kind::Failed, format!("{:?} is not a valid cluster address", self.url));
+        let invalid = || {
+            Failure::text(Kind::Failed, format!("{:?} is not a valid cluster address", self.url))
+        };
         let address = Web::new(&self.url).ok_or_else(invalid)?.address().clone();
         let roots = match &self.roots {
             Some(roots) => roots.clone().into_bytes(),
@@ -49,7 +51,10 @@ pub struct AdminSession {
 /// Refuses a login to a rehearsal copy, whose audit log is discarded with it.
 pub(crate) fn refuse_login_to_copy(cluster: &Cluster) -> Result<()> {
     if cluster.is_rehearsal() {
-        return Err(Failure::text(Kind::Refused, "cannot log in: this cluster is a rehearsal copy"));
+        return Err(Failure::text(
+            Kind::Refused,
+            "cannot log in: this cluster is a rehearsal copy",
+        ));
     }
     Ok(())
 }

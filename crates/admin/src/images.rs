@@ -39,7 +39,6 @@ impl ImageOptions {
     }
 }
 
-
 /// The timeout for resolving a tag at a registry.
 const LOOK_UP: Duration = Duration::from_secs(5);
 /// The user of each image, and the flag that specifies it.

@@ -10,7 +10,7 @@ mod declare_again;
 mod destroy;
 mod exact_spec;
 pub mod exec;
-mod held_requests;
+pub mod held_requests;
 mod import;
 pub mod install;
 pub mod login;
@@ -46,8 +46,8 @@ use vaultyard_vault::verification::replay::Replayed;
 
 use self::connect::ClusterHandle;
 use crate::{
-    AdminSession, Applied, ApplyRequest, ClusterAdmin, Declared, DestroyOptions, DestroyPlan, Endpoint,
-    KubernetesLocation, Location, Plan, Protection, RestorePlan, Result,
+    AdminSession, Applied, ApplyRequest, ClusterAdmin, Declared, DestroyOptions, DestroyPlan,
+    Endpoint, KubernetesLocation, Location, Plan, Protection, RestorePlan, Result,
 };
 
 /// A cluster on Kubernetes.
@@ -70,7 +70,8 @@ impl Kubernetes {
 
     /// Finds the only cluster in the location's namespace, or in all namespaces.
     pub async fn cluster(&self) -> Result<&ClusterHandle> {
-        let find = async || connect::find(self.api().await?, self.location.namespace.as_deref()).await;
+        let find =
+            async || connect::find(self.api().await?, self.location.namespace.as_deref()).await;
         self.cluster.get_or_try_init(find).await
     }
 }
@@ -128,11 +129,21 @@ impl ClusterAdmin for Kubernetes {
         destroy::down(self.cluster().await?, progress).await
     }
 
-    async fn check_rollback(&self, restore: &Restore, request: &ApplyRequest, progress: &Progress) -> Result<()> {
+    async fn check_rollback(
+        &self,
+        restore: &Restore,
+        request: &ApplyRequest,
+        progress: &Progress,
+    ) -> Result<()> {
         rollback::Steps::new(self, restore, request, progress).await?.check().await
     }
 
-    async fn roll_back(&self, restore: &Restore, request: &ApplyRequest, progress: &Progress) -> Result<()> {
+    async fn roll_back(
+        &self,
+        restore: &Restore,
+        request: &ApplyRequest,
+        progress: &Progress,
+    ) -> Result<()> {
         rollback::Steps::new(self, restore, request, progress).await?.run().await
     }
 
@@ -149,7 +160,9 @@ impl ClusterAdmin for Kubernetes {
     }
 
     async fn plan_destroy(&self, options: DestroyOptions) -> Result<Option<DestroyPlan>> {
-        Ok(destroy::find(self, options).await?.map(|(names, document)| destroy::plan(&names, &document.cluster, options)))
+        Ok(destroy::find(self, options)
+            .await?
+            .map(|(names, document)| destroy::plan(&names, &document.cluster, options)))
     }
 
     async fn destroy(&self, options: DestroyOptions, progress: &Progress) -> Result<()> {
@@ -162,14 +175,28 @@ impl ClusterAdmin for Kubernetes {
         protection::show(self.api().await?, &Names::of(cluster), &permit).await
     }
 
-    async fn copy_from(&self, original: &Location, copy: &Document, progress: &Progress) -> Result<bool> {
+    async fn copy_from(
+        &self,
+        original: &Location,
+        copy: &Document,
+        progress: &Progress,
+    ) -> Result<bool> {
         let original = copy::original(self.api().await?, original, copy.cluster.name.as_str())?;
         copy::copy(&original, copy, progress).await
     }
 
-    async fn recorded_reads(&self, original: &Location, progress: &Progress) -> Result<Vec<Replayed>> {
+    async fn recorded_reads(
+        &self,
+        original: &Location,
+        progress: &Progress,
+    ) -> Result<Vec<Replayed>> {
         let copy = self.cluster().await?;
-        copy::recorded_reads(copy, &copy::original(&copy.api, original, copy.names.cluster())?, progress).await
+        copy::recorded_reads(
+            copy,
+            &copy::original(&copy.api, original, copy.names.cluster())?,
+            progress,
+        )
+        .await
     }
 
     async fn discard_copy(&self, copy: &Document, progress: &Progress) -> Result<()> {

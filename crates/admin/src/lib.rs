@@ -96,10 +96,20 @@ pub trait ClusterAdmin {
     async fn down(&self, progress: &Progress) -> Result<()>;
 
     /// Verifies that a rollback with a restore can succeed. `request` has the document of the old version.
-    async fn check_rollback(&self, restore: &Restore, request: &ApplyRequest, progress: &Progress) -> Result<()>;
+    async fn check_rollback(
+        &self,
+        restore: &Restore,
+        request: &ApplyRequest,
+        progress: &Progress,
+    ) -> Result<()>;
 
     /// Returns to the old version and the snapshot from before the upgrade. Everything written since is lost.
-    async fn roll_back(&self, restore: &Restore, request: &ApplyRequest, progress: &Progress) -> Result<()>;
+    async fn roll_back(
+        &self,
+        restore: &Restore,
+        request: &ApplyRequest,
+        progress: &Progress,
+    ) -> Result<()>;
 
     /// Completes a rollback that was interrupted after it restored the data.
     async fn finish_rollback(&self, timeout: Duration, progress: &Progress) -> Result<()>;
@@ -120,10 +130,19 @@ pub trait ClusterAdmin {
     async fn protect(&self, cluster: &Cluster, protection: &Protection) -> Result<()>;
 
     /// Creates the cluster as a rehearsal copy of `original`. Returns false if that does not exist.
-    async fn copy_from(&self, original: &Location, copy: &Document, progress: &Progress) -> Result<bool>;
+    async fn copy_from(
+        &self,
+        original: &Location,
+        copy: &Document,
+        progress: &Progress,
+    ) -> Result<bool>;
 
     /// Returns the most recent client reads of `original`, with tokens for this copy.
-    async fn recorded_reads(&self, original: &Location, progress: &Progress) -> Result<Vec<Replayed>>;
+    async fn recorded_reads(
+        &self,
+        original: &Location,
+        progress: &Progress,
+    ) -> Result<Vec<Replayed>>;
 
     /// Deletes a rehearsal copy with its data and keys, if it exists. Refuses any other cluster.
     async fn discard_copy(&self, copy: &Document, progress: &Progress) -> Result<()>;

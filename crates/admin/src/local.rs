@@ -34,8 +34,8 @@ use vaultyard_vault::verification::replay::Replayed;
 pub use self::start::until_restarted;
 use crate::endpoint::refuse_login_to_copy;
 use crate::{
-    AdminSession, Applied, ApplyRequest, Caller, ClusterAdmin, Declared, DestroyOptions, DestroyPlan, Endpoint,
-    Location, Plan, Protection, RestorePlan, Result,
+    AdminSession, Applied, ApplyRequest, Caller, ClusterAdmin, Declared, DestroyOptions,
+    DestroyPlan, Endpoint, Location, Plan, Protection, RestorePlan, Result,
 };
 
 /// The timeout for listing the snapshots in a bucket.
@@ -93,14 +93,20 @@ impl ClusterAdmin for Local {
         // `snapshot list` reports listing errors. They must not hide the status of the servers.
         let Ok(repository) = snapshots::repository(&self.known()?) else { return Ok(status) };
         let stored = tokio::time::timeout(LIST_TIMEOUT, repository.list()).await;
-        let snapshots = stored.ok().and_then(Result::ok).map(|all| all.into_iter().map(listed).collect());
+        let snapshots =
+            stored.ok().and_then(Result::ok).map(|all| all.into_iter().map(listed).collect());
         Ok(Status { snapshots, ..status })
     }
 
     async fn declared(&self) -> Result<Declared> {
         let Known { state, document, .. } = self.known()?;
         let version_change = state.version_change().map_err(failed)?;
-        Ok(Declared { target: Target::Local, document, former: document::before(&state)?, version_change })
+        Ok(Declared {
+            target: Target::Local,
+            document,
+            former: document::before(&state)?,
+            version_change,
+        })
     }
 
     async fn endpoint(&self) -> Result<Endpoint> {
@@ -140,11 +146,21 @@ impl ClusterAdmin for Local {
         stop::down(self, progress).await
     }
 
-    async fn check_rollback(&self, restore: &Restore, request: &ApplyRequest, progress: &Progress) -> Result<()> {
+    async fn check_rollback(
+        &self,
+        restore: &Restore,
+        request: &ApplyRequest,
+        progress: &Progress,
+    ) -> Result<()> {
         rollback::check(self, restore, request, progress).await
     }
 
-    async fn roll_back(&self, restore: &Restore, request: &ApplyRequest, progress: &Progress) -> Result<()> {
+    async fn roll_back(
+        &self,
+        restore: &Restore,
+        request: &ApplyRequest,
+        progress: &Progress,
+    ) -> Result<()> {
         rollback::roll_back(self, restore, request, progress).await
     }
 
@@ -172,7 +188,12 @@ impl ClusterAdmin for Local {
         guard::protect(self, protection)
     }
 
-    async fn copy_from(&self, original: &Location, copy: &Document, progress: &Progress) -> Result<bool> {
+    async fn copy_from(
+        &self,
+        original: &Location,
+        copy: &Document,
+        progress: &Progress,
+    ) -> Result<bool> {
         copy::copy(self, original, copy, progress).await
     }
 

@@ -69,10 +69,11 @@ impl Location {
             return Ok(document);
         };
         let namespace = Namespace::new(namespace).map_err(bad_input)?;
-        let text = with_namespace(name, &document.text, &namespace, self.target()).map_err(|error| {
-            bad_input(error)
-                .hint("nothing was changed; make the two namespaces match, or omit --namespace")
-        })?;
+        let text =
+            with_namespace(name, &document.text, &namespace, self.target()).map_err(|error| {
+                bad_input(error)
+                    .hint("nothing was changed; make the two namespaces match, or omit --namespace")
+            })?;
         document::parse(name, text, self.target())
     }
 }

@@ -52,15 +52,21 @@ pub(crate) fn refuse_other_version(restore: &Restore, request: &ApplyRequest) ->
     if *version == restore.to {
         return Ok(());
     }
-    let what = format!("cannot roll back to {version}: the snapshot before the last upgrade is from {}", restore.to);
-    Err(Failure::text(Kind::BadInput, what).hint("a restore can only undo the last upgrade; nothing was changed"))
+    let what = format!(
+        "cannot roll back to {version}: the snapshot before the last upgrade is from {}",
+        restore.to
+    );
+    Err(Failure::text(Kind::BadInput, what)
+        .hint("a restore can only undo the last upgrade; nothing was changed"))
 }
 
 /// Reports the snapshot of the current data. Failing to take it must not prevent the rollback.
 pub(crate) fn report_backup(taken: Result<String>, progress: &Progress) -> Option<String> {
     match &taken {
         Ok(name) => progress.done(format!("the current data is saved in the snapshot {name}")),
-        Err(why) => progress.warn(format!("Warning: cannot save the current data: {}", why.message())),
+        Err(why) => {
+            progress.warn(format!("Warning: cannot save the current data: {}", why.message()))
+        }
     }
     taken.ok()
 }

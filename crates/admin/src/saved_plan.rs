@@ -16,7 +16,6 @@ use vaultyard_runtime::system::{SystemClock, read_text};
 use crate::images::ImageOptions;
 use crate::{ApplyRequest, Plan};
 
-
 const FORMAT: u8 = 1;
 /// How long a saved plan is valid: the default maximum lifetime of an approval.
 const LASTS: SignedDuration = SignedDuration::from_hours(7 * 24);

@@ -43,6 +43,7 @@ pub(crate) fn refuse_rekey_unless(is_healthy: bool, status: &Status) -> Result<(
         return Ok(());
     }
     let what = format!("the cluster is {}: {}", status.phase, status.reason);
-    Err(Failure::text(Kind::Refused, what)
-        .hint("the stored shares can change only when every server is healthy; nothing was changed"))
+    Err(Failure::text(Kind::Refused, what).hint(
+        "the stored shares can change only when every server is healthy; nothing was changed",
+    ))
 }

@@ -9,8 +9,6 @@ use crate::object::VaultCluster;
 
 /// The annotation that holds the request.
 pub const ASKED: &str = "vaultyard.dev/operation";
-/// The status field that lists the snapshots.
-pub const SNAPSHOTS: &str = "snapshots";
 
 /// The age after which a request is ignored, because no client is waiting for it. An old request may come from an
 /// object that was restored from a backup.

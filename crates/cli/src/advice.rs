@@ -3,12 +3,12 @@
 
 use std::error::Error;
 
+use vaultyard_admin::kubernetes::port_forward::ForwardError;
 use vaultyard_controllers::error::ControllerError;
 use vaultyard_controllers::protection::NotApproved;
 use vaultyard_daemon::error::DaemonError;
 use vaultyard_delivery::approval::{Refusal, Refused};
 use vaultyard_delivery::log::Untrusted;
-use vaultyard_admin::kubernetes::port_forward::ForwardError;
 use vaultyard_pipeline::PipelineError;
 use vaultyard_plan::versions::NoWayBack;
 use vaultyard_runtime::error::RuntimeError;

@@ -18,8 +18,7 @@ use vaultyard_model::Version;
 
 pub(crate) use certificates::{Certificates, CertificatesCommand};
 pub(crate) use delivery::{
-    Approve, Deliver, History, HistoryCommand, Maintenance,
-    PipelineFile, Promote, Rollback,
+    Approve, Deliver, History, HistoryCommand, Maintenance, PipelineFile, Promote, Rollback,
 };
 pub(crate) use dns::{Dns, DnsCommand, DnsNaming, DnsOwnership, DnsPlan, DnsPolicy};
 pub(crate) use keys::{Keys, TakeOver};

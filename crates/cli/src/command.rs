@@ -158,7 +158,10 @@ pub(crate) fn wait<T>(work: impl Future<Output = Result<T, Failure>>) -> Result<
 }
 
 /// Runs `work` with a progress display, and removes the display before anything else is printed.
-async fn with_progress<T>(common: &Common, work: impl AsyncFnOnce(&Progress) -> Result<T, Failure>) -> Result<T, Failure> {
+async fn with_progress<T>(
+    common: &Common,
+    work: impl AsyncFnOnce(&Progress) -> Result<T, Failure>,
+) -> Result<T, Failure> {
     let progress = crate::output::progress(common.quiet);
     let result = work(&progress).await;
     progress.end();

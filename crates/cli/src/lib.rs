@@ -22,7 +22,8 @@ pub fn run(version: &'static str) -> ExitCode {
     failure::advise_by(advice::of);
     let arguments = arguments::read(version);
     let same = shell::SameCluster::of(&arguments.common, system::variable);
-    let in_background = matches!(&arguments.command, arguments::Command::Up(up) if up.in_background);
+    let in_background =
+        matches!(&arguments.command, arguments::Command::Up(up) if up.in_background);
     match command::run(arguments) {
         Ok(code) => code,
         // The process that started this one reports the failure.

@@ -10,9 +10,9 @@ pub(crate) mod watch;
 use std::process::ExitCode;
 
 use serde::Serialize;
-pub(crate) use vaultyard_terminal::{ask, or_dash, progress, status, table};
 use vaultyard_runtime::failure::{Failure, failed};
 pub(crate) use vaultyard_runtime::system::print as data;
+pub(crate) use vaultyard_terminal::{ask, or_dash, progress, status, table};
 
 use crate::arguments::{Common, Format};
 

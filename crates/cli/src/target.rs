@@ -51,7 +51,11 @@ fn caller() -> Caller {
 impl From<&arguments::Kubernetes> for KubernetesLocation {
     fn from(arguments: &arguments::Kubernetes) -> Self {
         let arguments::Kubernetes { kubeconfig, context, namespace } = arguments;
-        Self { kubeconfig: kubeconfig.clone(), context: context.clone(), namespace: namespace.clone() }
+        Self {
+            kubeconfig: kubeconfig.clone(),
+            context: context.clone(),
+            namespace: namespace.clone(),
+        }
     }
 }
 

@@ -31,7 +31,11 @@ pub(crate) struct Cluster<'a> {
 
 impl Way<'_> {
     /// Returns an environment's cluster, as this release declares it.
-    pub(crate) fn cluster<'a>(&'a self, environment: &'a ClusterName, release: &Release) -> Result<Cluster<'a>, Failure> {
+    pub(crate) fn cluster<'a>(
+        &'a self,
+        environment: &'a ClusterName,
+        release: &Release,
+    ) -> Result<Cluster<'a>, Failure> {
         let document = document(self.pipeline, release, environment)?;
         let location = match release.images {
             None => Location::Local(Some(self.folder.environment(environment))),
@@ -41,11 +45,25 @@ impl Way<'_> {
             }
         };
         let name = environment.as_str();
-        let document = location.place(name, parse(name, format!("{document:#}"), location.target())?)?;
-        let (image, server_image) = release.images.clone().map(|it| (it.vaultyard, it.server)).unzip();
-        let request = ApplyRequest::new(document, ImageOptions { image, server_image, ..self.images.clone() }, TIMEOUT);
-        let progress = Progress::to(Prefixed { environment: environment.clone(), to: self.progress.clone() });
-        Ok(Cluster { way: self, environment, admin: self.clusters.open(&location), location, request, progress })
+        let document =
+            location.place(name, parse(name, format!("{document:#}"), location.target())?)?;
+        let (image, server_image) =
+            release.images.clone().map(|it| (it.vaultyard, it.server)).unzip();
+        let request = ApplyRequest::new(
+            document,
+            ImageOptions { image, server_image, ..self.images.clone() },
+            TIMEOUT,
+        );
+        let progress =
+            Progress::to(Prefixed { environment: environment.clone(), to: self.progress.clone() });
+        Ok(Cluster {
+            way: self,
+            environment,
+            admin: self.clusters.open(&location),
+            location,
+            request,
+            progress,
+        })
     }
 }
 

@@ -21,7 +21,11 @@ pub trait Clusters {
     fn open(&self, location: &Location) -> Box<dyn ClusterAdmin>;
 
     /// Runs checks as a client.
-    async fn check(&self, endpoint: &Endpoint, checks: &Verification) -> Result<Vec<Outcome>, Failure>;
+    async fn check(
+        &self,
+        endpoint: &Endpoint,
+        checks: &Verification,
+    ) -> Result<Vec<Outcome>, Failure>;
 }
 
 /// The clusters on this machine and on Kubernetes.
@@ -33,12 +37,21 @@ impl Clusters for RealClusters {
         vaultyard_admin::open(location, Caller::Delivery)
     }
 
-    async fn check(&self, endpoint: &Endpoint, checks: &Verification) -> Result<Vec<Outcome>, Failure> {
+    async fn check(
+        &self,
+        endpoint: &Endpoint,
+        checks: &Verification,
+    ) -> Result<Vec<Outcome>, Failure> {
         let read_secret = |path: &Path| {
             let read = read_private(path).map_err(|error| error.to_string())?;
             Ok(Secret::new(read.to_vec()))
         };
-        let means = Means { read_secret: &read_secret, clock: &SystemClock, random: &SystemRandom, resolver: &Names };
+        let means = Means {
+            read_secret: &read_secret,
+            clock: &SystemClock,
+            random: &SystemRandom,
+            resolver: &Names,
+        };
         Ok(run(checks, &endpoint.target()?, means).await)
     }
 }

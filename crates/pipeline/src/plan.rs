@@ -68,8 +68,14 @@ pub(crate) async fn of(
             let releases = [&folder.release(&between[0])?, release];
             let vulnerabilities =
                 vulnerabilities::between(way, environment, releases, inventories).await?;
-            let text = serde_json::to_vec(&CachedPlan { between, at, steps, cluster_plan, vulnerabilities })
-                .map_err(failed)?;
+            let text = serde_json::to_vec(&CachedPlan {
+                between,
+                at,
+                steps,
+                cluster_plan,
+                vulnerabilities,
+            })
+            .map_err(failed)?;
             let file = folder.of_environment(environment, "plan");
             durable::replace(&file, &text, 0o600).map_err(cannot("write", &file))?;
         }

@@ -68,7 +68,7 @@ pub(crate) async fn clear_away(way: &Way<'_>) -> Result<(), Failure> {
             began.and_then(|it| it.release.as_ref()).filter(|_| log.standing().exists)
         {
             let copy = way.cluster(environment, &way.folder.release(digest)?)?;
- copy.admin.discard_copy(&copy.request.document, &copy.progress).await?;
+            copy.admin.discard_copy(&copy.request.document, &copy.progress).await?;
             way.note(environment, digest, Event::Destroyed).await?;
             way.progress.done(format!("{environment} is destroyed"));
         }

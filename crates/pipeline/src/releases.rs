@@ -86,7 +86,9 @@ impl Folder {
             return Err(bad_input(PipelineError::Ambiguous(text.to_owned())));
         }
         // File names have only the first digits of the digest.
-        Some(self.release_in(&name)?).filter(|(digest, _)| digest.to_string().contains(given)).ok_or_else(none)
+        Some(self.release_in(&name)?)
+            .filter(|(digest, _)| digest.to_string().contains(given))
+            .ok_or_else(none)
     }
 
     fn release_in(&self, file: &str) -> Result<(Digest, Release), Failure> {

@@ -35,8 +35,7 @@ fn rollback_target(
 ) -> Result<Digest, Failure> {
     let standing = log.standing();
     // An interrupted rollback is repeated and goes no further back. So is one that failed for lack of a restore.
-    let repeats =
-        way_back::is_under_way(log) && (standing.interrupted.is_some() || may_restore);
+    let repeats = way_back::is_under_way(log) && (standing.interrupted.is_some() || may_restore);
     let begun = log.entries().iter().rev().find_map(|entry| match &entry.event {
         Event::RolledBack { to, .. } if repeats => Some(to.clone()),
         _ => None,
@@ -68,7 +67,9 @@ pub async fn plan_restore(
         return Ok(None);
     }
     let Cluster { admin, request, progress, .. } = old_cluster(way, environment, &log, &to)?;
-    let Decision::Restore(restore) = admin.declared().await?.decide_restore()? else { return Ok(None) };
+    let Decision::Restore(restore) = admin.declared().await?.decide_restore()? else {
+        return Ok(None);
+    };
     admin.check_rollback(&restore, &request, &progress).await?;
     let text = restore.plan(&request.document.cluster);
     Ok(Some((restore, text)))
@@ -82,7 +83,12 @@ fn left(way: &Way<'_>, log: &Log, to: &Digest) -> Result<Release, Failure> {
 }
 
 /// Returns the cluster with the document and the server image of the release `to`.
-fn old_cluster<'a>(way: &'a Way<'a>, environment: &'a ClusterName, log: &Log, to: &Digest) -> Result<Cluster<'a>, Failure> {
+fn old_cluster<'a>(
+    way: &'a Way<'a>,
+    environment: &'a ClusterName,
+    log: &Log,
+    to: &Digest,
+) -> Result<Cluster<'a>, Failure> {
     let mut cluster = way.cluster(environment, &way.folder.release(to)?)?;
     // The Vaultyard image of the old release may not support a restore, so it is applied afterwards.
     cluster.request.images.image = left(way, log, to)?.images.map(|running| running.vaultyard);
@@ -130,7 +136,9 @@ pub async fn roll_back(
         let Cluster { admin, request, progress, .. } = old_cluster(way, environment, &log, &to)?;
         // The cluster may have changed since the plan, and a snapshot must never be restored twice.
         match (admin.declared().await?.decide_restore(), restore) {
-            (Ok(Decision::Restore(now)), Some(planned)) if now == planned => admin.roll_back(&now, &request, &progress).await?,
+            (Ok(Decision::Restore(now)), Some(planned)) if now == planned => {
+                admin.roll_back(&now, &request, &progress).await?
+            }
             (Ok(Decision::Done), _) => admin.finish_rollback(request.timeout, &progress).await?,
             _ => {}
         }

@@ -49,7 +49,8 @@ impl Way<'_> {
 
     /// Shows the details and the hint of a failure, and returns one line for the log.
     pub(crate) fn report(&self, environment: &ClusterName, failure: &Failure) -> String {
-        let (summary, table) = failure.message().split_once("\n\n").unwrap_or((failure.message(), ""));
+        let (summary, table) =
+            failure.message().split_once("\n\n").unwrap_or((failure.message(), ""));
         let hint = failure.what_to_do().map(|hint| format!("Hint: {hint}")).unwrap_or_default();
         for line in table.lines().chain(hint.lines()) {
             self.progress.say(format!("  {environment}: {line}"));

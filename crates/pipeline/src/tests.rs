@@ -26,29 +26,51 @@ struct Fixture {
 
 impl Fixture {
     fn new(environments: &str) -> Self {
-        let fixture = Self { directory: TempDir::new().unwrap(), clusters: FakeClusters::default() };
-        fixture.write("pipeline.yaml", "Pipeline", &format!("{{base: base.yaml, environments: {environments}}}"));
-        let approver = |(name, seed)| format!("{name}@example.com {}\n", key(seed).public_key().to_openssh().unwrap());
-        std::fs::write(fixture.directory.path().join("approvers"), [("ann", 1), ("bob", 2)].map(approver).concat()).unwrap();
+        let fixture =
+            Self { directory: TempDir::new().unwrap(), clusters: FakeClusters::default() };
+        fixture.write(
+            "pipeline.yaml",
+            "Pipeline",
+            &format!("{{base: base.yaml, environments: {environments}}}"),
+        );
+        let approver = |(name, seed)| {
+            format!("{name}@example.com {}\n", key(seed).public_key().to_openssh().unwrap())
+        };
+        std::fs::write(
+            fixture.directory.path().join("approvers"),
+            [("ann", 1), ("bob", 2)].map(approver).concat(),
+        )
+        .unwrap();
         fixture
     }
 
     fn write(&self, file: &str, kind: &str, spec: &str) {
-        let text = format!("apiVersion: vaultyard.dev/v1alpha1\nkind: {kind}\nmetadata: {{name: vault}}\nspec: {spec}\n");
+        let text = format!(
+            "apiVersion: vaultyard.dev/v1alpha1\nkind: {kind}\nmetadata: {{name: vault}}\nspec: {spec}\n"
+        );
         std::fs::write(self.directory.path().join(file), text).unwrap();
     }
 
     /// Runs `work` on the release that ann wrote for this version.
-    async fn with<T>(&self, version: &str, work: impl AsyncFnOnce(&Way<'_>) -> Result<T, Failure>) -> Result<T, Failure> {
+    async fn with<T>(
+        &self,
+        version: &str,
+        work: impl AsyncFnOnce(&Way<'_>) -> Result<T, Failure>,
+    ) -> Result<T, Failure> {
         self.write("base.yaml", "VaultCluster", &format!("{{servers: {{version: {version}}}}}"));
-        let (file, state) = (self.directory.path().join("pipeline.yaml"), self.directory.path().join("state"));
-        let Written { pipeline, release } = Written::read(&file, Some("ann@example.com".to_owned()), None)?;
+        let (file, state) =
+            (self.directory.path().join("pipeline.yaml"), self.directory.path().join("state"));
+        let Written { pipeline, release } =
+            Written::read(&file, Some("ann@example.com".to_owned()), None)?;
         let way = Way {
             folder: &Folder::open(Some(&state), &pipeline, &file).await?,
             pipeline: &pipeline,
             clusters: &self.clusters,
             kubernetes: &Default::default(),
-            images: &vaultyard_admin::images::ImageOptions { advisories: Some(state.clone()), ..Default::default() },
+            images: &vaultyard_admin::images::ImageOptions {
+                advisories: Some(state.clone()),
+                ..Default::default()
+            },
             release: (release.digest().unwrap(), release),
             progress: &Progress::quiet(),
             clock: &SystemClock,
@@ -82,7 +104,10 @@ fn last_step(ending: &Ending) -> &Next {
 async fn an_interrupted_delivery_resumes_where_it_stopped() {
     let fixture = Fixture::new(TWO);
     fixture.clusters.0.borrow_mut().fails = Some(("production: up 2.7.1", Kind::Interrupted));
-    assert_eq!(fixture.with("2.7.1", deliver_written).await.err().unwrap().kind(), Kind::Interrupted);
+    assert_eq!(
+        fixture.with("2.7.1", deliver_written).await.err().unwrap().kind(),
+        Kind::Interrupted
+    );
     assert_eq!(fixture.calls(), ["acceptance: up 2.7.1", "production: up 2.7.1"]);
 
     assert!(fixture.deliver("2.7.1").await.arrived);
@@ -97,11 +122,17 @@ async fn a_release_that_fails_is_rolled_back_and_does_not_reach_production() {
         fixture.deliver("2.7.1").await;
         fixture.calls();
         match fails_to_start {
-            true => fixture.clusters.0.borrow_mut().fails = Some(("acceptance: up 2.7.2", Kind::Failed)),
+            true => {
+                fixture.clusters.0.borrow_mut().fails = Some(("acceptance: up 2.7.2", Kind::Failed))
+            }
             false => fixture.clusters.0.borrow_mut().unhealthy = Some("acceptance 2.7.2"),
         }
         let ending = fixture.deliver("2.7.2").await;
-        assert!(!ending.arrived && ending.failed.concat().contains("rolled back"), "{:?}", ending.failed);
+        assert!(
+            !ending.arrived && ending.failed.concat().contains("rolled back"),
+            "{:?}",
+            ending.failed
+        );
         assert_eq!(fixture.calls(), ["acceptance: up 2.7.2", "acceptance: up 2.7.1"]);
         assert!(!fixture.deliver("2.7.2").await.arrived && fixture.calls().is_empty());
     }
@@ -116,7 +147,8 @@ async fn a_failed_minor_upgrade_freezes_until_it_is_rolled_back_with_one_restore
     assert!(matches!(last_step(&fixture.deliver("2.7.2").await), Next::Wait(Why::Frozen { .. })));
     assert_eq!(fixture.calls(), ["acceptance: up 2.7.2", "production: up 2.7.2"]);
 
-    let keep = fixture.with("2.7.2", async |way| roll_back(way, production, None, Data::Keep, "test").await);
+    let keep = fixture
+        .with("2.7.2", async |way| roll_back(way, production, None, Data::Keep, "test").await);
     assert_eq!(keep.await.unwrap_err().kind(), Kind::Refused);
     let restore = async |way: &Way<'_>| {
         let plan = plan_restore(way, production, None).await?.map(|(restore, _)| restore);
@@ -125,7 +157,10 @@ async fn a_failed_minor_upgrade_freezes_until_it_is_rolled_back_with_one_restore
     fixture.clusters.0.borrow_mut().fails = Some(("production: up 2.6.2", Kind::Interrupted));
     fixture.with("2.7.2", restore).await.unwrap_err();
     fixture.with("2.7.2", restore).await.unwrap();
-    assert_eq!(fixture.calls(), ["production: restore 2.6.2", "production: up 2.6.2", "production: up 2.6.2"]);
+    assert_eq!(
+        fixture.calls(),
+        ["production: restore 2.6.2", "production: up 2.6.2", "production: up 2.6.2"]
+    );
 }
 
 #[tokio::test]
@@ -141,11 +176,20 @@ async fn a_promotion_resumes_a_frozen_environment() {
 
 #[tokio::test]
 async fn a_release_waits_for_an_approver_who_is_not_its_author() {
-    let fixture = Fixture::new("[{name: production, approvals: {required: 1, approvers: approvers}}]");
+    let fixture =
+        Fixture::new("[{name: production, approvals: {required: 1, approvers: approvers}}]");
     let approve = async |seed| {
-        let approval = Approval { key: &key(seed), reason: "seen", valid_for: Duration::from_secs(60) };
+        let approval =
+            Approval { key: &key(seed), reason: "seen", valid_for: Duration::from_secs(60) };
         let approve = async |way: &Way<'_>| {
-            way.folder.approve(&production(), &Subject::release(&way.release), &approval, SystemClock.now()).await
+            way.folder
+                .approve(
+                    &production(),
+                    &Subject::release(&way.release),
+                    &approval,
+                    SystemClock.now(),
+                )
+                .await
         };
         fixture.with("2.7.2", approve).await
     };
@@ -161,7 +205,9 @@ async fn a_release_waits_for_an_approver_who_is_not_its_author() {
 
 #[tokio::test(start_paused = true)]
 async fn a_rehearsal_that_times_out_is_discarded_and_stops_the_release() {
-    let fixture = Fixture::new("[{name: rehearsal, rehearses: production}, {name: production, after: [rehearsal]}]");
+    let fixture = Fixture::new(
+        "[{name: rehearsal, rehearses: production}, {name: production, after: [rehearsal]}]",
+    );
     fixture.clusters.0.borrow_mut().copy_hangs = true;
     let ending = fixture.deliver("2.7.2").await;
     assert!(ending.failed.concat().contains("timed out"), "{:?}", ending.failed);
@@ -173,7 +219,8 @@ fn the_examples_are_valid() {
     let examples = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../examples");
     Written::read(&examples.join("pipeline/pipeline.yaml"), None, None).unwrap();
     let files = std::fs::read_dir(examples).unwrap().map(|entry| entry.unwrap().path());
-    let documents: Vec<_> = files.filter(|file| file.extension().is_some_and(|it| it == "yaml")).collect();
+    let documents: Vec<_> =
+        files.filter(|file| file.extension().is_some_and(|it| it == "yaml")).collect();
     assert!(documents.len() >= 4);
     for file in documents {
         use vaultyard_manifest::Target::{Kubernetes, Local};

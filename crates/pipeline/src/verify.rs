@@ -25,7 +25,9 @@ impl<'a> Client<'a> {
     pub(crate) async fn of(cluster: &Cluster<'a>, release: &Release) -> Result<Self, Failure> {
         let declared = release.verification.as_deref().map(|text| checks("verification", text));
         let declared = declared.transpose()?.into_iter().flat_map(|it| it.checks);
-        let is_for_it = |it: &Check| it.environments.is_empty() || it.environments.contains(cluster.environment);
+        let is_for_it = |it: &Check| {
+            it.environments.is_empty() || it.environments.contains(cluster.environment)
+        };
         // Requests may still be held after a change. That must not count against the declared checks.
         let checks = std::iter::once(answers()).chain(declared.filter(is_for_it)).collect();
         let (clusters, endpoint) = (cluster.way.clusters, cluster.admin.endpoint().await?);
@@ -34,7 +36,11 @@ impl<'a> Client<'a> {
 
     /// Runs the checks, and returns how many passed or a description of the failures.
     pub(crate) async fn verify(&self) -> Result<u32, String> {
-        let outcomes = self.clusters.check(&self.endpoint, &self.verification).await.map_err(|why| why.to_string())?;
+        let outcomes = self
+            .clusters
+            .check(&self.endpoint, &self.verification)
+            .await
+            .map_err(|why| why.to_string())?;
         let failed = outcomes.iter().filter_map(|it| Some((&it.name, it.failed.as_ref()?)));
         let failed: Vec<_> = failed.map(|(name, why)| format!("{name}: {why}")).collect();
         if failed.is_empty() {

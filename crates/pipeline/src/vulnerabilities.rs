@@ -13,8 +13,8 @@ use vaultyard_model::{Cluster, ClusterName};
 use vaultyard_registry::ImageName;
 use vaultyard_registry::store::Image;
 use vaultyard_runtime::failure::{Failure, Kind, bad_input, failed};
-use vaultyard_runtime::images::gate::{Gate, Inventories};
 use vaultyard_runtime::images::advisories;
+use vaultyard_runtime::images::gate::{Gate, Inventories};
 use vaultyard_runtime::keepers::image_policy::judge_program;
 
 use crate::Way;

@@ -90,7 +90,10 @@ impl Acceptor {
         tell.send_replace(Stage::Closing);
         let all = async { while self.tasks.join_next().await.is_some() {} };
         if timeout(grace, all).await.is_err() {
-            tracing::warn!(connections = self.tasks.len(), "closing connections that are still open");
+            tracing::warn!(
+                connections = self.tasks.len(),
+                "closing connections that are still open"
+            );
         }
         self.tasks.shutdown().await;
     }

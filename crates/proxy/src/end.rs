@@ -54,7 +54,9 @@ impl End {
             Self::Held(NotAdmitted::TooMany) | Self::Full => {
                 answer::error(unavailable, "too many requests are waiting")
             }
-            Self::Crowded => answer::error(unavailable, "too many streamed responses are in progress"),
+            Self::Crowded => {
+                answer::error(unavailable, "too many streamed responses are in progress")
+            }
             Self::Body(error) => {
                 let status = match error {
                     BodyError::TooLarge => StatusCode::PAYLOAD_TOO_LARGE,

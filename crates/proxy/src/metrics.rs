@@ -107,11 +107,7 @@ impl Metrics {
         let own = &by_label;
         registry.register("in_flight", "Requests at the leader", own.in_flight.clone());
         registry.register("held", "Requests that wait for a leader or a slot", own.held.clone());
-        registry.register(
-            "long_answers",
-            "Responses being streamed",
-            own.long_answers.clone(),
-        );
+        registry.register("long_answers", "Responses being streamed", own.long_answers.clone());
         registry.register("connections", "Open client connections", own.connections.clone());
         registry.register(
             "connections_refused",

@@ -11,8 +11,8 @@ mod tests;
 
 use std::time::Duration;
 
-pub use vaultyard_admin::table;
 use vaultyard_admin::changes;
+pub use vaultyard_admin::table;
 
 pub use progress::progress;
 pub use screen::show;

@@ -95,7 +95,7 @@ fn servers(servers: &[Server], now: Timestamp) -> String {
             server.address.clone(),
             or_dash(server.version.as_ref()),
             state(server).to_owned(),
-            server.role.clone(),
+            server.role.to_string(),
             server.voter.map_or("-", |voter| if voter { "yes" } else { "no" }).to_owned(),
             or_dash(server.applied_index),
             server

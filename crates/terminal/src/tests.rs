@@ -5,7 +5,7 @@ use std::path::Path;
 use jiff::{SignedDuration, Timestamp};
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
-use vaultyard_api::{Certificate, Condition, Controller, Server, Status};
+use vaultyard_api::{Certificate, Condition, Controller, Phase, Role, Server, Status};
 
 use super::picture::{Picture, Style};
 use super::seen::WatchState;
@@ -27,7 +27,7 @@ fn server(index: usize, zones: usize) -> Server {
         version: Some("2.7.2".to_owned()),
         initialized: Some(true),
         sealed: Some(false),
-        role: if index == 0 { "leader" } else { "standby" }.to_owned(),
+        role: if index == 0 { Role::Leader } else { Role::Standby },
         voter: Some(true),
         applied_index: Some(1_234),
         certificate: Some(Certificate {
@@ -56,7 +56,7 @@ fn ready(servers: usize, zones: usize) -> Status {
     Status {
         name: "vault".to_owned(),
         target: "local".to_owned(),
-        phase: "Ready".to_owned(),
+        phase: Phase::Ready,
         reason: format!("{servers} servers are unsealed, caught up and voting; vault-0 leads"),
         address: "https://127.0.0.10:8200".to_owned(),
         servers: (0..servers).map(|index| server(index, zones)).collect(),
@@ -78,10 +78,10 @@ fn ready(servers: usize, zones: usize) -> Status {
 fn sealed(mut status: Status, index: usize) -> Status {
     let server = &mut status.servers[index];
     server.sealed = Some(true);
-    server.role = "none".to_owned();
+    server.role = Role::None;
     server.applied_index = None;
     server.why = vec!["it is sealed".to_owned()];
-    status.phase = "Degraded".to_owned();
+    status.phase = Phase::Degraded;
     status.reason = format!("{}: it is sealed", server.name);
     status
 }
@@ -92,13 +92,13 @@ fn leaderless(mut status: Status) -> Status {
     gone.version = None;
     gone.initialized = None;
     gone.sealed = None;
-    gone.role = "none".to_owned();
+    gone.role = Role::None;
     gone.applied_index = None;
     gone.why = vec!["its process ended (signal 9); it is started again in 0.8s".to_owned()];
     for server in &mut status.servers {
         server.voter = None;
     }
-    status.phase = "Degraded".to_owned();
+    status.phase = Phase::Degraded;
     status.reason = format!("vault-0: {}", status.servers[0].why[0]);
     status.controllers[3].ready = false;
     status.controllers[3].last_success = None;
@@ -245,8 +245,8 @@ fn a_leader_that_ends_is_told_in_order() {
 #[test]
 fn a_leader_that_moves_is_one_change() {
     let mut after = ready(3, 3);
-    after.servers[0].role = "standby".to_owned();
-    after.servers[2].role = "leader".to_owned();
+    after.servers[0].role = Role::Standby;
+    after.servers[2].role = Role::Leader;
     let moved =
         Change::Leader { now: Some("vault-2".to_owned()), before: Some("vault-0".to_owned()) };
     assert_eq!(between(&ready(3, 3), &after), [moved]);

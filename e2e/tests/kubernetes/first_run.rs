@@ -97,7 +97,8 @@ pub(crate) fn what_was_stopped_or_destroyed_comes_back_with_its_data(cluster: &K
     let down = cluster.vaultyard(&["down"]);
     assert_eq!(down.code, Some(0), "{down:#?}");
     assert_eq!(cluster.pods(), Some(Vec::new()));
-    let status = cluster.wait_for("stopped", |status| status.reason.contains("the cluster is stopped"));
+    let status =
+        cluster.wait_for("stopped", |status| status.reason.contains("the cluster is stopped"));
     assert_eq!(status.phase, "Pending");
 
     let said = cluster.up(&[]);

@@ -50,7 +50,11 @@ fn snapshots_are_taken_and_put_back_and_new_shares_open_every_server() {
     let status = cluster.vaultyard(&["status"]).done();
     assert!(status.contains("the newest restore-tested one is"), "{status}");
     assert_eq!(throw_away(&cluster), None, "nothing is left of it");
-    a_death_in_a_proof_leaves_nothing(&cluster, Container::Unsealer, "running the operation exited");
+    a_death_in_a_proof_leaves_nothing(
+        &cluster,
+        Container::Unsealer,
+        "running the operation exited",
+    );
     // The temporary server dies with the prover, and a request to it may fail first.
     a_death_in_a_proof_leaves_nothing(&cluster, Container::Prover, "Error: ");
 

@@ -130,7 +130,10 @@ fn a_change_of_version_comes_to_production_by_way_of_a_copy_of_it() {
     assert!(!home.state().join("rehearsal").exists(), "the copy was destroyed");
     assert!(waits.stdout.contains("the server is replaced"), "{waits:#?}");
     let around = home.run(&["rollback", "production", &second]);
-    assert!(around.code == Some(5) && around.stderr.contains("never passed its checks"), "{around:#?}");
+    assert!(
+        around.code == Some(5) && around.stderr.contains("never passed its checks"),
+        "{around:#?}"
+    );
     approve(&home, &second);
     kill_while_production_changes(&home);
     let arrived = deliver(&home);

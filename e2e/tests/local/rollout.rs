@@ -61,7 +61,10 @@ fn a_new_minor_comes_without_a_failed_request_and_its_way_back_is_a_snapshot() {
     let planned = document(cluster.home(), "2.7.2", "");
     let plan = cluster.home().run(&["plan", "-f", &planned, "--detailed-exitcode"]);
     assert_eq!(plan.code, Some(3), "{plan:#?}");
-    assert!(plan.stdout.contains("2.6.2 → 2.7.2") && plan.stdout.contains("\n  rollback "), "{plan:#?}");
+    assert!(
+        plan.stdout.contains("2.6.2 → 2.7.2") && plan.stdout.contains("\n  rollback "),
+        "{plan:#?}"
+    );
     let unasked = cluster.home().run(&["apply", "-f", &planned]);
     assert_eq!(unasked.code, Some(5), "{unasked:#?}");
     follows(&mut cluster, "2.7.2", "");

@@ -90,7 +90,10 @@ fn servers_with_a_seal_become_ready_open_themselves_and_have_recovery_keys() {
     let without = document.split_once("spec:").unwrap().0;
     home.write("without.yaml", without);
     let said = home.run(&["up", "-f", "without.yaml"]);
-    assert!(said.code == Some(2) && said.stderr.contains("cannot change spec.seal from transit"), "{said:#?}");
+    assert!(
+        said.code == Some(2) && said.stderr.contains("cannot change spec.seal from transit"),
+        "{said:#?}"
+    );
 }
 
 /// The snapshot predates both a rekey and the current CA.
@@ -139,7 +142,11 @@ fn servers_that_had_none_come_to_a_seal_one_after_another() {
     let status = cluster.home().shell(status).done();
     assert!(status.contains("\"type\": \"transit\""), "{status}");
     let said = cluster.home().run(&["snapshot", "verify", "--restore", before.trim()]);
-    assert!(said.code == Some(1) && said.stderr.contains("cannot decrypt the snapshot with the declared seal"), "{said:#?}");
+    assert!(
+        said.code == Some(1)
+            && said.stderr.contains("cannot decrypt the snapshot with the declared seal"),
+        "{said:#?}"
+    );
 
     let _ = cluster.home().run(&["keys", "rewrap"]).done();
     let said = cluster.home().run(&["keys", "verify"]).done();

@@ -1,6 +1,5 @@
 //! Installs or changes a cluster, and waits until it is ready. The controllers continue even if this process exits.
 
-use std::future::Future;
 use std::pin::pin;
 use std::time::{Duration, Instant};
 
@@ -8,20 +7,17 @@ use futures_util::StreamExt;
 use serde_json::Value;
 use tokio::time::{sleep, timeout};
 use vaultyard_api as api;
+use vaultyard_api::object::VaultCluster;
 use vaultyard_controllers::declared::{self, LEAVES, RESUMED, STOPPED};
 use vaultyard_controllers::rollback::{self, ROLLBACK};
 use vaultyard_controllers::{rollout, volumes};
 use vaultyard_model::Cluster;
-use vaultyard_model::duration::Short;
 use vaultyard_model::port::clock::Clock;
-use vaultyard_model::status::Phase;
 use vaultyard_render::kubernetes::{Names, Object, Release, workload};
-use vaultyard_runtime::document::Document;
 use vaultyard_runtime::failure::{Failure, Kind, failed};
 use vaultyard_runtime::milestones::Told;
 use vaultyard_runtime::progress::Progress;
-use vaultyard_runtime::stops::Stops;
-use vaultyard_runtime::system::{self, SystemClock};
+use vaultyard_runtime::system::SystemClock;
 use vaultyard_target_kubernetes::cluster::ClusterObject;
 use vaultyard_target_kubernetes::kind::CLUSTER_ROLE_BINDING;
 use vaultyard_target_kubernetes::{Api, Reference};
@@ -33,14 +29,19 @@ use crate::rollout_progress::RolloutProgress;
 use crate::wait;
 use crate::{Applied, ApplyRequest, ServerChange};
 
-
 /// The interval for polling the pods while the status does not change.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
-const CONTINUES: &str = "the controllers continue; run `vaultyard status --target kubernetes` to see the progress";
+const CONTINUES: &str =
+    "the controllers continue; run `vaultyard status --target kubernetes` to see the progress";
 
 /// Runs the preflight checks. Returns the release with the ports for this Kubernetes cluster, and the objects to apply.
-pub(super) async fn checked(api: &Api, request: &ApplyRequest, progress: &Progress) -> Result<(Release, Vec<Object>), Failure> {
-    let (ApplyRequest { document, adopt, .. }, release) = (request, request.release(progress).await?);
+pub(super) async fn checked(
+    api: &Api,
+    request: &ApplyRequest,
+    progress: &Progress,
+) -> Result<(Release, Vec<Object>), Failure> {
+    let (ApplyRequest { document, adopt, .. }, release) =
+        (request, request.release(progress).await?);
     let cluster = &document.cluster;
     protection::change(api, cluster, release).await?;
     let release = ports::placed(api, cluster, release, progress).await?;
@@ -56,7 +57,11 @@ pub(super) async fn checked(api: &Api, request: &ApplyRequest, progress: &Progre
 }
 
 /// Runs the rollout, preceded by a separate one if the servers need their plugins before the version changes.
-pub(super) async fn apply(api: &Api, request: &ApplyRequest, progress: &Progress) -> Result<Applied, Failure> {
+pub(super) async fn apply(
+    api: &Api,
+    request: &ApplyRequest,
+    progress: &Progress,
+) -> Result<Applied, Failure> {
     let (cluster, release) = (&request.document.cluster, request.release(progress).await?);
     plugins::check(api, cluster, progress).await?;
     if let Some((document, release)) = plugins::first(api, &request.document, release).await? {
@@ -65,7 +70,8 @@ pub(super) async fn apply(api: &Api, request: &ApplyRequest, progress: &Progress
         protection::change(api, &document.cluster, &release).await.map_err(|why| {
             why.hint("deliver the plugins in a separate release before the version change")
         })?;
-        progress.say(format!("Installing the plugins first, on {}:", document.cluster.servers.version));
+        progress
+            .say(format!("Installing the plugins first, on {}:", document.cluster.servers.version));
         let mut first = ApplyRequest::admitted(document, release, request.timeout);
         (first.adopt, first.snapshot) = (request.adopt, request.snapshot);
         roll_out(api, &first, progress).await?;
@@ -74,14 +80,19 @@ pub(super) async fn apply(api: &Api, request: &ApplyRequest, progress: &Progress
     roll_out(api, request, progress).await
 }
 
-async fn roll_out(api: &Api, request: &ApplyRequest, progress: &Progress) -> Result<Applied, Failure> {
+async fn roll_out(
+    api: &Api,
+    request: &ApplyRequest,
+    progress: &Progress,
+) -> Result<Applied, Failure> {
     let (began, cluster) = (Instant::now(), &request.document.cluster);
     let handle = ClusterHandle { api: api.clone(), names: Names::of(cluster) };
     let (object, names) = (handle.object(), &handle.names);
     let (release, objects) = checked(api, request, progress).await?;
     // These annotations must be set before the new version is declared. A new cluster needs none.
     if let Ok(Some(existing)) = object.read().await {
-        declared::want_snapshot(&object, &existing, &cluster.servers.version, request.snapshot).await?;
+        declared::want_snapshot(&object, &existing, &cluster.servers.version, request.snapshot)
+            .await?;
         declared::keep_former(&object, &existing, names, &request.document).await?;
     }
     install::apply(api, cluster, &objects, request.adopt, progress).await?;
@@ -103,16 +114,27 @@ async fn roll_out(api: &Api, request: &ApplyRequest, progress: &Progress) -> Res
     let timeline = rollout.timeline();
     // Clients were affected only if servers were replaced.
     let held_requests = match held.filter(|_| !timeline.to_string().is_empty()) {
-        Some(before) => {
-            held_requests::ask(api, names, began.elapsed()).await.and_then(|now| held_requests::said(&before, &now))
-        }
+        Some(before) => held_requests::ask(api, names, began.elapsed())
+            .await
+            .and_then(|now| held_requests::said(&before, &now)),
         None => None,
     };
-    Ok(Applied { status, servers: ServerChange::Rollout, timeline, held_requests, took: began.elapsed() })
+    Ok(Applied {
+        status,
+        servers: ServerChange::Rollout,
+        timeline,
+        held_requests,
+        took: began.elapsed(),
+    })
 }
 
 /// Undoes what `down`, an abandoned rollback, an interrupted `destroy` or a frozen rollout left on the `VaultCluster`.
-async fn resume(handle: &ClusterHandle, object: &Value, cluster: &Cluster, progress: &Progress) -> Result<(), Failure> {
+async fn resume(
+    handle: &ClusterHandle,
+    object: &Value,
+    cluster: &Cluster,
+    progress: &Progress,
+) -> Result<(), Failure> {
     if declared::is_stopped(object) {
         handle.annotate(STOPPED, None).await?;
         progress.done("starting the stopped cluster");
@@ -121,7 +143,7 @@ async fn resume(handle: &ClusterHandle, object: &Value, cluster: &Cluster, progr
     if rollback::annotated(object).is_some() && rollback::requested(object, cluster).is_none() {
         handle.annotate(ROLLBACK, None).await?;
     }
-    if !object["metadata"]["annotations"][LEAVES].is_null() {
+    if VaultCluster::new(object).annotations.leaves {
         handle.annotate(LEAVES, None).await?;
     }
     if declared::status(object).is_some_and(|status| status.is_frozen()) {
@@ -153,10 +175,14 @@ async fn until_ready(
                 ready = status.is_ready().then(|| status.clone());
                 return Ok(Some(status));
             }
-            Ok(Some(Ok(None))) => return Err(Failure::text(Kind::Failed, "the VaultCluster was deleted")),
+            Ok(Some(Ok(None))) => {
+                return Err(Failure::text(Kind::Failed, "the VaultCluster was deleted"));
+            }
             Ok(Some(Err(error))) => progress.waiting(error),
             Ok(None) => sleep(POLL_INTERVAL).await,
-            Err(_) => waiting::first(api, names).await.into_iter().for_each(|why| progress.waiting(why)),
+            Err(_) => {
+                waiting::first(api, names).await.into_iter().for_each(|why| progress.waiting(why))
+            }
         }
         // Pods can catch up without a change of the status.
         Ok(ready.clone())
@@ -195,8 +221,7 @@ async fn not_followed(
 
 /// Returns the status if it describes the current generation.
 fn current(object: &Value) -> Option<api::Status> {
-    let observed = &object["status"]["observedGeneration"];
-    (*observed == object["metadata"]["generation"]).then(|| declared::status(object)).flatten()
+    VaultCluster::new(object).is_observed().then(|| declared::status(object)).flatten()
 }
 
 async fn why_not_ready(api: &Api, names: &Names) -> String {
@@ -216,6 +241,10 @@ async fn why_not_ready(api: &Api, names: &Names) -> String {
 impl super::Kubernetes {
     /// Deletes a ClusterRoleBinding, such as the one that grants an installer Job its permissions.
     pub async fn delete_binding(&self, name: &str) -> Result<(), Failure> {
-        super::destroy::delete_any(self.api().await?, &Reference::within(CLUSTER_ROLE_BINDING, "", name)).await
+        super::destroy::delete_any(
+            self.api().await?,
+            &Reference::within(CLUSTER_ROLE_BINDING, "", name),
+        )
+        .await
     }
 }

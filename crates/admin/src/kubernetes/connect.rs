@@ -21,7 +21,6 @@ use vaultyard_target_kubernetes::{Api, ApiError, Reason, Reference};
 use super::{install, waiting};
 use crate::KubernetesLocation;
 
-
 /// Creates the API client for a location, without sending a request.
 pub(crate) async fn api(location: &KubernetesLocation) -> Result<Api, Failure> {
     let paths = match &location.kubeconfig {
@@ -102,9 +101,13 @@ pub(super) async fn find(api: &Api, namespace: Option<&str>) -> Result<ClusterHa
 /// Returns the object names for each of these `VaultCluster`s.
 pub(crate) fn names(declared: &[Value]) -> Result<Vec<Names>, Failure> {
     let names = |object: &Value| {
-        let text = |field: &str| object["metadata"][field].as_str().unwrap_or_default();
-        let cluster = ClusterName::new(text("name")).map_err(failed)?;
-        Ok(Names::new(&cluster, &Namespace::new(text("namespace")).map_err(failed)?))
+        let api::object::VaultCluster { name, namespace, .. } =
+            api::object::VaultCluster::new(object);
+        let (name, namespace) = (name.unwrap_or_default(), namespace.unwrap_or_default());
+        Ok(Names::new(
+            &ClusterName::new(name).map_err(failed)?,
+            &Namespace::new(namespace).map_err(failed)?,
+        ))
     };
     declared.iter().map(names).collect()
 }

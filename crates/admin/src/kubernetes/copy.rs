@@ -1,36 +1,42 @@
 //! Creates and deletes the rehearsal copy of a cluster on Kubernetes.
 
-use std::path::Path;
-
 use vaultyard_controllers::declared;
 use vaultyard_manifest::Target;
 use vaultyard_model::{ClusterName, Namespace};
-use vaultyard_vault::verification::replay::Replayed;
 use vaultyard_render::kubernetes::Names;
 use vaultyard_runtime::document::Document;
 use vaultyard_runtime::failure::{Failure, bad_input, failed};
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::rehearsal::{copy_of, data};
-use vaultyard_runtime::system::read_text;
 use vaultyard_target_kubernetes::Api;
+use vaultyard_vault::verification::replay::Replayed;
 
 use super::connect::ClusterHandle;
 use super::{apply, destroy, exec, import, install, login, rehearsal};
 use crate::location::{no_leader, not_a_copy, other_target};
 use crate::{ApplyRequest, DestroyOptions, KubernetesLocation, Location};
 
-
 /// Returns the original of a copy, which has the same name in another namespace.
-pub(super) fn original(api: &Api, location: &Location, name: &str) -> Result<ClusterHandle, Failure> {
-    let Location::Kubernetes(KubernetesLocation { namespace: Some(namespace), .. }) = location else {
+pub(super) fn original(
+    api: &Api,
+    location: &Location,
+    name: &str,
+) -> Result<ClusterHandle, Failure> {
+    let Location::Kubernetes(KubernetesLocation { namespace: Some(namespace), .. }) = location
+    else {
         return Err(other_target());
     };
-    let (name, namespace) = (ClusterName::new(name).map_err(bad_input)?, Namespace::new(namespace).map_err(bad_input)?);
+    let (name, namespace) =
+        (ClusterName::new(name).map_err(bad_input)?, Namespace::new(namespace).map_err(bad_input)?);
     Ok(ClusterHandle { api: api.clone(), names: Names::new(&name, &namespace) })
 }
 
 /// Copies the original in its current state. `wanted` is the document that is applied to the copy afterwards.
-pub(super) async fn copy(original: &ClusterHandle, wanted: &Document, progress: &Progress) -> Result<bool, Failure> {
+pub(super) async fn copy(
+    original: &ClusterHandle,
+    wanted: &Document,
+    progress: &Progress,
+) -> Result<bool, Failure> {
     let ClusterHandle { api, names } = original;
     rehearsal::claim(api, wanted).await?;
     rehearsal::copy_secrets(api, names, &wanted.cluster).await?;
@@ -52,7 +58,11 @@ pub(super) async fn copy(original: &ClusterHandle, wanted: &Document, progress: 
     import::fill(api, &request, archive, progress).await.map(|_| true)
 }
 
-pub(super) async fn recorded_reads(copy: &ClusterHandle, original: &ClusterHandle, progress: &Progress) -> Result<Vec<Replayed>, Failure> {
+pub(super) async fn recorded_reads(
+    copy: &ClusterHandle,
+    original: &ClusterHandle,
+    progress: &Progress,
+) -> Result<Vec<Replayed>, Failure> {
     let ClusterHandle { api, names } = original;
     if !rehearsal::is_marked(api, &copy.names).await? {
         return Err(not_a_copy(copy.names.namespace()));
@@ -73,7 +83,11 @@ pub(super) async fn recorded_reads(copy: &ClusterHandle, original: &ClusterHandl
     load.await?
 }
 
-pub(super) async fn discard(api: &Api, document: &Document, progress: &Progress) -> Result<(), Failure> {
+pub(super) async fn discard(
+    api: &Api,
+    document: &Document,
+    progress: &Progress,
+) -> Result<(), Failure> {
     let names = &Names::of(&document.cluster);
     if !rehearsal::is_marked(api, names).await? {
         return Ok(());

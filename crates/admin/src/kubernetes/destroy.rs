@@ -8,29 +8,26 @@ mod remains;
 
 use std::time::Duration;
 
-use serde_json::{Value, json};
-use tokio::time::{Instant, sleep};
+use serde_json::Value;
 use vaultyard_controllers::{rollout, trust};
 use vaultyard_manifest::KIND;
 use vaultyard_model::Cluster;
 use vaultyard_model::cluster::{Dns, DnsPolicy, DnsProvider, Store};
 use vaultyard_render::kubernetes::controllers;
-use vaultyard_render::kubernetes::deletion_policy::MAY_BE_DELETED;
-use vaultyard_render::kubernetes::labels::{COMPONENT, Component, INSTANCE, MANAGED_BY, VAULTYARD};
+use vaultyard_render::kubernetes::labels::Component;
 use vaultyard_render::kubernetes::{Names, Release, workload};
 use vaultyard_runtime::document::Document;
-use vaultyard_runtime::failure::{Failure, Kind as Fault, failed};
+use vaultyard_runtime::failure::{Failure, failed};
 use vaultyard_runtime::progress::Progress;
-use vaultyard_target_kubernetes::kind::{Kind, LEASE, POD, SECRET, VAULT_CLUSTER};
+use vaultyard_target_kubernetes::kind::{Kind, LEASE, SECRET, VAULT_CLUSTER};
 use vaultyard_target_kubernetes::{Api, ApiError, Reason, Reference};
 
-pub(super) use self::objects::{delete_any, down, until_terminated};
 use self::objects::{delete, delete_claim, delete_kept, delete_orphans};
+pub(super) use self::objects::{delete_any, down, until_terminated};
 use super::connect::{self, ClusterHandle};
 use super::{Kubernetes, install, protection, retire};
 use crate::plan::stays_elsewhere;
 use crate::{DestroyOptions, DestroyPlan};
-
 
 /// How long pods may take to terminate: a server's grace period plus a margin.
 const DEADLINE: Duration = Duration::from_secs(180);
@@ -39,7 +36,10 @@ const PAUSE: Duration = Duration::from_millis(500);
 const AGAIN: &str = "run `destroy` again to resume";
 
 /// Finds the cluster or its leftovers, and refuses a protected one.
-pub(super) async fn find(kubernetes: &Kubernetes, options: DestroyOptions) -> Result<Option<(Names, Document)>, Failure> {
+pub(super) async fn find(
+    kubernetes: &Kubernetes,
+    options: DestroyOptions,
+) -> Result<Option<(Names, Document)>, Failure> {
     let (api, namespace) = (kubernetes.api().await?, kubernetes.location.namespace.as_deref());
     let declared = declared(api, namespace).await?;
     let (names, document) = if declared.is_empty() {

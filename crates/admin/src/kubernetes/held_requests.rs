@@ -25,7 +25,7 @@ type Told = BTreeMap<String, Waits>;
 
 /// Returns the requests that the proxies held in the last `within`. Returns `None` rather than an error if one cannot
 /// be queried, for example without permission to connect to pods.
-pub async fn ask(api: &Api, names: &Names, within: Duration) -> Option<Told> {
+pub(crate) async fn ask(api: &Api, names: &Names, within: Duration) -> Option<Told> {
     let mut all = Told::new();
     for pod in port_forward::ready_proxies(api, names).await.ok()? {
         let told = ask_pod(api, &pod, &format!("{WAITS}{}", within.as_millis())).await?;
@@ -47,7 +47,7 @@ pub async fn ask_pod<T: DeserializeOwned>(api: &Api, pod: &Reference, question: 
 }
 
 /// Describes the impact on clients between two queries. Returns `None` if the set of proxies has changed.
-pub fn said(before: &Told, now: &Told) -> Option<String> {
+pub(crate) fn said(before: &Told, now: &Told) -> Option<String> {
     let same = before.keys().eq(now.keys());
     let held = before.values().map(|before| before.held);
     same.then(|| waits::said(held.zip(now.values().copied()))).flatten()

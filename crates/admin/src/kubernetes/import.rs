@@ -25,7 +25,6 @@ use super::connect::{self, ClusterHandle};
 use super::{Kubernetes, apply, exec, install, waiting};
 use crate::{Applied, ApplyRequest};
 
-
 /// How long to wait until the cluster is ready.
 pub(super) const TIMEOUT: Duration = Duration::from_secs(300);
 /// The interval for polling the first server's pod.
@@ -33,14 +32,23 @@ const PAUSE: Duration = Duration::from_millis(500);
 
 impl Kubernetes {
     /// Fails if an import with this request cannot succeed. Lets a caller fail before it asks for keys.
-    pub async fn check_import(&self, request: &ApplyRequest, progress: &Progress) -> Result<(), Failure> {
+    pub async fn check_import(
+        &self,
+        request: &ApplyRequest,
+        progress: &Progress,
+    ) -> Result<(), Failure> {
         refuse_a_bucket(&request.document.cluster)?;
         restore_test::refuse_a_seal(&request.document.cluster)?;
         request.release(progress).await.map(drop)
     }
 
     /// Creates a cluster with this data, and waits until it is ready.
-    pub async fn import(&self, request: &ApplyRequest, (archive, keys): (File, Keys), progress: &Progress) -> Result<Applied, Failure> {
+    pub async fn import(
+        &self,
+        request: &ApplyRequest,
+        (archive, keys): (File, Keys),
+        progress: &Progress,
+    ) -> Result<Applied, Failure> {
         self.check_import(request, progress).await?;
         let api = self.api().await?;
         connect::version(api).await?;
@@ -52,8 +60,14 @@ impl Kubernetes {
 }
 
 /// Restores the archive into a cluster that has keys but no data, and waits until it is ready.
-pub(super) async fn fill(api: &Api, request: &ApplyRequest, archive: File, progress: &Progress) -> Result<Applied, Failure> {
-    let (names, first) = (Names::of(&request.document.cluster), request.document.cluster.name.server(0));
+pub(super) async fn fill(
+    api: &Api,
+    request: &ApplyRequest,
+    archive: File,
+    progress: &Progress,
+) -> Result<Applied, Failure> {
+    let (names, first) =
+        (Names::of(&request.document.cluster), request.document.cluster.name.server(0));
     let name = send(api, (&names, first.as_str()), archive, progress).await?;
     progress.done(format!("the snapshot is stored as {name}"));
     let cluster = ClusterHandle { api: api.clone(), names };

@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
+use tokio::task::JoinSet;
 use vaultyard_certificates::tls::client_config;
 use vaultyard_controllers::trust;
 use vaultyard_model::access::{SERVICE_ACCOUNT_MOUNT, ServiceIdentity};
 use vaultyard_model::address::Host;
-use vaultyard_model::port::server::CallError;
-use tokio::task::JoinSet;
 use vaultyard_model::cluster::FrontTls;
+use vaultyard_model::port::server::CallError;
 use vaultyard_model::{Address, Cluster, DnsName};
 use vaultyard_render::kubernetes::Names;
 use vaultyard_runtime::failure::{Failure, Kind, bad_input, failed};
@@ -21,7 +21,6 @@ use super::connect::ClusterHandle;
 use super::port_forward::Forward;
 use crate::endpoint::refuse_login_to_copy;
 use crate::{AdminSession, Endpoint};
-
 
 /// The timeout for the login request. A proxy may hold it until there is a leader.
 const DEADLINE: Duration = Duration::from_secs(30);

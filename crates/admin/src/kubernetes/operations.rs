@@ -6,25 +6,23 @@ use std::pin::pin;
 use futures_util::StreamExt;
 use jiff::SignedDuration;
 use serde_json::Value;
-use tokio::time::timeout;
 use std::time::Duration;
+use tokio::time::timeout;
+use vaultyard_api::object::VaultCluster;
+use vaultyard_api::operation::{self, ASKED, Operation, Phase, WAITED_FOR, Work};
 use vaultyard_api::{Listed, Status};
-use vaultyard_api::operation::{self, ASKED, Operation, Phase, SNAPSHOTS, WAITED_FOR, Work};
-use vaultyard_controllers::declared::{self, is_stopped};
-use vaultyard_keys::rekey::Wanted;
+use vaultyard_controllers::declared::is_stopped;
 use vaultyard_model::port::clock::Clock;
 use vaultyard_runtime::failure::{Failure, Kind, failed};
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::snapshots::named;
-use vaultyard_snapshots::folder::Name;
 use vaultyard_runtime::system::SystemClock;
-use vaultyard_target_kubernetes::cluster::ClusterObject;
+use vaultyard_snapshots::folder::Name;
 
 use super::connect::{self, ClusterHandle};
 use super::protection;
 use crate::RestorePlan;
 use crate::wait::{refuse_rekey_unless, until_ready};
-
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 const WHY: &str = "run `vaultyard why` to see what each server is waiting for";
@@ -60,7 +58,11 @@ impl ClusterHandle {
 
     /// Returns the snapshots that the unsealers report.
     pub async fn snapshots(&self) -> Result<Vec<Listed>, Failure> {
-        Ok(declared::status(&self.read().await?).and_then(|status| status.snapshots).unwrap_or_default())
+        Ok(VaultCluster::new(&self.read().await?)
+            .status()
+            .snapshots
+            .into_option()
+            .unwrap_or_default())
     }
 
     /// Returns the snapshot with this name, or the newest.
@@ -78,7 +80,12 @@ impl ClusterHandle {
     }
 
     /// Requests an operation and waits for it. Returns its result.
-    pub async fn request(&self, work: Work, doing: &str, progress: &Progress) -> Result<Value, Failure> {
+    pub async fn request(
+        &self,
+        work: Work,
+        doing: &str,
+        progress: &Progress,
+    ) -> Result<Value, Failure> {
         if work.needs_approval() {
             protection::by_hand(&self.api, &self.names).await?;
         }
@@ -112,7 +119,11 @@ impl ClusterHandle {
         });
         let Some(last) = over.await? else {
             self.annotate(ASKED, None).await?;
-            return Err(Failure::text(Kind::NotInTime, format!("not finished within {WAITED_FOR:#}")).hint(WHY));
+            return Err(Failure::text(
+                Kind::NotInTime,
+                format!("not finished within {WAITED_FOR:#}"),
+            )
+            .hint(WHY));
         };
         match last.phase {
             Phase::Succeeded => Ok(last.result.unwrap_or_default()),
@@ -123,15 +134,21 @@ impl ClusterHandle {
 
     pub(super) async fn plan_restore(&self, name: &str) -> Result<RestorePlan, Failure> {
         let Listed { name, taken, .. } = self.snapshot(Some(name)).await?;
-        let (cluster, taken) = (self.names.cluster().to_owned(), taken.unwrap_or_else(|| "-".to_owned()));
+        let (cluster, taken) =
+            (self.names.cluster().to_owned(), taken.unwrap_or_else(|| "-".to_owned()));
         Ok(RestorePlan { cluster, snapshot: named(&name)?, taken, offline: false })
     }
 
-    pub(super) async fn restore(&self, plan: &RestorePlan, progress: &Progress) -> Result<(), Failure> {
+    pub(super) async fn restore(
+        &self,
+        plan: &RestorePlan,
+        progress: &Progress,
+    ) -> Result<(), Failure> {
         let work = Work::RestoreSnapshot { name: plan.snapshot.to_string() };
         self.request(work, "is restoring the snapshot", progress).await?;
         let next = async || self.poll().await;
-        until_ready((WAITED_FOR.unsigned_abs(), WHY), progress, next, async |_: &Status| Ok(true)).await?;
+        until_ready((WAITED_FOR.unsigned_abs(), WHY), progress, next, async |_: &Status| Ok(true))
+            .await?;
         progress.say(format!("{} has the data of {}", plan.cluster, plan.taken));
         Ok(())
     }

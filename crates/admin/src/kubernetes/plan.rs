@@ -21,26 +21,40 @@ use super::{connect, install, ports};
 use crate::{ApplyRequest, Plan, Result};
 
 /// Like `apply`, refuses a change that cannot succeed.
-pub(super) async fn plan(api: &Api, request: &ApplyRequest, release: &Release, progress: &Progress) -> Result<Plan> {
+pub(super) async fn plan(
+    api: &Api,
+    request: &ApplyRequest,
+    release: &Release,
+    progress: &Progress,
+) -> Result<Plan> {
     progress.waiting("comparing with the existing objects");
     connect::version(api).await?;
-    let (ApplyRequest { document, adopt, snapshot, .. }, cluster) = (request, &request.document.cluster);
+    let (ApplyRequest { document, adopt, snapshot, .. }, cluster) =
+        (request, &request.document.cluster);
     let names = Names::of(cluster);
     let release = &ports::placed(api, cluster, release, progress).await?;
-    let installation = install::beside_others(api, &names, install::objects(document, release)?).await?;
+    let installation =
+        install::beside_others(api, &names, install::objects(document, release)?).await?;
     let mut workload = workload(cluster, release, &declared::text_of(&installation));
     let followed = observe::followed(api, cluster).await?;
     if followed.is_some() {
         protection::keep(protection::kept(api, &names).await?.as_ref(), &names, &mut workload)?;
     }
-    let wanted = Wanted { cluster, installation: &installation, workload: &workload, adopt: *adopt };
+    let wanted =
+        Wanted { cluster, installation: &installation, workload: &workload, adopt: *adopt };
     let mut notes = check::preflight(api, &wanted).await?;
-    notes.extend(versions::vulnerable(cluster.servers.software, &cluster.servers.version).map(|it| it.to_string()));
+    notes.extend(
+        versions::vulnerable(cluster.servers.software, &cluster.servers.version)
+            .map(|it| it.to_string()),
+    );
     let changes = dry_run::all(api, &wanted).await?;
     let status = status(api, &names).await?;
-    let under_way = status.as_ref().and_then(Status::under_way).map(|condition| condition.message.clone());
-    let before = Standing { followed: followed.as_ref().map(|it| &it.cluster), status: status.as_ref() };
-    let plan = KubernetesPlan { under_way, ..proposal::plan(cluster, before, *snapshot, changes, notes) };
+    let under_way =
+        status.as_ref().and_then(Status::under_way).map(|condition| condition.message.clone());
+    let before =
+        Standing { followed: followed.as_ref().map(|it| &it.cluster), status: status.as_ref() };
+    let plan =
+        KubernetesPlan { under_way, ..proposal::plan(cluster, before, *snapshot, changes, notes) };
     Ok(Plan {
         text: display::of(&plan),
         has_changes: !plan.changes.is_empty(),
@@ -57,7 +71,9 @@ pub(super) async fn plan(api: &Api, request: &ApplyRequest, release: &Release, p
 async fn status(api: &Api, names: &Names) -> Result<Option<Status>> {
     match ClusterObject::new(api.clone(), names).read().await {
         Ok(object) => Ok(object.as_ref().and_then(declared::status)),
-        Err(ApiError { reason: Reason::UnknownKind { .. } | Reason::NoNamespace { .. }, .. }) => Ok(None),
+        Err(ApiError {
+            reason: Reason::UnknownKind { .. } | Reason::NoNamespace { .. }, ..
+        }) => Ok(None),
         Err(error) => Err(failed(error)),
     }
 }

@@ -40,7 +40,7 @@ async fn observe(api: &Api, cluster: &Cluster) -> Result<Ports, Failure> {
 }
 
 /// Returns the release with the ports of the target Kubernetes cluster.
-pub async fn placed(
+pub(crate) async fn placed(
     api: &Api,
     cluster: &Cluster,
     release: &Release,

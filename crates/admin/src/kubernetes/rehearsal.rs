@@ -34,12 +34,12 @@ fn mark(names: &Names) -> Reference {
 }
 
 /// Returns whether this cluster is marked as a rehearsal copy.
-pub async fn is_marked(api: &Api, names: &Names) -> Result<bool, Failure> {
+pub(crate) async fn is_marked(api: &Api, names: &Names) -> Result<bool, Failure> {
     Ok(api.get(&mark(names)).await.map_err(failed)?.is_some())
 }
 
 /// Creates and marks the namespaces of a copy.
-pub async fn claim(api: &Api, copy: &Document) -> Result<(), Failure> {
+pub(crate) async fn claim(api: &Api, copy: &Document) -> Result<(), Failure> {
     let names = Names::of(&copy.cluster);
     let traces = [
         Reference::within(VAULT_CLUSTER, names.namespace(), names.cluster()),
@@ -59,7 +59,11 @@ pub async fn claim(api: &Api, copy: &Document) -> Result<(), Failure> {
 }
 
 /// Copies the original's user-provided Secrets, except those that the copy already has.
-pub async fn copy_secrets(api: &Api, original: &Names, copy: &Cluster) -> Result<(), Failure> {
+pub(crate) async fn copy_secrets(
+    api: &Api,
+    original: &Names,
+    copy: &Cluster,
+) -> Result<(), Failure> {
     let names = Names::of(copy);
     for (from, to) in given(copy, original).iter().zip(given(copy, &names)) {
         copy_secret(api, &names, from, &to).await?;
@@ -68,7 +72,11 @@ pub async fn copy_secrets(api: &Api, original: &Names, copy: &Cluster) -> Result
 }
 
 /// Copies the unseal keys without re-encrypting them.
-pub async fn copy_keys(api: &Api, original: &Cluster, copy: &Cluster) -> Result<(), Failure> {
+pub(crate) async fn copy_keys(
+    api: &Api,
+    original: &Cluster,
+    copy: &Cluster,
+) -> Result<(), Failure> {
     let (theirs, ours) = (Names::of(original), Names::of(copy));
     let key = |of: &Names| Reference::within(SECRET, of.namespace(), &of.key_encryption());
     copy_secret(api, &ours, &key(&theirs), &key(&ours)).await?;
@@ -78,7 +86,7 @@ pub async fn copy_keys(api: &Api, original: &Cluster, copy: &Cluster) -> Result<
 }
 
 /// Deletes the copied Secrets from namespaces that remain, and then the marker.
-pub async fn give_up(api: &Api, names: &Names) -> Result<(), Failure> {
+pub(crate) async fn give_up(api: &Api, names: &Names) -> Result<(), Failure> {
     let mut left = Vec::new();
     for namespace in [names.namespace(), names.operations()] {
         let copied =
@@ -102,7 +110,7 @@ pub async fn give_up(api: &Api, names: &Names) -> Result<(), Failure> {
 }
 
 /// Returns the images that were last applied to a cluster.
-pub async fn images(api: &Api, names: &Names) -> Result<Release, Failure> {
+pub(crate) async fn images(api: &Api, names: &Names) -> Result<Release, Failure> {
     let object = Reference::within(DEPLOYMENT, names.operations(), &names.cluster_controller());
     let found = api.get(&object).await.map_err(failed)?.unwrap_or_default();
     let both = variable(&found, "VAULTYARD_IMAGE").zip(variable(&found, "VAULTYARD_SERVER_IMAGE"));

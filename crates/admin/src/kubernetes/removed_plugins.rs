@@ -7,10 +7,9 @@ use vaultyard_render::kubernetes::Names;
 use vaultyard_runtime::failure::{Failure, failed};
 use vaultyard_target_kubernetes::Api;
 
-use super::connect::ClusterHandle;
 use super::check::observe;
+use super::connect::ClusterHandle;
 use super::login;
-
 
 /// Refuses a version that would skip mounts. If that is possible, logs in as the administrator with the user's
 /// permissions to list the mounts.

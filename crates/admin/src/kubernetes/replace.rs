@@ -7,19 +7,23 @@ use tokio::time::{sleep, timeout};
 use vaultyard_api::{Role, Server, Status};
 use vaultyard_render::kubernetes::server_pod::DATA;
 use vaultyard_runtime::failure::{Failure, Kind, failed};
+use vaultyard_runtime::progress::Progress;
 use vaultyard_target_kubernetes::kind::{POD, VOLUME_CLAIM};
 use vaultyard_target_kubernetes::{Api, Reference};
 
 use super::connect::ClusterHandle;
 use super::destroy::delete_any;
 
-
 /// Allows for provisioning a volume, starting a pod, and Raft's stabilization time for a new voter.
 const DEADLINE: Duration = Duration::from_secs(300);
 const PAUSE: Duration = Duration::from_millis(500);
 
 /// Deletes the volume and the pod of a server, and waits until it has rejoined.
-pub async fn replace(found: &ClusterHandle, server: &str, progress: &Progress) -> Result<(), Failure> {
+pub async fn replace(
+    found: &ClusterHandle,
+    server: &str,
+    progress: &Progress,
+) -> Result<(), Failure> {
     let ClusterHandle { api, names } = found;
     refuse_unless_others_suffice(&found.status().await?, server)?;
     let claim = Reference::within(VOLUME_CLAIM, names.namespace(), &format!("{DATA}-{server}"));

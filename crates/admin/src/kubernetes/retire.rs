@@ -11,7 +11,11 @@ use vaultyard_target_kubernetes::apply::Owner;
 use crate::kubernetes::check::observe;
 
 /// Deletes the unwanted objects that exist and belong to this cluster.
-pub async fn unwanted(api: &Api, cluster: &Cluster, progress: &Progress) -> Result<(), Failure> {
+pub(crate) async fn unwanted(
+    api: &Api,
+    cluster: &Cluster,
+    progress: &Progress,
+) -> Result<(), Failure> {
     let owner = Owner::Cluster(cluster.name.as_str());
     for reference in observe::ours(api, cluster, &optional::unwanted(cluster)).await? {
         // Delete by UID, so that an object that has replaced ours is not affected.

@@ -7,18 +7,17 @@ use serde_json::Value;
 use tokio::time::{sleep, timeout};
 use vaultyard_api::Role;
 use vaultyard_api::operation::Work;
-use vaultyard_render::kubernetes::Release;
 use vaultyard_controllers::declared::{self, STOPPED};
 use vaultyard_controllers::rollback::{self, ROLLBACK};
-use vaultyard_controllers::{rollout, version_change};
-use vaultyard_daemon as local;
-use vaultyard_manifest::{KIND, Target};
+use vaultyard_controllers::rollout;
+use vaultyard_manifest::KIND;
+use vaultyard_render::kubernetes::Release;
 use vaultyard_render::kubernetes::config_map::ROLLBACK_FILE;
 use vaultyard_render::kubernetes::labels::Component;
 use vaultyard_runtime::document::Document;
 use vaultyard_runtime::failure::{Failure, Kind, failed};
 use vaultyard_runtime::progress::Progress;
-use vaultyard_runtime::rollback::restore::{self, Decision, Restore};
+use vaultyard_runtime::rollback::restore::Restore;
 use vaultyard_target_kubernetes::Reference;
 use vaultyard_target_kubernetes::cluster::ClusterObject;
 use vaultyard_target_kubernetes::kind::{CONFIG_MAP, STATEFUL_SET};
@@ -28,7 +27,6 @@ use super::destroy::until_terminated;
 use super::{Kubernetes, apply, install, protection};
 use crate::ApplyRequest;
 use crate::rollback::{refuse_other_version, report_backup};
-
 
 const PAUSE: Duration = Duration::from_millis(250);
 /// How long the cluster controller may take to accept the old version.
@@ -85,12 +83,18 @@ impl<'a> Steps<'a> {
                 .hint(format!("pass the image for {to} with --server-image")));
         }
         let name = self.found.snapshot(Some(self.restore.snapshot_name())).await?.name;
-        self.found.request(Work::VerifySnapshot { name }, "is verifying the snapshot", self.progress).await.map(drop)
+        self.found
+            .request(Work::VerifySnapshot { name }, "is verifying the snapshot", self.progress)
+            .await
+            .map(drop)
     }
 
     async fn back_up(&self) -> Result<(), Failure> {
         if self.found.status().await?.leader().is_some() {
-            let taken = self.found.request(Work::TakeSnapshot, "is saving the current data", self.progress).await;
+            let taken = self
+                .found
+                .request(Work::TakeSnapshot, "is saving the current data", self.progress)
+                .await;
             let name = |taken: Value| taken["name"].as_str().unwrap_or("").to_owned();
             report_backup(taken.map(name), self.progress);
         }
@@ -106,15 +110,8 @@ impl<'a> Steps<'a> {
         let accepted = async {
             apply::checked(api, self.request, self.progress).await?;
             let servers = Component::Server;
-            until_terminated(
-                api,
-                names,
-                names.namespace(),
-                servers,
-                self.progress,
-                CONTINUE,
-            )
-            .await?;
+            until_terminated(api, names, names.namespace(), servers, self.progress, CONTINUE)
+                .await?;
             let cluster = ClusterObject::new(api.clone(), names);
             declared::keep_former(&cluster, object, names, &self.request.document).await?;
             self.apply_spec(&self.request.document).await?;
@@ -162,7 +159,9 @@ impl<'a> Steps<'a> {
         };
         self.until("the servers to start", within, are_up).await?;
         let name = self.restore.snapshot_name().to_owned();
-        self.found.request(Work::RestoreSnapshot { name }, "is restoring the snapshot", self.progress).await?;
+        self.found
+            .request(Work::RestoreSnapshot { name }, "is restoring the snapshot", self.progress)
+            .await?;
         self.progress.done(format!("{} has the data of {:.0}", cluster.name, self.restore.taken));
         apply::apply(api, self.request, self.progress).await?;
         self.found.annotate(ROLLBACK, None).await

@@ -12,7 +12,7 @@ use vaultyard_target_kubernetes::kind::{EVENT, POD};
 use vaultyard_target_kubernetes::{Api, pods};
 
 /// Adds the API server's reason for refusing a pod to the status, if the user may read it.
-pub async fn explained(api: &Api, names: &Names, mut status: Status) -> Status {
+pub(crate) async fn explained(api: &Api, names: &Names, mut status: Status) -> Status {
     let of_servers = |server: &api::Server| server.why.iter().any(|why| why == NOT_CREATED);
     if status.servers.iter().any(of_servers)
         && let Some(why) = first(api, names).await
@@ -27,7 +27,7 @@ pub async fn explained(api: &Api, names: &Names, mut status: Status) -> Status {
 }
 
 /// Returns what the first unready pod is waiting for. Controllers are checked before servers.
-pub async fn first(api: &Api, names: &Names) -> Option<String> {
+pub(crate) async fn first(api: &Api, names: &Names) -> Option<String> {
     let label = format!("{INSTANCE}={}", names.cluster());
     let deployments = [
         (names.operations(), controllers::objects(names)),

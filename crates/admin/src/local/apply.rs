@@ -20,14 +20,20 @@ use crate::{Applied, ApplyRequest, Result, ServerChange};
 pub(super) const CONTINUES: &str = "the rollout continues; `vaultyard status` shows its progress";
 
 /// Runs the rollout, preceded by a separate one if the servers need their plugins before the version changes.
-pub(super) async fn apply(local: &Local, request: &ApplyRequest, progress: &Progress) -> Result<Applied> {
+pub(super) async fn apply(
+    local: &Local,
+    request: &ApplyRequest,
+    progress: &Progress,
+) -> Result<Applied> {
     local.guard()?;
-    let (mut known, control, cluster) = (local.known()?, local.control()?, &request.document.cluster);
+    let (mut known, control, cluster) =
+        (local.known()?, local.control()?, &request.document.cluster);
     let reloads = propose(&known, cluster)?.configuration == ConfigurationChange::Reload;
     control.status().await.map_err(not_running)?;
     refuse_removed(&known, cluster).await?;
 
-    let (Servers { software, version, .. }, binaries) = (&cluster.servers, known.state.paths().binaries());
+    let (Servers { software, version, .. }, binaries) =
+        (&cluster.servers, known.state.paths().binaries());
     let program = match program::look(cluster, &binaries).await? {
         Program::Here(program) => program,
         Program::Fetch => program::fetch(*software, version, &binaries, progress).await?,
@@ -35,8 +41,11 @@ pub(super) async fn apply(local: &Local, request: &ApplyRequest, progress: &Prog
     refuse_unreadable(&known, cluster, &program).await?;
     plugins::fetch(cluster, &binaries, progress).await?;
 
-    if let Some(first) = edit::plugins_first(&known.document.cluster, &request.document, Target::Local)? {
-        progress.say(format!("Installing the plugins first, on {}:", first.cluster.servers.version));
+    if let Some(first) =
+        edit::plugins_first(&known.document.cluster, &request.document, Target::Local)?
+    {
+        progress
+            .say(format!("Installing the plugins first, on {}:", first.cluster.servers.version));
         let mut first = ApplyRequest::new(first, request.images.clone(), request.timeout);
         first.snapshot = request.snapshot;
         roll_out(&control, &first, reloads, progress).await?;
@@ -47,7 +56,12 @@ pub(super) async fn apply(local: &Local, request: &ApplyRequest, progress: &Prog
     roll_out(&control, request, reloads, progress).await
 }
 
-async fn roll_out(control: &Control, request: &ApplyRequest, reloads: bool, progress: &Progress) -> Result<Applied> {
+async fn roll_out(
+    control: &Control,
+    request: &ApplyRequest,
+    reloads: bool,
+    progress: &Progress,
+) -> Result<Applied> {
     let (began, status) = (Instant::now(), control.status().await.map_err(failed)?);
     request.edit_file()?;
     // An older Vaultyard does not report this.
@@ -75,8 +89,17 @@ async fn roll_out(control: &Control, request: &ApplyRequest, reloads: bool, prog
 
     let mut rollout = RolloutProgress::new(progress, Some(status));
     let is_over = async |status: &vaultyard_api::Status| rollout.note(status.clone());
-    let status = until_ready((request.timeout, CONTINUES), progress, async || poll(control).await, is_over).await?;
+    let status =
+        until_ready((request.timeout, CONTINUES), progress, async || poll(control).await, is_over)
+            .await?;
     let took = began.elapsed();
-    let held_requests = held.zip(control.waits(took).await.ok()).and_then(|proxy| waits::said([proxy]));
-    Ok(Applied { status, servers: ServerChange::Rollout, timeline: rollout.timeline(), held_requests, took })
+    let held_requests =
+        held.zip(control.waits(took).await.ok()).and_then(|proxy| waits::said([proxy]));
+    Ok(Applied {
+        status,
+        servers: ServerChange::Rollout,
+        timeline: rollout.timeline(),
+        held_requests,
+        took,
+    })
 }

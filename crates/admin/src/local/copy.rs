@@ -2,27 +2,23 @@
 
 use std::time::Duration;
 
-use std::path::Path;
-
-use vaultyard_daemon::{document, keys, login};
-use vaultyard_runtime::document::Document;
-use vaultyard_runtime::progress::Progress;
-use vaultyard_vault::verification::replay::Replayed;
 use vaultyard_daemon::address::Address;
-use vaultyard_daemon::state::{control, known};
+use vaultyard_daemon::{document, keys, login};
 use vaultyard_keys::take_over::Left;
 use vaultyard_manifest::Target;
 use vaultyard_model::Secret;
 use vaultyard_model::port::clock::Clock;
-use vaultyard_runtime::failure::{Failure, Kind, failed};
+use vaultyard_runtime::document::Document;
+use vaultyard_runtime::failure::{Failure, failed};
+use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::rehearsal;
 use vaultyard_runtime::system::{SystemClock, SystemRandom, remove_folder};
 use vaultyard_target_local::StateDirectory;
+use vaultyard_vault::verification::replay::Replayed;
 
 use super::{Local, destroy, has_cluster};
 use crate::location::{no_leader, not_a_copy, other_target};
 use crate::{Caller, ClusterAdmin, Location};
-
 
 /// How long a copy may take to become ready.
 const START_TIMEOUT: Duration = Duration::from_secs(300);
@@ -32,7 +28,12 @@ fn local_at(location: &Location) -> Result<Local, Failure> {
     Ok(Local::new(state.clone(), Caller::User))
 }
 
-pub(super) async fn copy(local: &Local, original: &Location, wanted: &Document, progress: &Progress) -> Result<bool, Failure> {
+pub(super) async fn copy(
+    local: &Local,
+    original: &Location,
+    wanted: &Document,
+    progress: &Progress,
+) -> Result<bool, Failure> {
     let (directory, original) = (local.directory()?, local_at(original)?.directory()?);
     if has_cluster(&directory) {
         return Err(not_a_copy(directory.display()));
@@ -41,7 +42,8 @@ pub(super) async fn copy(local: &Local, original: &Location, wanted: &Document, 
         return Ok(false);
     }
     let (known, custody) = keys::of_state(Some(&original)).await?;
-    let document = rehearsal::copy_of(&known.document, wanted.cluster.namespace.as_str(), Target::Local)?;
+    let document =
+        rehearsal::copy_of(&known.document, wanted.cluster.namespace.as_str(), Target::Local)?;
     let theirs = custody.load(&document.cluster.name).await?;
     let keys = Left {
         cluster: document.cluster.name.clone(),
@@ -58,7 +60,10 @@ pub(super) async fn copy(local: &Local, original: &Location, wanted: &Document, 
     local.start(&document, START_TIMEOUT, progress).await.map(|()| true)
 }
 
-pub(super) async fn recorded_reads(local: &Local, original: &Location) -> Result<Vec<Replayed>, Failure> {
+pub(super) async fn recorded_reads(
+    local: &Local,
+    original: &Location,
+) -> Result<Vec<Replayed>, Failure> {
     let original = local_at(original)?;
     let (status, copy, original) = (original.status().await?, local.known()?, original.known()?);
     if !copy.document.cluster.is_rehearsal() {

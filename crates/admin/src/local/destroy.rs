@@ -21,7 +21,6 @@ use super::{Local, stop};
 use crate::DestroyPlan;
 use crate::plan::stays_elsewhere;
 
-
 /// What happens to the unseal keys.
 enum Keys {
     /// They are in the state directory.
@@ -34,7 +33,8 @@ enum Keys {
 
 pub(super) async fn plan(local: &Local) -> Result<DestroyPlan, Failure> {
     let (state, cluster, keys) = inspect(local).await?;
-    let warning = warning(&state, &keys) + &cluster.as_ref().map(stays_elsewhere).unwrap_or_default();
+    let warning =
+        warning(&state, &keys) + &cluster.as_ref().map(stays_elsewhere).unwrap_or_default();
     Ok(DestroyPlan { cluster: state.cluster().to_string(), warning })
 }
 
@@ -110,11 +110,16 @@ async fn withdraw(dns: &Dns, state: &StateDirectory, progress: &Progress) {
     let address = state.first_address().ok().flatten();
     // This cluster has stopped, so whatever answers is the original of a copied state directory.
     if address.is_some_and(|address| TcpStream::connect((address, API_PORT)).is_ok()) {
-        return progress.warn(format!("{} stays in its zone: another cluster serves at its address", dns.host));
+        return progress.warn(format!(
+            "{} stays in its zone: another cluster serves at its address",
+            dns.host
+        ));
     }
     match names::withdraw(dns, state.instance_id(), address, Arc::new(SystemClock)).await {
         Ok(None) => progress.done(format!("{} is removed from its zone", dns.host)),
         Ok(Some(why)) => progress.warn(format!("{} stays in its zone, {why}", dns.host)),
-        Err(failure) => progress.warn(format!("{} stays in its zone: {}", dns.host, failure.message())),
+        Err(failure) => {
+            progress.warn(format!("{} stays in its zone: {}", dns.host, failure.message()))
+        }
     }
 }

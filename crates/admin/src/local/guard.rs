@@ -19,7 +19,8 @@ impl Local {
         let directory = self.directory()?;
         // The file contains the end of the last maintenance, if there was one.
         let Ok(until) = std::fs::read_to_string(directory.join(PROTECTED)) else { return Ok(()) };
-        let in_maintenance = until.parse::<Timestamp>().is_ok_and(|until| until > SystemClock.now());
+        let in_maintenance =
+            until.parse::<Timestamp>().is_ok_and(|until| until > SystemClock.now());
         if in_maintenance || self.caller == Caller::Delivery {
             return Ok(());
         }
@@ -66,8 +67,8 @@ mod tests {
     #[tokio::test]
     async fn a_user_changes_a_protected_environment_only_during_a_maintenance() {
         let directory = tempfile::tempdir().unwrap();
-        let [user, delivery] =
-            [Caller::User, Caller::Delivery].map(|it| Local::new(Some(directory.path().into()), it));
+        let [user, delivery] = [Caller::User, Caller::Delivery]
+            .map(|it| Local::new(Some(directory.path().into()), it));
         let protect = |until| std::fs::write(directory.path().join(PROTECTED), until).unwrap();
         let document = vaultyard_daemon::document::built_in().unwrap();
         let request = ApplyRequest::new(document, Default::default(), Duration::ZERO);

@@ -3,7 +3,6 @@
 use std::fs::File;
 use std::path::Path;
 
-use vaultyard_daemon as local;
 use vaultyard_daemon::address::Address;
 use vaultyard_daemon::import;
 use vaultyard_daemon::inheritance::Inheritance;
@@ -19,7 +18,6 @@ use vaultyard_runtime::system::{self};
 use vaultyard_target_local::StateDirectory;
 
 use super::Local;
-
 
 impl Local {
     /// Fails if an import with this document cannot succeed. Lets a caller fail before it asks for keys.

@@ -89,7 +89,11 @@ pub(super) async fn refuse_removed(known: &Known, cluster: &Cluster) -> Result<(
 }
 
 /// Refuses settings that the servers could not read.
-pub(super) async fn refuse_unreadable(known: &Known, cluster: &Cluster, program: &Path) -> Result<()> {
+pub(super) async fn refuse_unreadable(
+    known: &Known,
+    cluster: &Cluster,
+    program: &Path,
+) -> Result<()> {
     settings::refuse_unreadable(cluster, program, known.state.paths().root()).await.map(drop)
 }
 

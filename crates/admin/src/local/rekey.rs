@@ -1,22 +1,18 @@
 //! Replaces the key shares of a local cluster.
 
-
-use vaultyard_daemon as local;
-use vaultyard_daemon::keys::Custody;
 use vaultyard_daemon::login::{self, LoggedIn};
 use vaultyard_daemon::snapshots;
-use vaultyard_daemon::state::Known;
 use vaultyard_keys::envelope::Header;
 use vaultyard_keys::rekey::{RekeyError, Wanted, rekey};
 use vaultyard_model::port::clock::Clock;
 use vaultyard_runtime::failure::{Failure, Kind, failed};
+use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::snapshots::Moment;
 use vaultyard_runtime::system::SystemClock;
 
 use super::Local;
 use crate::ClusterAdmin;
 use crate::wait::refuse_rekey_unless;
-
 
 impl Local {
     /// Fails unless the shares may be replaced now. Lets a caller fail before it prompts.
@@ -28,20 +24,22 @@ impl Local {
 
     /// Generates and stores new shares, and returns their header.
     pub async fn rekey(&self, wanted: Wanted, progress: &Progress) -> Result<Header, Failure> {
-    self.check_rekey().await?;
-    let (known, custody) = &vaultyard_daemon::keys::of_state(self.state.as_deref()).await?;
-    let cluster = &known.document.cluster;
-    progress.waiting("taking a snapshot first");
-    // The snapshot allows recovery if a server crashes during the rekey.
-    let (repository, moment) = (snapshots::repository(known)?, Moment::asked(SystemClock.now()));
-    let taken = snapshots::take(known, custody, &repository, moment).await?;
-    progress.done(format!("snapshot {}", taken.name));
-    let LoggedIn { login, server, client } = login::log_in(known).await?;
-    progress.waiting(format!("generating new shares on {server}"));
-    let ports = custody.ports(cluster, client.with_token(&login.token));
-    let made = ports.leader.revoke_after(rekey(&ports, wanted, SystemClock.now())).await;
-    made.map_err(|error| match error {
-        RekeyError::Split { .. } => Failure::text(Kind::BadInput, error.to_string()),
-        error => failed(error).hint("it is safe to run the command again"),
-    })
-}}
+        self.check_rekey().await?;
+        let (known, custody) = &vaultyard_daemon::keys::of_state(self.state.as_deref()).await?;
+        let cluster = &known.document.cluster;
+        progress.waiting("taking a snapshot first");
+        // The snapshot allows recovery if a server crashes during the rekey.
+        let (repository, moment) =
+            (snapshots::repository(known)?, Moment::asked(SystemClock.now()));
+        let taken = snapshots::take(known, custody, &repository, moment).await?;
+        progress.done(format!("snapshot {}", taken.name));
+        let LoggedIn { login, server, client } = login::log_in(known).await?;
+        progress.waiting(format!("generating new shares on {server}"));
+        let ports = custody.ports(cluster, client.with_token(&login.token));
+        let made = ports.leader.revoke_after(rekey(&ports, wanted, SystemClock.now())).await;
+        made.map_err(|error| match error {
+            RekeyError::Split { .. } => Failure::text(Kind::BadInput, error.to_string()),
+            error => failed(error).hint("it is safe to run the command again"),
+        })
+    }
+}

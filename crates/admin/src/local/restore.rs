@@ -5,18 +5,18 @@ use std::io::BufReader;
 use std::time::{Duration, Instant};
 
 use vaultyard_api::Status;
-use vaultyard_daemon::{keys, state};
 use vaultyard_daemon::control::client::{AskError, Control};
 use vaultyard_daemon::keys::Custody;
 use vaultyard_daemon::login::{self, LoggedIn};
 use vaultyard_daemon::recovery;
 use vaultyard_daemon::snapshots::repository;
 use vaultyard_daemon::state::Known;
+use vaultyard_daemon::{keys, state};
 use vaultyard_keys::rekey::reinstate;
 use vaultyard_keys::stored::KeyRing;
 use vaultyard_model::port::clock::Clock;
 use vaultyard_runtime::error::RuntimeError;
-use vaultyard_runtime::failure::{Failure, Kind, failed};
+use vaultyard_runtime::failure::{Failure, failed};
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::restore_test::candidates;
 use vaultyard_runtime::snapshots::{IN_PLACE, Leader, named, not_sound, put_in_place, sound};
@@ -30,14 +30,18 @@ use super::{Local, poll, stop};
 use crate::RestorePlan;
 use crate::wait::until_ready;
 
-
 /// How long sealed servers may take to accept or reject the keys.
 const UNSEALED: Duration = Duration::from_secs(60);
 
-pub(super) async fn plan(local: &Local, name: &str, progress: &Progress) -> Result<RestorePlan, Failure> {
+pub(super) async fn plan(
+    local: &Local,
+    name: &str,
+    progress: &Progress,
+) -> Result<RestorePlan, Failure> {
     local.guard()?;
     let snapshot = named(name)?;
-    let ((known, custody), control) = (keys::of_state(local.state.as_deref()).await?, local.control()?);
+    let ((known, custody), control) =
+        (keys::of_state(local.state.as_deref()).await?, local.control()?);
     let offline = match control.status().await {
         Ok(_) => is_lost(&known, &control).await?,
         Err(AskError::NotRunning(_)) if recovery::loss_is_noted(&known) => true,
@@ -46,13 +50,19 @@ pub(super) async fn plan(local: &Local, name: &str, progress: &Progress) -> Resu
     let (repository, cluster) = (repository(&known)?, &known.document.cluster.name);
     let ring = custody.load_all(cluster).await?;
     progress.waiting(format!("verifying the snapshot {snapshot}"));
-    let taken = sound(&snapshot, &repository, cluster, &ring, &*custody.encryption).await?.header.taken;
+    let taken =
+        sound(&snapshot, &repository, cluster, &ring, &*custody.encryption).await?.header.taken;
     Ok(RestorePlan { cluster: cluster.to_string(), snapshot, taken: taken.to_string(), offline })
 }
 
-pub(super) async fn restore(local: &Local, plan: &RestorePlan, progress: &Progress) -> Result<(), Failure> {
+pub(super) async fn restore(
+    local: &Local,
+    plan: &RestorePlan,
+    progress: &Progress,
+) -> Result<(), Failure> {
     local.guard()?;
-    let ((known, custody), control) = (keys::of_state(local.state.as_deref()).await?, local.control()?);
+    let ((known, custody), control) =
+        (keys::of_state(local.state.as_deref()).await?, local.control()?);
     let (repository, cluster) = (repository(&known)?, &known.document.cluster.name);
     let ring = custody.load_all(cluster).await?;
     let keys = &ring.current().header.generation;
@@ -69,7 +79,8 @@ pub(super) async fn restore(local: &Local, plan: &RestorePlan, progress: &Progre
     }
     // No `up` may start meanwhile.
     let _lock = state::take(&local.directory()?, cluster).await.map_err(failed)?;
-    recovery::run((&known, &custody), &ring, (header, unlocked), &mut Stops::listen()?, progress).await?;
+    recovery::run((&known, &custody), &ring, (header, unlocked), &mut Stops::listen()?, progress)
+        .await?;
     progress.done(format!("{restored}; run `vaultyard up` to start it"));
     Ok(())
 }
@@ -118,7 +129,13 @@ async fn in_place(
     let token = way_in.log_in_soon(&client, &candidates(ring, rekey)).await?;
     client.with_token(&token).revoke_self().await.ok();
     let hint = "run `vaultyard why` to see what each server is waiting for; it is safe to run the command again";
-    until_ready((IN_PLACE, hint), progress, async || poll(control).await, async |_: &Status| Ok(true)).await?;
+    until_ready(
+        (IN_PLACE, hint),
+        progress,
+        async || poll(control).await,
+        async |_: &Status| Ok(true),
+    )
+    .await?;
     if rekey != ring.current().header.rekey {
         progress.waiting("storing the snapshot's key shares as the newest");
         let LoggedIn { login, client, .. } = login::log_in(known).await?;
@@ -129,4 +146,3 @@ async fn in_place(
     }
     Ok(())
 }
-

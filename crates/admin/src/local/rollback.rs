@@ -2,13 +2,9 @@
 
 use std::time::Duration;
 
-
 use vaultyard_daemon::state::Known;
 use vaultyard_daemon::{keys, recovery, snapshots, state};
-use vaultyard_manifest::Target;
 use vaultyard_model::port::clock::Clock;
-use vaultyard_runtime::document::Document;
-use vaultyard_runtime::edit::Edit;
 use vaultyard_runtime::failure::{Failure, failed};
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::rollback::restore::{self, Decision, Restore};
@@ -21,13 +17,22 @@ use super::{Local, stop};
 use crate::ApplyRequest;
 use crate::rollback::{refuse_other_version, report_backup};
 
-
-pub(super) async fn check(local: &Local, restore: &Restore, request: &ApplyRequest, progress: &Progress) -> Result<(), Failure> {
+pub(super) async fn check(
+    local: &Local,
+    restore: &Restore,
+    request: &ApplyRequest,
+    progress: &Progress,
+) -> Result<(), Failure> {
     refuse_other_version(restore, request)?;
     recovery::check_rollback(&local.known()?, restore, &request.document.cluster, progress).await
 }
 
-pub(super) async fn roll_back(local: &Local, restore: &Restore, request: &ApplyRequest, progress: &Progress) -> Result<(), Failure> {
+pub(super) async fn roll_back(
+    local: &Local,
+    restore: &Restore,
+    request: &ApplyRequest,
+    progress: &Progress,
+) -> Result<(), Failure> {
     local.guard()?;
     refuse_other_version(restore, request)?;
     let restored = replace_data(local, restore, request, progress).await;
@@ -36,7 +41,11 @@ pub(super) async fn roll_back(local: &Local, restore: &Restore, request: &ApplyR
     restored.and(started)
 }
 
-pub(super) async fn finish(local: &Local, timeout: Duration, progress: &Progress) -> Result<(), Failure> {
+pub(super) async fn finish(
+    local: &Local,
+    timeout: Duration,
+    progress: &Progress,
+) -> Result<(), Failure> {
     local.guard()?;
     let Known { state, document, .. } = local.known()?;
     let change = state.version_change().map_err(failed)?;
@@ -47,7 +56,12 @@ pub(super) async fn finish(local: &Local, timeout: Duration, progress: &Progress
 }
 
 /// Stops the cluster, restores the snapshot, and declares the old version.
-async fn replace_data(local: &Local, restore: &Restore, request: &ApplyRequest, progress: &Progress) -> Result<(), Failure> {
+async fn replace_data(
+    local: &Local,
+    restore: &Restore,
+    request: &ApplyRequest,
+    progress: &Progress,
+) -> Result<(), Failure> {
     let (known, custody) = &keys::of_state(local.state.as_deref()).await?;
     let cluster = &known.document.cluster.name;
     let (repository, ring) = (snapshots::repository(known)?, custody.load_all(cluster).await?);
@@ -71,8 +85,7 @@ async fn replace_data(local: &Local, restore: &Restore, request: &ApplyRequest, 
     let opened = unlock(&repository, &name, cluster, keys, &*custody.encryption).await;
     let old = Known { document: request.document.clone(), ..known.clone() };
     let mut stops = Stops::listen()?;
-    recovery::run((&old, custody), &ring, opened.map_err(not_sound)?, &mut stops, progress)
-        .await?;
+    recovery::run((&old, custody), &ring, opened.map_err(not_sound)?, &mut stops, progress).await?;
     recovery::declare_rollback(&old, &restore.record(backup, SystemClock.now()))?;
     progress
         .done(format!("{cluster} has version {} and the data of {:.0}", restore.to, restore.taken));

@@ -31,7 +31,9 @@ pub(super) async fn up(local: &Local, request: &ApplyRequest, progress: &Progres
     if !is_running(local).await {
         let started = local.start(document, *timeout, progress).await;
         // An interrupted caller may have left a process that was about to take the state directory.
-        if !started.as_ref().is_err_and(|failure| failure.kind() == Kind::BadInput) || !is_running(local).await {
+        if !started.as_ref().is_err_and(|failure| failure.kind() == Kind::BadInput)
+            || !is_running(local).await
+        {
             return started;
         }
     }
@@ -53,7 +55,8 @@ async fn until_started(control: &Control, timeout: Duration, progress: &Progress
     let is_starting = async || match control.status().await {
         Ok(status) => {
             progress.waiting(&status.reason);
-            matches!(status.phase, Phase::Pending | Phase::Initialising) && status.servers.iter().all(|it| it.last_end.is_none())
+            matches!(status.phase, Phase::Pending | Phase::Initialising)
+                && status.servers.iter().all(|it| it.last_end.is_none())
         }
         Err(error) => matches!(error, AskError::TooEarly(_)),
     };
@@ -62,12 +65,17 @@ async fn until_started(control: &Control, timeout: Duration, progress: &Progress
             tokio::time::sleep(POLL_INTERVAL).await;
         }
     };
-    let late = |_| crate::wait::not_ready(timeout, "the cluster is still starting").hint(apply::CONTINUES);
+    let late =
+        |_| crate::wait::not_ready(timeout, "the cluster is still starting").hint(apply::CONTINUES);
     tokio::time::timeout(timeout, started).await.map_err(late)
 }
 
 /// Waits until a newer process than `before` responds and the cluster is ready.
-pub async fn until_restarted(control: &Control, before: &Program, progress: &Progress) -> Result<Program> {
+pub async fn until_restarted(
+    control: &Control,
+    before: &Program,
+    progress: &Progress,
+) -> Result<Program> {
     let mut now = None;
     let next = async || {
         tokio::time::sleep(POLL_INTERVAL).await;
@@ -75,16 +83,23 @@ pub async fn until_restarted(control: &Control, before: &Program, progress: &Pro
         now = control.program().await.ok().filter(|now| now.began != before.began);
         Ok(control.status().await.ok().filter(|_| now.is_some()))
     };
-    let hint = "run `vaultyard status` to check the cluster, or `vaultyard up` if it is not running";
+    let hint =
+        "run `vaultyard status` to check the cluster, or `vaultyard up` if it is not running";
     until_ready((RESTART_TIMEOUT, hint), progress, next, async |_: &Status| Ok(true)).await?;
     Ok(now.unwrap_or_else(|| before.clone()))
 }
 
 impl Local {
     /// Starts the cluster with this document. A new cluster gets free addresses.
-    pub async fn start(&self, document: &Document, timeout: Duration, progress: &Progress) -> Result<()> {
+    pub async fn start(
+        &self,
+        document: &Document,
+        timeout: Duration,
+        progress: &Progress,
+    ) -> Result<()> {
         let directory = self.directory()?;
-        let mut arguments = vec![OsString::from("--target=local"), "--state".into(), directory.clone().into()];
+        let mut arguments =
+            vec![OsString::from("--target=local"), "--state".into(), directory.clone().into()];
         arguments.extend(["up", "--in-background", "--file=/dev/stdin"].map(OsString::from));
         arguments.push(format!("--timeout={}s", timeout.as_secs()).into());
         arguments.extend((!has_cluster(&directory)).then(|| "--address=auto".into()));
@@ -95,13 +110,22 @@ impl Local {
     ///
     /// The process writes its startup messages to standard error, and a failure as a [`Refusal`] to standard output.
     /// Both are captured in memory, so they can be shown even if no file is writable.
-    pub async fn start_with(&self, arguments: &[OsString], input: &str, progress: &Progress) -> Result<()> {
+    pub async fn start_with(
+        &self,
+        arguments: &[OsString],
+        input: &str,
+        progress: &Progress,
+    ) -> Result<()> {
         let program = system::own_program_or_refuse()?;
         let spawn = || {
             let [mut stdin, stdout, stderr] = [in_memory()?, in_memory()?, in_memory()?];
             stdin.write_all(input.as_bytes())?;
             let mut command = Command::new(&program);
-            command.args(arguments).stdin(stdin).stdout(stdout.try_clone()?).stderr(stderr.try_clone()?);
+            command
+                .args(arguments)
+                .stdin(stdin)
+                .stdout(stdout.try_clone()?)
+                .stderr(stderr.try_clone()?);
             command.envs((self.caller == Caller::Delivery).then_some((DELIVERY_VARIABLE, "1")));
             Ok::<_, io::Error>((system::start_in_background(&mut command)?, stdout, stderr))
         };
@@ -111,8 +135,10 @@ impl Local {
         let messages = messages.strip_suffix('\n').unwrap_or(&messages);
         if phase == Some(Phase::Ready) {
             let state = self.state.as_ref().map(|state| state.display().to_string());
-            let state = state.filter(|state| system::variable("VAULTYARD_STATE").as_ref() != Some(state));
-            let state = state.map(|state| format!(" --state {}", quoted(&state))).unwrap_or_default();
+            let state =
+                state.filter(|state| system::variable("VAULTYARD_STATE").as_ref() != Some(state));
+            let state =
+                state.map(|state| format!(" --state {}", quoted(&state))).unwrap_or_default();
             progress.say(format!("{messages}\nRunning in the background as process {pid}; `vaultyard{state} down` stops it."));
             return Ok(());
         }
@@ -120,13 +146,18 @@ impl Local {
             progress.warn(messages);
         }
         if phase.is_some() {
-            let what = format!("the cluster is serving but not ready, in the background as process {pid}");
-            return Err(Failure::text(Kind::NotInTime, what)
-                .hint("run `vaultyard why` to see what is missing, or `vaultyard down` to stop it"));
+            let what =
+                format!("the cluster is serving but not ready, in the background as process {pid}");
+            return Err(Failure::text(Kind::NotInTime, what).hint(
+                "run `vaultyard why` to see what is missing, or `vaultyard down` to stop it",
+            ));
         }
         Err(match serde_json::from_str::<Refusal>(&captured(stdout)?) {
             Ok(refusal) => refusal.into(),
-            Err(_) => Failure::text(Kind::Failed, "the background process exited before the cluster was ready"),
+            Err(_) => Failure::text(
+                Kind::Failed,
+                "the background process exited before the cluster was ready",
+            ),
         })
     }
 
@@ -134,7 +165,8 @@ impl Local {
     async fn watch(&self, child: &mut Child, progress: &Progress) -> Result<Option<Phase>> {
         let directory = self.directory()?;
         let control = Control::new(&directory, &directory.join("control.sock")).of(child.id());
-        let (mut stops, began, mut crashes) = (Stops::listen()?, Instant::now(), Crashes::default());
+        let (mut stops, began, mut crashes) =
+            (Stops::listen()?, Instant::now(), Crashes::default());
         while child.try_wait().map_err(cannot("wait for", "the background process"))?.is_none() {
             if let Ok(status) = control.status().await {
                 progress.waiting(&status.reason);

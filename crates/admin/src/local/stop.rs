@@ -2,14 +2,13 @@
 
 use std::time::{Duration, Instant};
 
-use vaultyard_daemon::state;
 use vaultyard_daemon::control::client::{AskError, Control};
+use vaultyard_daemon::state;
 use vaultyard_runtime::failure::{Failure, Kind, bad_input, failed};
 use vaultyard_runtime::progress::Progress;
 use vaultyard_target_local::StateDirectory;
 
 use super::{Local, POLL_INTERVAL};
-
 
 /// Allows 10 s for the proxy's requests, 30 s for the last reconciliation, and 30 s for each of up to nine servers.
 const DEADLINE: Duration = Duration::from_secs(10 + 30 + 9 * 30);

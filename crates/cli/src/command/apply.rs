@@ -45,13 +45,17 @@ pub(super) async fn run(common: &Common, arguments: &Apply) -> Result<ExitCode, 
 }
 
 /// Applies the document with another version. The file is edited only after confirmation.
-pub(super) async fn upgrade(common: &Common, Upgrade { to, change }: &Upgrade) -> Result<ExitCode, Failure> {
+pub(super) async fn upgrade(
+    common: &Common,
+    Upgrade { to, change }: &Upgrade,
+) -> Result<ExitCode, Failure> {
     let (admin, file) = (common.admin(), named_or_default(change.file.as_deref()));
     let stored = match file {
         Some(_) => String::new(),
         None => admin.declared().await?.document.text,
     };
-    let request = request(change, edit::with_version(file, stored, to, common.location().target())?);
+    let request =
+        request(change, edit::with_version(file, stored, to, common.location().target())?);
     confirm_and_apply(common, &*admin, &request, Consent::from_flag(change.yes)).await
 }
 
@@ -61,7 +65,12 @@ fn request(change: &Change, (edit, document): (Option<Edit>, Document)) -> Apply
     request
 }
 
-async fn confirm_and_apply(common: &Common, admin: &dyn ClusterAdmin, request: &ApplyRequest, consent: Consent) -> Result<ExitCode, Failure> {
+async fn confirm_and_apply(
+    common: &Common,
+    admin: &dyn ClusterAdmin,
+    request: &ApplyRequest,
+    consent: Consent,
+) -> Result<ExitCode, Failure> {
     let plan = with_progress(common, async |progress| {
         admin.authorize(request, progress).await?;
         admin.plan(request, progress).await
@@ -86,7 +95,8 @@ async fn confirm_and_apply(common: &Common, admin: &dyn ClusterAdmin, request: &
             ask::approve_without_snapshot()?;
         }
     }
-    let applied = with_progress(common, async |progress| interruptible(admin.apply(request, progress)).await);
+    let applied =
+        with_progress(common, async |progress| interruptible(admin.apply(request, progress)).await);
     let summary = applied::summary(common, &request.document.cluster, &applied.await?);
     output::note(common, summary)
 }

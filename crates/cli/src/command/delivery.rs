@@ -107,18 +107,27 @@ pub(super) async fn roll_back(
         .transpose()?
         .map(|(digest, _)| digest);
     let release = folder.running(environment)?;
-    let (images, of) = (|| arguments.change.images.options(), || (&pipeline, &folder, release.clone()));
+    let (images, of) =
+        (|| arguments.change.images.options(), || (&pipeline, &folder, release.clone()));
     let mut data = Data::Keep;
     if arguments.restore {
-        let plan = async |way: &Way<'_>| vaultyard_pipeline::plan_restore(way, environment, to.clone()).await;
+        let plan = async |way: &Way<'_>| {
+            vaultyard_pipeline::plan_restore(way, environment, to.clone()).await
+        };
         let plan = on_its_way(common, images(), of(), plan).await?;
         let text = plan.as_ref().map_or("No snapshot needs to be restored.", |(_, text)| text);
-        if !output::ask::approve_restore(text, arguments.dry_run, arguments.change.yes || plan.is_none())? {
+        if !output::ask::approve_restore(
+            text,
+            arguments.dry_run,
+            arguments.change.yes || plan.is_none(),
+        )? {
             return Ok(ExitCode::SUCCESS);
         }
         data = Data::Restore(plan.map(|(restore, _)| restore));
     }
-    let back = async |way: &Way<'_>| vaultyard_pipeline::roll_back(way, environment, to, data, &arguments.reason).await;
+    let back = async |way: &Way<'_>| {
+        vaultyard_pipeline::roll_back(way, environment, to, data, &arguments.reason).await
+    };
     let release = on_its_way(common, images(), of(), back).await?;
     output::data(format!("{environment} is rolled back to {release}"))?;
     Ok(ExitCode::SUCCESS)
@@ -185,7 +194,17 @@ async fn on_its_way<T>(
     let (kubernetes, images) = (&(&common.kubernetes).into(), &images);
     let run = async |progress: &_| {
         let (clusters, clock) = (&RealClusters, &SystemClock);
-        interruptible(work(&Way { folder, pipeline, clusters, kubernetes, images, release, progress, clock })).await
+        interruptible(work(&Way {
+            folder,
+            pipeline,
+            clusters,
+            kubernetes,
+            images,
+            release,
+            progress,
+            clock,
+        }))
+        .await
     };
     with_progress(common, run).await
 }

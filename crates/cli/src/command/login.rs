@@ -36,7 +36,9 @@ pub(super) async fn run(common: &Common, print: bool) -> Result<ExitCode, Failur
             Short(login.lease),
             file.display()
         );
-        let known = (common.target == Target::Local).then(|| local::state::known(common.state.as_deref())).transpose()?;
+        let known = (common.target == Target::Local)
+            .then(|| local::state::known(common.state.as_deref()))
+            .transpose()?;
         let is_ours = |address: &str| known.as_ref().is_none_or(|known| leads_to(known, address));
         let env = SameCluster::of(common, system::variable).command("env");
         for note in environment::overruled(system::variable, is_ours, &env) {

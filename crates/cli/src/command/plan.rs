@@ -15,7 +15,9 @@ pub(super) async fn run(common: &Common, arguments: &Plan) -> Result<ExitCode, F
     let document = location.document(arguments.file.as_deref())?;
     let mut request = ApplyRequest::new(document, arguments.images.options(), Duration::ZERO);
     request.adopt = arguments.adopt;
-    let plan = with_progress(common, async |progress| common.admin().plan(&request, progress).await).await?;
+    let plan =
+        with_progress(common, async |progress| common.admin().plan(&request, progress).await)
+            .await?;
     if let Some(file) = &arguments.out {
         let digest = SavedPlan::new(location.target(), &request, &plan).write(file)?;
         eprintln!("the plan is in {}: {digest}", file.display());

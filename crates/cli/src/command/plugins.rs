@@ -2,8 +2,8 @@
 
 use std::process::ExitCode;
 
-use vaultyard_api::ListedPlugin;
 use vaultyard_admin::kubernetes::login::as_administrator;
+use vaultyard_api::ListedPlugin;
 use vaultyard_daemon as local;
 use vaultyard_plan::plugins::Seen;
 use vaultyard_runtime::failure::{Failure, failed};

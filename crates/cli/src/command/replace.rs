@@ -9,7 +9,11 @@ use super::with_progress;
 use crate::arguments::Common;
 use crate::output;
 
-pub(super) async fn run(common: &Common, server: &str, yes: Option<&str>) -> Result<ExitCode, Failure> {
+pub(super) async fn run(
+    common: &Common,
+    server: &str,
+    yes: Option<&str>,
+) -> Result<ExitCode, Failure> {
     let cluster = common.cluster().await?;
     refuse_unless_others_suffice(&cluster.status().await?, server)?;
     let name = cluster.names.cluster();

@@ -30,17 +30,26 @@ pub(super) async fn run(common: &Common, snapshot: &Snapshot) -> Result<ExitCode
         (Snapshot::Take, Local) => take::run(common).await,
         (Snapshot::Take, Kubernetes) => kubernetes::take(common).await,
         (Snapshot::List(output), Local) => list(common, output).await,
-        (Snapshot::List(output), Kubernetes) => show_all(&common.cluster().await?.snapshots().await?, output),
+        (Snapshot::List(output), Kubernetes) => {
+            show_all(&common.cluster().await?.snapshots().await?, output)
+        }
         (Snapshot::Delete { name, yes }, Local) => delete(common, name, yes.as_deref()).await,
-        (Snapshot::Delete { name, yes }, Kubernetes) => kubernetes::delete(common, name, yes.as_deref()).await,
-        (Snapshot::Verify { name, restore, output }, Local) => verify::run(common, name.as_deref(), *restore, output).await,
-        (Snapshot::Verify { name, restore, output }, Kubernetes) => kubernetes::verify(common, name.as_deref(), *restore, output).await,
+        (Snapshot::Delete { name, yes }, Kubernetes) => {
+            kubernetes::delete(common, name, yes.as_deref()).await
+        }
+        (Snapshot::Verify { name, restore, output }, Local) => {
+            verify::run(common, name.as_deref(), *restore, output).await
+        }
+        (Snapshot::Verify { name, restore, output }, Kubernetes) => {
+            kubernetes::verify(common, name.as_deref(), *restore, output).await
+        }
     }
 }
 
 async fn restore(common: &Common, name: &str, yes: Option<&str>) -> Result<ExitCode, Failure> {
     let admin = common.admin();
-    let plan = with_progress(common, async |progress| admin.plan_restore(name, progress).await).await?;
+    let plan =
+        with_progress(common, async |progress| admin.plan_restore(name, progress).await).await?;
     output::ask::confirm(&plan.warning(), &plan.cluster, yes, 2)?;
     with_progress(common, async |progress| admin.restore(&plan, progress).await).await?;
     Ok(ExitCode::SUCCESS)

@@ -14,13 +14,21 @@ pub(crate) fn summary(common: &Common, cluster: &Cluster, applied: &Applied) -> 
     let result = match (common.target, applied.servers) {
         (Target::Kubernetes, _) => ready_on_kubernetes(common, &Names::of(cluster), applied),
         (_, ServerChange::None) => "no server had to be replaced".to_owned(),
-        (_, ServerChange::Reload) => "the servers reload their configuration; no server had to be replaced".to_owned(),
-        (_, ServerChange::Rollout) => format!("all servers are up to date after {:.1} s", took.as_secs_f64()),
+        (_, ServerChange::Reload) => {
+            "the servers reload their configuration; no server had to be replaced".to_owned()
+        }
+        (_, ServerChange::Rollout) => {
+            format!("all servers are up to date after {:.1} s", took.as_secs_f64())
+        }
     };
     format!("{timeline}{}{result}", held_requests.as_deref().unwrap_or_default())
 }
 
-fn ready_on_kubernetes(common: &Common, names: &Names, Applied { status, took, .. }: &Applied) -> String {
+fn ready_on_kubernetes(
+    common: &Common,
+    names: &Names,
+    Applied { status, took, .. }: &Applied,
+) -> String {
     let (same, namespace) = (SameCluster::of(common, system::variable), names.namespace());
     let keys = status.conditions.iter().find(|condition| condition.kind == "KeyBesideData");
     let mut lines = vec![
@@ -29,7 +37,9 @@ fn ready_on_kubernetes(common: &Common, names: &Names, Applied { status, took, .
         format!("  Namespace  {namespace}, and {} for its operations", names.operations()),
     ];
     lines.extend(keys.map(|condition| format!("  Keys       {}", condition.message)));
-    let ours = |command: &str| same.command(&format!("{command} --target kubernetes --namespace {namespace}"));
+    let ours = |command: &str| {
+        same.command(&format!("{command} --target kubernetes --namespace {namespace}"))
+    };
     lines.extend([
         "\nTo try it:".to_owned(),
         format!("  {}", ours("status")),

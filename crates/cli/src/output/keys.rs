@@ -1,8 +1,5 @@
 //! Messages about key shares, shared by all targets.
 
-use vaultyard_api::Status;
-use vaultyard_runtime::failure::{Failure, Kind};
-
 /// The confirmation text for a rekey.
 pub(crate) const NEW_SHARES: &str = "\
 This creates and stores new key shares. Previously exported shares no longer work.";

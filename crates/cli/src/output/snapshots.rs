@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 use indicatif::BinaryBytes;
 use vaultyard_api::{Found, Listed, Restored};
-use vaultyard_runtime::failure::{Failure, Kind};
+use vaultyard_runtime::failure::Failure;
 use vaultyard_snapshots::folder::Name;
 
 use super::{or_dash, print, table};

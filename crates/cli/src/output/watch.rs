@@ -8,9 +8,9 @@ use std::process::ExitCode;
 
 use vaultyard_admin::ClusterAdmin;
 use vaultyard_api::Status;
-use vaultyard_terminal::PAUSE;
 use vaultyard_runtime::failure::{Failure, cannot, failed};
 use vaultyard_runtime::system::SystemClock;
+use vaultyard_terminal::PAUSE;
 
 use jiff::Timestamp;
 use vaultyard_model::port::clock::Clock;

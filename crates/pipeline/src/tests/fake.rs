@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use vaultyard_admin::{
-    AdminSession, Applied, ApplyRequest, ClusterAdmin, Declared, DestroyOptions, DestroyPlan, Endpoint, Location, Plan,
-    Protection, RestorePlan, Result,
+    AdminSession, Applied, ApplyRequest, ClusterAdmin, Declared, DestroyOptions, DestroyPlan,
+    Endpoint, Location, Plan, Protection, RestorePlan, Result,
 };
 use vaultyard_api::Status;
 use vaultyard_manifest::Target;
@@ -44,7 +44,10 @@ pub(super) struct FakeClusters(pub(super) Rc<RefCell<World>>);
 impl Clusters for FakeClusters {
     fn open(&self, location: &Location) -> Box<dyn ClusterAdmin> {
         let Location::Local(Some(state)) = location else { panic!("{location:?}") };
-        Box::new(FakeAdmin { name: state.file_name().unwrap().display().to_string(), world: self.0.clone() })
+        Box::new(FakeAdmin {
+            name: state.file_name().unwrap().display().to_string(),
+            world: self.0.clone(),
+        })
     }
 
     async fn check(&self, endpoint: &Endpoint, _: &Verification) -> Result<Vec<Outcome>> {
@@ -74,7 +77,13 @@ impl FakeAdmin {
         let clusters = &mut self.world.borrow_mut().clusters;
         let change = clusters.remove(&self.name).and_then(|(old, last)| {
             let (from, snapshot) = (old.cluster.servers.version, Some("before".to_owned()));
-            let change = VersionChange { from: [from.clone()].into(), towards, snapshot, taken: Default::default(), led: true };
+            let change = VersionChange {
+                from: [from.clone()].into(),
+                towards,
+                snapshot,
+                taken: Default::default(),
+                led: true,
+            };
             if from == change.towards { last } else { Some(change) }
         });
         clusters.insert(self.name.clone(), (document.clone(), change));
@@ -95,7 +104,8 @@ impl ClusterAdmin for FakeAdmin {
 
     async fn endpoint(&self) -> Result<Endpoint> {
         let mut endpoint = Endpoint::default();
-        endpoint.url = format!("{} {}", self.name, self.declared().await?.document.cluster.servers.version);
+        endpoint.url =
+            format!("{} {}", self.name, self.declared().await?.document.cluster.servers.version);
         Ok(endpoint)
     }
 

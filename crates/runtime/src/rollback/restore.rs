@@ -56,7 +56,9 @@ pub fn decide(change: Option<&VersionChange>, declared: &Cluster) -> Result<Deci
         Some(Restore { from: towards, to: change.from.last()?.clone(), snapshot: snapshot?, taken })
     };
     match (way_back(declared), restore()) {
-        (Ok(_), _) => Ok(Decision::KeepData { snapshot: change.snapshot.as_deref().map(|it| listed_name(it).to_owned()) }),
+        (Ok(_), _) => Ok(Decision::KeepData {
+            snapshot: change.snapshot.as_deref().map(|it| listed_name(it).to_owned()),
+        }),
         (Err(NoWayBack::Forward { .. }), _) => Ok(Decision::Done),
         (Err(NoWayBack::Passed { .. }), Some(restore)) => Ok(Decision::Restore(restore)),
         (Err(why @ NoWayBack::Passed { .. }), None) => Err(refused(RuntimeError::NoWayBack(why))),

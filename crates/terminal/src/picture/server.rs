@@ -122,11 +122,18 @@ impl Told<'_> {
     }
 
     fn role(&self) -> Span<'static> {
-        let role = self.server.role.clone();
+        let role = self.server.role;
         if leads(self.server) {
-            Span::styled(role.to_uppercase(), self.style.good().add_modifier(Modifier::BOLD))
+            Span::styled(
+                role.to_string().to_uppercase(),
+                self.style.good().add_modifier(Modifier::BOLD),
+            )
         } else {
-            Span::raw(if role == "none" { "no role".to_owned() } else { role })
+            Span::raw(if role == vaultyard_api::Role::None {
+                "no role".to_owned()
+            } else {
+                role.to_string()
+            })
         }
     }
 

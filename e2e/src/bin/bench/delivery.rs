@@ -47,12 +47,8 @@ pub(crate) fn run(effort: Effort) -> Report {
     let rows = vec![
         Row::new("2.7.1 -> 2.7.2 in three environments", whole, median_and_max(&floor))
             .goal("<= 1.5 times", ratio <= 1.5),
-        Row::new(
-            "failed requests to production",
-            format!("{failures} of {sent}"),
-            String::new(),
-        )
-        .goal("0", failures == 0),
+        Row::new("failed requests to production", format!("{failures} of {sent}"), String::new())
+            .goal("0", failures == 0),
         Row::new("`history verify`, 10,000 entries", median_and_max(&verified), String::new())
             .goal("< 1 s", verified.max() < 1.0),
     ];

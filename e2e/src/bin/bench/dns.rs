@@ -67,12 +67,8 @@ fn report(ours: &Side, theirs: &Side) -> Report {
             Row::new("queries per second, UDP", per_second(ours), per_second(theirs))
                 .ratio(throughput)
                 .goal(">= 0.5", throughput >= 0.5),
-            Row::new(
-                format!("p99 latency at {PACE} queries per second"),
-                p99(ours),
-                p99(theirs),
-            )
-            .ratio(ours.p99.over(&theirs.p99).median()),
+            Row::new(format!("p99 latency at {PACE} queries per second"), p99(ours), p99(theirs))
+                .ratio(ours.p99.over(&theirs.p99).median()),
             Row::new("CPU time per query", cost(ours), cost(theirs))
                 .ratio(ours.cost.over(&theirs.cost).median()),
         ],

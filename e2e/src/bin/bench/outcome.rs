@@ -84,10 +84,7 @@ pub(crate) fn details(outcomes: &[Outcome]) -> String {
     );
     let dead = outcomes.iter().filter(|it| it.lost.is_none()).count();
     if dead > 0 {
-        text += &format!(
-            "; **the leader was deadlocked after {dead} of {} runs**",
-            outcomes.len()
-        );
+        text += &format!("; **the leader was deadlocked after {dead} of {} runs**", outcomes.len());
     }
     format!("{text}.{}", reasons(failures()))
 }

@@ -63,9 +63,8 @@ pub(crate) fn run(effort: Effort) -> Report {
         memory.get_or_insert((process::memory(ours.id()), process::memory(theirs.id())));
     }
     let (ours, theirs) = memory.unwrap();
-    let mebibytes = |it: process::Memory| {
-        format!("{:.1} MiB, {:.1} anonymous", it.resident, it.anonymous)
-    };
+    let mebibytes =
+        |it: process::Memory| format!("{:.1} MiB, {:.1} anonymous", it.resident, it.anonymous);
     rows.push(Row::new("resident memory after the load", mebibytes(ours), mebibytes(theirs)));
     Report {
         against: "HAProxy",

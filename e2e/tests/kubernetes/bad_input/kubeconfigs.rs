@@ -29,8 +29,12 @@ fn an_account_without_rights() {
     let _ = cluster.kubectl_in(&namespace, &["create", "serviceaccount", "person"]);
     let person = cluster.account(&namespace, "person");
     let roles = format!("roles.rbac.authorization.k8s.io {}", cluster.name());
-    let words =
-        ["lacks permissions", "VERBS", "customresourcedefinitions.apiextensions.k8s.io", "escalate"];
+    let words = [
+        "lacks permissions",
+        "VERBS",
+        "customresourcedefinitions.apiextensions.k8s.io",
+        "escalate",
+    ];
     says(&cluster, person.kubeconfig(), BAD_INPUT, &words);
     let said = cluster.check(&["--kubeconfig", person.kubeconfig()]);
     let squeezed = said.stderr.split_whitespace().collect::<Vec<_>>().join(" ");

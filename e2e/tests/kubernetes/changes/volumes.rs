@@ -18,9 +18,10 @@ pub(crate) fn one_grows_under_its_server(cluster: &Kube) {
     let (pod, set) = (uid(cluster, "pod", &server), uid(cluster, "statefulset", cluster.name()));
     declare(cluster, "11Gi");
     let plan = cluster.plan(&[]);
-    for said in
-        ["recreated without restarting its pods", "volumes     are expanded while their servers run"]
-    {
+    for said in [
+        "recreated without restarting its pods",
+        "volumes     are expanded while their servers run",
+    ] {
         assert!(plan.stdout.contains(said), "{plan:#?}");
     }
     let late = cluster.apply_within("15s", &["--yes"]);

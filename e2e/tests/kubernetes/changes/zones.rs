@@ -32,7 +32,10 @@ pub(crate) fn a_server_in_one_that_is_given_up_joins_anew_in_another() {
         if moved(&status) {
             break;
         }
-        let waits = status.servers.iter().find(|it| it.why.join(" ").contains("its pod cannot be scheduled"));
+        let waits = status
+            .servers
+            .iter()
+            .find(|it| it.why.join(" ").contains("its pod cannot be scheduled"));
         let server = &waits.unwrap().name;
         let said = cluster.vaultyard(&["replace", server, "--yes", cluster.name()]);
         assert_eq!(said.code, Some(0), "{said:#?}\n{}", cluster.all_there_is());

@@ -77,8 +77,6 @@ fn an_approval_that_is_killed_and_given_again_counts_once() {
             waits_for(missing);
         }
         assert!(home.shell(&format!("{line} bob")).done().contains("1 of 2 missing"));
-        assert!(
-            home.shell(&format!("{line} cy")).done().contains("approved for production")
-        );
+        assert!(home.shell(&format!("{line} cy")).done().contains("approved for production"));
     }
 }

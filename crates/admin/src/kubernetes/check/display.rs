@@ -11,7 +11,6 @@ use super::facts::{Facts, Standing};
 use super::finding::Finding;
 use super::{Wanted, findings};
 
-
 /// The maximum number of names in a table row. Above this, only the count is shown.
 const NAMES: usize = 3;
 

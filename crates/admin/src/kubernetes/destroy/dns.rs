@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use tokio::time::{Instant, sleep};
+use vaultyard_api::object::VaultCluster;
 use vaultyard_controllers::declared::{LEAVES, MANAGER, status};
 use vaultyard_model::Cluster;
 use vaultyard_model::cluster::DnsPolicy;
@@ -28,7 +29,7 @@ pub(super) async fn withdraw(api: &Api, names: &Names, cluster: &Cluster, progre
     let mut left = object.annotate(MANAGER, LEAVES, Some("true")).await.map(Some);
     while let Ok(Some(now)) = &left {
         // The status lists no records until the zone has been read once.
-        let is_known = now["status"]["names"].is_array();
+        let is_known = VaultCluster::new(now).status().names.get().is_some();
         let published = status(now).map(|status| status.names).unwrap_or_default();
         if is_known && published.iter().all(|record| record.name != host.as_str()) {
             progress.done(what);

@@ -8,7 +8,7 @@ use vaultyard_runtime::progress::Progress;
 use vaultyard_target_kubernetes::kind::{Kind, NAMESPACE};
 use vaultyard_target_kubernetes::{Api, Reference};
 
-use super::{DEADLINE, PAUSE, delete, cluster_scoped};
+use super::{DEADLINE, PAUSE, cluster_scoped, delete};
 
 /// The kinds that are searched for unrelated objects.
 const LOOKED_FOR: [(&str, &str); 10] = [

@@ -24,7 +24,11 @@ async fn present(api: &Api, object: &Reference) -> Result<Option<Value>, Failure
 }
 
 /// Deletes an object that Vaultyard manages. Any other object is skipped and reported.
-pub(super) async fn delete(api: &Api, object: &Reference, progress: &Progress) -> Result<(), Failure> {
+pub(super) async fn delete(
+    api: &Api,
+    object: &Reference,
+    progress: &Progress,
+) -> Result<(), Failure> {
     let Some(now) = present(api, object).await? else { return Ok(()) };
     if now["metadata"]["labels"][MANAGED_BY] != VAULTYARD {
         progress.warn(format!("skipped {object}: not managed by Vaultyard"));
@@ -34,7 +38,11 @@ pub(super) async fn delete(api: &Api, object: &Reference, progress: &Progress) -
 }
 
 /// Deletes a Secret that an admission policy protects unless it is annotated as deletable.
-pub(super) async fn delete_kept(api: &Api, secret: &Reference, progress: &Progress) -> Result<(), Failure> {
+pub(super) async fn delete_kept(
+    api: &Api,
+    secret: &Reference,
+    progress: &Progress,
+) -> Result<(), Failure> {
     let Some(now) = present(api, secret).await? else { return Ok(()) };
     if now["metadata"]["labels"][MANAGED_BY] == VAULTYARD {
         let meant = json!({"metadata": {"annotations": {MAY_BE_DELETED: "true"}}});
@@ -45,7 +53,12 @@ pub(super) async fn delete_kept(api: &Api, secret: &Reference, progress: &Progre
 
 /// Deletes a server's PersistentVolumeClaim. Other installations use the same names, so this checks the labels that the
 /// claim inherits from the StatefulSet.
-pub(super) async fn delete_claim(api: &Api, names: &Names, claim: &Reference, progress: &Progress) -> Result<(), Failure> {
+pub(super) async fn delete_claim(
+    api: &Api,
+    names: &Names,
+    claim: &Reference,
+    progress: &Progress,
+) -> Result<(), Failure> {
     let Some(now) = present(api, claim).await? else { return Ok(()) };
     let labels = &now["metadata"]["labels"];
     if labels[INSTANCE] != names.cluster() || labels[COMPONENT] != Component::Server.as_str() {
@@ -57,7 +70,11 @@ pub(super) async fn delete_claim(api: &Api, names: &Names, claim: &Reference, pr
 
 /// Deletes server pods orphaned by `kubectl delete --cascade=orphan` on the StatefulSet. Nothing else would delete
 /// them.
-pub(super) async fn delete_orphans(api: &Api, namespace: &str, pods: &[Value]) -> Result<(), Failure> {
+pub(super) async fn delete_orphans(
+    api: &Api,
+    namespace: &str,
+    pods: &[Value],
+) -> Result<(), Failure> {
     let orphan = |pod: &&Value| {
         let metadata = &pod["metadata"];
         metadata["ownerReferences"].is_null()

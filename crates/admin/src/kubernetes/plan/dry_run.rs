@@ -22,7 +22,7 @@ const VOLUMES: &str = ".spec.volumeClaimTemplates";
 const MADE_ANEW: &str = "recreated without restarting its pods";
 
 /// Returns the change for every object, or `None` for one that is up to date.
-pub async fn all(api: &Api, plan: &Wanted<'_>) -> Result<Vec<Option<Change>>, Failure> {
+pub(crate) async fn all(api: &Api, plan: &Wanted<'_>) -> Result<Vec<Option<Change>>, Failure> {
     let installed = plan.installation.iter();
     let installed =
         installed.map(|object| (object, install::dry_run(object, plan.cluster, plan.adopt)));

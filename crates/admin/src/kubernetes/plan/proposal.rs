@@ -15,7 +15,7 @@ use vaultyard_target_kubernetes::apply::Difference;
 
 /// The current state of the cluster.
 #[derive(Clone, Copy, Default)]
-pub struct Standing<'a> {
+pub(crate) struct Standing<'a> {
     /// The document that is in effect.
     pub followed: Option<&'a Cluster>,
     /// The cluster's status.
@@ -23,7 +23,7 @@ pub struct Standing<'a> {
 }
 
 /// Returns a change to this object.
-pub fn change(reference: &Reference, action: Action) -> Change {
+pub(crate) fn change(reference: &Reference, action: Action) -> Change {
     Change {
         action,
         api_version: reference.kind().api_version.to_owned(),
@@ -36,7 +36,7 @@ pub fn change(reference: &Reference, action: Action) -> Change {
 }
 
 /// Returns an update of these fields.
-pub fn update(reference: &Reference, differences: Vec<Difference>) -> Change {
+pub(crate) fn update(reference: &Reference, differences: Vec<Difference>) -> Change {
     let field = |Difference { path, before, after }| Field { path, before, after };
     let fields = differences.into_iter().map(field).collect();
     Change { fields, ..change(reference, Action::Update) }
@@ -57,7 +57,7 @@ fn renews_pods(change: &Change) -> bool {
 
 /// Builds the plan. `compared` has `None` for each unchanged object. `snapshot` is whether to take a snapshot before a
 /// version change.
-pub fn plan(
+pub(crate) fn plan(
     cluster: &Cluster,
     standing: Standing<'_>,
     snapshot: bool,

@@ -20,30 +20,49 @@ pub(crate) async fn run(common: &Common, change: &Change) -> Result<ExitCode, Fa
 }
 
 /// Also restores the snapshot from before the upgrade, if the old version cannot read the data.
-pub(crate) async fn with_restore(common: &Common, arguments: &Rollback) -> Result<ExitCode, Failure> {
+pub(crate) async fn with_restore(
+    common: &Common,
+    arguments: &Rollback,
+) -> Result<ExitCode, Failure> {
     let (admin, Rollback { change, dry_run, .. }) = (common.admin(), arguments);
     let declared = admin.declared().await?;
     let cluster @ Cluster { name, servers, .. } = &declared.document.cluster;
     let restore = match declared.decide_restore()? {
         Decision::Restore(restore) => restore,
         Decision::KeepData { snapshot } => {
-            eprintln!("Note: the old version can read the current data, so no snapshot is restored.");
+            eprintln!(
+                "Note: the old version can read the current data, so no snapshot is restored."
+            );
             if let Some(name) = snapshot {
-                eprintln!("To restore the old data too, run `vaultyard snapshot restore {name}` afterwards.");
+                eprintln!(
+                    "To restore the old data too, run `vaultyard snapshot restore {name}` afterwards."
+                );
             }
             return if *dry_run { Ok(ExitCode::SUCCESS) } else { run(common, change).await };
         }
         Decision::Done | Decision::Unfinished(_) => {
-            eprintln!("{name} is already rolled back to {}; no snapshot is restored.", servers.version);
+            eprintln!(
+                "{name} is already rolled back to {}; no snapshot is restored.",
+                servers.version
+            );
             if !dry_run {
-                with_progress(common, async |progress| admin.finish_rollback(change.timeout, progress).await).await?;
+                with_progress(common, async |progress| {
+                    admin.finish_rollback(change.timeout, progress).await
+                })
+                .await?;
             }
             return Ok(ExitCode::SUCCESS);
         }
     };
     let file = named_or_default(change.file.as_deref());
-    let request = request(change, restore.document(file, &declared.document, declared.former.clone(), declared.target)?);
-    with_progress(common, async |progress| admin.check_rollback(&restore, &request, progress).await).await?;
+    let request = request(
+        change,
+        restore.document(file, &declared.document, declared.former.clone(), declared.target)?,
+    );
+    with_progress(common, async |progress| {
+        admin.check_rollback(&restore, &request, progress).await
+    })
+    .await?;
     if !ask::approve_restore(&restore.plan(cluster), *dry_run, change.yes)? {
         return Ok(ExitCode::SUCCESS);
     }

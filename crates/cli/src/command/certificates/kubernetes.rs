@@ -11,8 +11,8 @@ use vaultyard_target_kubernetes::kind::SECRET;
 
 use super::{PUBLIC, listed, read, show};
 use crate::arguments::{Common, Output};
-use vaultyard_admin::kubernetes::connect::ClusterHandle;
 use crate::output;
+use vaultyard_admin::kubernetes::connect::ClusterHandle;
 
 /// The result for a server whose last handshake returned a different certificate.
 const ANOTHER: Result<bool, String> = Ok(false);

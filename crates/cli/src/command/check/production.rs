@@ -12,14 +12,13 @@ use vaultyard_runtime::failure::{Failure, Kind};
 use crate::arguments::{Common, Target};
 use crate::output;
 
-pub(crate) async fn run(
-    common: &Common,
-    file: Option<&Path>,
-) -> Result<ExitCode, Failure> {
+pub(crate) async fn run(common: &Common, file: Option<&Path>) -> Result<ExitCode, Failure> {
     let (admin, target) = (common.admin(), common.target);
     // Without a file, the document of the running cluster is checked.
     let declared = match named_or_default(file) {
-        None if target == Target::Kubernetes && admin.locate().await.is_ok() => Some(admin.declared().await?.document),
+        None if target == Target::Kubernetes && admin.locate().await.is_ok() => {
+            Some(admin.declared().await?.document)
+        }
         _ => None,
     };
     let cluster = &declared.map_or_else(|| common.location().document(file), Ok)?.cluster;

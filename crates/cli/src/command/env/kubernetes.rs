@@ -10,9 +10,9 @@ use std::process::{Command, ExitCode, Stdio};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
+use vaultyard_admin::kubernetes::login::external_address;
 use vaultyard_controllers::{declared, trust};
 use vaultyard_durable::{PRIVATE, PUBLIC, make_private_folder, read, remove, replace};
-use vaultyard_admin::kubernetes::login::external_address;
 use vaultyard_model::{Cluster, chain};
 use vaultyard_runtime::background::{fall_silent, leave_the_terminal};
 use vaultyard_runtime::failure::{Failure, Kind, cannot, failed};
@@ -22,8 +22,8 @@ use vaultyard_target_local::process::identity::Identity;
 
 use crate::arguments::Common;
 use crate::environment::{both, export, export_own_path, on_this_machine};
-use vaultyard_admin::kubernetes::connect::ClusterHandle;
 use crate::output;
+use vaultyard_admin::kubernetes::connect::ClusterHandle;
 use vaultyard_admin::kubernetes::port_forward::Forward;
 
 /// The interval between checks that the session is alive.
@@ -66,7 +66,7 @@ impl Folder {
     async fn of(found: &ClusterHandle) -> Result<Self, Failure> {
         let (object, names) = (found.read().await?, &found.names);
         let cluster = declared::read(&object, names)?.cluster;
-        let uid = object["metadata"]["uid"].as_str().unwrap_or_default();
+        let uid = vaultyard_api::object::VaultCluster::new(&object).uid.unwrap_or_default();
         let homeless = || {
             Failure::text(Kind::BadInput, "cannot save the root certificate: no home directory")
                 .hint("set HOME or XDG_STATE_HOME")

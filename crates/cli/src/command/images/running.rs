@@ -9,10 +9,10 @@ use vaultyard_runtime::failure::{Failure, Kind, failed};
 use vaultyard_target_kubernetes::Reference;
 use vaultyard_target_kubernetes::kind::DEPLOYMENT;
 
-use crate::arguments::images::Running;
 use crate::arguments::Common;
-use vaultyard_admin::kubernetes::connect::ClusterHandle;
+use crate::arguments::images::Running;
 use crate::output::{self, progress};
+use vaultyard_admin::kubernetes::connect::ClusterHandle;
 
 /// Checks every image that the cluster runs against its policy. Changes nothing in the cluster.
 pub(crate) async fn check(common: &Common, asked: Running) -> Result<ExitCode, Failure> {

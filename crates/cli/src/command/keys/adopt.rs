@@ -40,8 +40,7 @@ pub(super) async fn on_kubernetes(common: &Common, yes: Option<&str>) -> Result<
     let name = found.document().await?.cluster.name;
     confirm(&name, yes)?;
     let first = name.server(0);
-    let said =
-        exec::run(&found.api, (&found.names, first.as_str()), &["adopt"], None).await?;
+    let said = exec::run(&found.api, (&found.names, first.as_str()), &["adopt"], None).await?;
     output::data(said.expose_text().unwrap_or_default().trim_end()).map(|()| ExitCode::SUCCESS)
 }
 

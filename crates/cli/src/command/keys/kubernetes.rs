@@ -6,8 +6,8 @@ use std::process::ExitCode;
 use std::sync::Arc;
 
 use vaultyard_admin::kubernetes::exec;
-use vaultyard_api::operation::Work;
 use vaultyard_api::keys::MadeRootToken;
+use vaultyard_api::operation::Work;
 use vaultyard_controllers::{declared, key_store};
 use vaultyard_keys::stored;
 use vaultyard_manifest::Target;
@@ -19,10 +19,10 @@ use vaultyard_runtime::key_store::Opened;
 
 use super::{adopt, copy, export, take_over, verify};
 use crate::arguments::{self, Common, Keys};
-use vaultyard_admin::kubernetes::connect::ClusterHandle;
 use crate::command::with_progress;
 use crate::output::keys::{NEW_SHARES, new_shares, rewrapped};
 use crate::output::{self, root_token};
+use vaultyard_admin::kubernetes::connect::ClusterHandle;
 
 pub(crate) async fn run(common: &Common, keys: &Keys) -> Result<ExitCode, Failure> {
     match keys {
@@ -47,11 +47,21 @@ pub(crate) async fn run(common: &Common, keys: &Keys) -> Result<ExitCode, Failur
             let work = Work::Rekey { shares: *shares, threshold: *threshold };
             let made = change_shares(common, &cluster, work, "is generating new shares").await?;
             let number = |field: &str| made[field].as_u64().unwrap_or_default();
-            output::data(new_shares(number("shares"), number("threshold"), made["recovery"] == true))?;
+            output::data(new_shares(
+                number("shares"),
+                number("threshold"),
+                made["recovery"] == true,
+            ))?;
             Ok(ExitCode::SUCCESS)
         }
         Keys::Rewrap => {
-            let stored = change_shares(common, &common.cluster().await?, Work::Rewrap, "is re-encrypting the shares").await?;
+            let stored = change_shares(
+                common,
+                &common.cluster().await?,
+                Work::Rewrap,
+                "is re-encrypting the shares",
+            )
+            .await?;
             output::data(rewrapped(stored["by"].as_str().unwrap_or_default()))?;
             Ok(ExitCode::SUCCESS)
         }
@@ -73,7 +83,12 @@ pub(crate) async fn run(common: &Common, keys: &Keys) -> Result<ExitCode, Failur
 }
 
 /// A server that does not have the current settings yet would stay sealed, so the rollout must be complete.
-async fn change_shares(common: &Common, cluster: &ClusterHandle, work: Work, doing: &str) -> Result<serde_json::Value, Failure> {
+async fn change_shares(
+    common: &Common,
+    cluster: &ClusterHandle,
+    work: Work,
+    doing: &str,
+) -> Result<serde_json::Value, Failure> {
     cluster.refuse_unless_rolled_out().await?;
     with_progress(common, async |progress| cluster.request(work, doing, progress).await).await
 }

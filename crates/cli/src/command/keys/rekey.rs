@@ -11,11 +11,21 @@ use crate::command::with_progress;
 use crate::output;
 use crate::output::keys::{NEW_SHARES, new_shares};
 
-pub(super) async fn run(common: &Common, wanted: Wanted, yes: Option<&str>) -> Result<ExitCode, Failure> {
+pub(super) async fn run(
+    common: &Common,
+    wanted: Wanted,
+    yes: Option<&str>,
+) -> Result<ExitCode, Failure> {
     let local = common.local();
     local.check_rekey().await?;
-    output::ask::confirm(NEW_SHARES, local.declared().await?.document.cluster.name.as_str(), yes, 1)?;
-    let header = with_progress(common, async |progress| local.rekey(wanted, progress).await).await?;
+    output::ask::confirm(
+        NEW_SHARES,
+        local.declared().await?.document.cluster.name.as_str(),
+        yes,
+        1,
+    )?;
+    let header =
+        with_progress(common, async |progress| local.rekey(wanted, progress).await).await?;
     output::data(new_shares(header.shares.into(), header.threshold.into(), header.recovery))?;
     Ok(ExitCode::SUCCESS)
 }

@@ -10,8 +10,8 @@ use vaultyard_target_kubernetes::Reference;
 use vaultyard_target_kubernetes::kind::POD;
 
 use crate::arguments::Common;
+use crate::output;
 use vaultyard_admin::kubernetes::connect::ClusterHandle;
-use crate::output::{self, servers};
 
 type Lines = Pin<Box<dyn Stream<Item = Result<String, Failure>> + Send>>;
 

@@ -3,8 +3,8 @@
 use std::path::Path;
 
 use serde_json::Value;
-use vaultyard_controllers::declared;
 use vaultyard_admin::kubernetes::install;
+use vaultyard_controllers::declared;
 use vaultyard_render::kubernetes::{shared, workload, yaml};
 use vaultyard_render::prerequisites::{gcloud, terraform};
 use vaultyard_runtime::failure::{Failure, failed};
@@ -45,7 +45,8 @@ pub(crate) fn prerequisites(
         Tool::Gcloud => gcloud(&document.cluster),
         Tool::Terraform => terraform(&document.cluster),
         Tool::Kubernetes => {
-            let mut all = install::objects(&document, &vaultyard_admin::images::release(&images.options())?)?;
+            let mut all =
+                install::objects(&document, &vaultyard_admin::images::release(&images.options())?)?;
             all.retain(|object| object.namespace.is_none() && !object.is_shared());
             yaml(&all)
         }

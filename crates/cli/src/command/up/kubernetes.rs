@@ -10,17 +10,24 @@ use crate::command::{interruptible, with_progress};
 use crate::output::{self, applied};
 
 pub(crate) async fn run(common: &Common, arguments: &Up) -> Result<ExitCode, Failure> {
-    let local_only = [("--address", arguments.document.address.is_some()), ("--detach", arguments.detach)];
+    let local_only =
+        [("--address", arguments.document.address.is_some()), ("--detach", arguments.detach)];
     if let Some((flag, _)) = local_only.into_iter().find(|(_, given)| *given) {
         let what = format!("{flag} does not apply to Kubernetes");
         return Err(Failure::text(Kind::BadInput, what).hint("omit it, or omit --target"));
     }
     let document = common.location().document(arguments.document.file.as_deref())?;
-    output::note(common, format!("{} in the namespace {}", document.headline(), document.cluster.namespace))?;
+    output::note(
+        common,
+        format!("{} in the namespace {}", document.headline(), document.cluster.namespace),
+    )?;
     let mut request = ApplyRequest::new(document, arguments.images.options(), arguments.timeout);
     request.adopt = arguments.adopt;
     let admin = common.on_kubernetes();
-    let applied = with_progress(common, async |progress| interruptible(admin.apply(&request, progress)).await).await?;
+    let applied = with_progress(common, async |progress| {
+        interruptible(admin.apply(&request, progress)).await
+    })
+    .await?;
     // The binding grants our permissions, so this must be the last request.
     if let Some(binding) = &arguments.delete_binding {
         admin.delete_binding(binding).await?;

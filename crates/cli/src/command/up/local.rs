@@ -43,7 +43,10 @@ pub(crate) fn run(common: &Common, arguments: &Up) -> Result<ExitCode, Failure> 
 async fn detach(common: &Common) -> Result<ExitCode, Failure> {
     let replace = |word| if word == "--detach" { "--in-background".into() } else { word };
     let arguments: Vec<_> = std::env::args_os().skip(1).map(replace).collect();
-    with_progress(common, async |progress| common.local().start_with(&arguments, "", progress).await).await?;
+    with_progress(common, async |progress| {
+        common.local().start_with(&arguments, "", progress).await
+    })
+    .await?;
     Ok(ExitCode::SUCCESS)
 }
 

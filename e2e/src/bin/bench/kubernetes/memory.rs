@@ -83,9 +83,13 @@ pub(crate) fn run(effort: Effort) -> Report {
     }));
     let idle = sum(&idle);
     rows.push(
-        Row::new(format!("all {} containers, idle", all.len()), say(idle), format!("{PEER:.0} MiB"))
-            .ratio(idle.working_set / PEER)
-            .goal("<= 82 MiB", idle.working_set <= PEER / 4.0),
+        Row::new(
+            format!("all {} containers, idle", all.len()),
+            say(idle),
+            format!("{PEER:.0} MiB"),
+        )
+        .ratio(idle.working_set / PEER)
+        .goal("<= 82 MiB", idle.working_set <= PEER / 4.0),
     );
     let after = say(sum(&afterwards));
     rows.push(Row::new("all containers, after the load", after, String::new()));

@@ -21,10 +21,10 @@ use zeroize::Zeroizing;
 use super::{Goal, Replacing, not_shown};
 use crate::arguments::Common;
 use crate::command::certificates::kubernetes::rows;
-use vaultyard_admin::kubernetes::connect::ClusterHandle;
 use crate::output;
+use vaultyard_admin::kubernetes::connect::ClusterHandle;
+use vaultyard_admin::kubernetes::held_requests::ask_pod;
 use vaultyard_admin::kubernetes::port_forward;
-use vaultyard_admin::kubernetes::waits::ask_pod;
 
 pub(in crate::command) async fn run(common: &Common, goal: Goal) -> Result<ExitCode, Failure> {
     let found = common.cluster().await?;
@@ -34,7 +34,7 @@ pub(in crate::command) async fn run(common: &Common, goal: Goal) -> Result<ExitC
 
 impl Replacing for ClusterHandle {
     async fn state(&self) -> Result<(Rotation, String), Failure> {
-        let all = self.authorities().await?;
+        let all = authorities(self).await?;
         let data = all.into_iter().map(|(name, pem)| (name, Zeroizing::new(pem.into_bytes())));
         let entries = Entries::new("Secret of the certificate authority", data.collect());
         let (now, old) = rotation::state(&entries).map_err(failed)?;
@@ -61,14 +61,14 @@ impl Replacing for ClusterHandle {
     }
 
     async fn lacks(&self, now: Rotation) -> Result<Option<String>, Failure> {
-        let all = self.authorities().await?;
+        let all = authorities(self).await?;
         let of = |names: &[&str]| -> BTreeSet<String> {
             names.iter().filter_map(|name| all.get(*name)).flat_map(|pem| prints(pem)).collect()
         };
         // Proxies do not request client certificates.
         let (roots, every) = (of(&["next-root.crt"]), of(&["next-root.crt", "next-clients.crt"]));
         let signing = of(&["servers.crt", "clients.crt"]);
-        let proxies = forward::ready_proxies(&self.api, &self.names).await?;
+        let proxies = port_forward::ready_proxies(&self.api, &self.names).await?;
         let servers = self.written_status().await?.servers;
         let server = |name: &str| Reference::within(POD, self.names.namespace(), name);
         let servers = servers.iter().map(|it| (server(&it.name), &every));
@@ -92,10 +92,10 @@ impl Replacing for ClusterHandle {
     }
 }
 
-impl ClusterHandle {
-    /// Returns the certificates of the current CA, and of the next or previous one.
-    async fn authorities(&self) -> Result<BTreeMap<String, String>, Failure> {
-        let secret = Reference::within(SECRET, self.names.operations(), &self.names.authority());
-        Ok(self.api.certificates(&secret).await.map_err(failed)?.unwrap_or_default())
-    }
+/// Returns the certificates of the current CA, and of the next or previous one.
+async fn authorities(
+    ClusterHandle { api, names }: &ClusterHandle,
+) -> Result<BTreeMap<String, String>, Failure> {
+    let secret = Reference::within(SECRET, names.operations(), &names.authority());
+    Ok(api.certificates(&secret).await.map_err(failed)?.unwrap_or_default())
 }

@@ -62,7 +62,9 @@ impl Replacing for Here<'_> {
         }
         let before = self.control.program().await.map_err(failed)?;
         self.control.replace_authority(step).await?;
-        vaultyard_admin::local::until_restarted(&self.control, &before, self.progress).await.map(drop)
+        vaultyard_admin::local::until_restarted(&self.control, &before, self.progress)
+            .await
+            .map(drop)
     }
 
     async fn lacks(&self, _: Rotation) -> Result<Option<String>, Failure> {
