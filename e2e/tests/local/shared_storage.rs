@@ -1,5 +1,4 @@
-//! Servers of HashiCorp Vault that keep their data in one bucket: whoever has the lock there leads, and nothing is asked of
-//! raft.
+//! HashiCorp Vault servers that store their data in one bucket, without raft. The holder of the lock is the leader.
 
 use std::net::{IpAddr, Ipv4Addr};
 use std::time::Duration;
@@ -45,14 +44,14 @@ pub(crate) fn they_change_their_version_without_a_failed_request() {
     journal::provide(&cluster.access());
     let planned = document(cluster.home(), "1.21.1", &servers);
     let plan = cluster.home().run(&["plan", "-f", &planned]).done();
-    assert!(plan.contains("none: there are no snapshots of data that lies in a bucket"), "{plan}");
+    assert!(plan.contains("none: bucket storage does not support snapshots"), "{plan}");
     follows(&mut cluster, "1.21.1", &servers);
     let back = cluster.home().run(&["rollback", "-f", &planned, "--yes"]);
     assert_eq!(back.code, Some(0), "{back:#?}");
     assert_eq!(versions(&cluster.wait_until_ready()), ["1.21.0"; 3].map(str::to_owned));
 }
 
-/// Nobody has the keys then, and no server has data of its own that could be removed.
+/// The keys are lost in that case, and the servers have no local data that could be wiped.
 #[test]
 fn a_lost_answer_asks_for_an_empty_bucket_and_begins_anew() {
     let (google, home) = home("1.21.1");
@@ -64,7 +63,7 @@ fn a_lost_answer_asks_for_an_empty_bucket_and_begins_anew() {
     home.up_until(&Faults { point, servers_live: false }).wait(SOON);
     let mut up = home.up(&[]);
     wait("somebody is told what to do", SOON, || {
-        home.run(&["why"]).stdout.contains("Remove all objects of the bucket").then_some(())
+        home.run(&["why"]).stdout.contains("Delete all its objects").then_some(())
     });
     up.interrupt();
     up.wait(SOON);

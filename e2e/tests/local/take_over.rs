@@ -1,4 +1,4 @@
-//! Keys that vault-init left in a bucket are kept as a document says.
+//! Keys that vault-init left in a bucket are imported into the store that the document names.
 
 use std::net::Ipv4Addr;
 
@@ -7,14 +7,14 @@ use vaultyard_e2e::{Google, Home, Said};
 use vaultyard_emulators::google::BUCKET;
 use vaultyard_emulators::google_kms::KEY;
 
-/// Three shares: 32 bytes and which it is, as base64.
+/// Three shares in base64, each with 32 bytes and an index.
 const SHARES: [&str; 3] = [
     "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAB",
     "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAC",
     "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAD",
 ];
 
-/// As a person would who has told his terminal to ask emulators in Google's place.
+/// Runs `keys take-over` in a shell whose environment points to the Google Cloud emulators.
 fn take_over(home: &Home, google: &Google) -> Said {
     let emulators = google.environment().into_iter().map(|(name, value)| format!("{name}={value}"));
     let emulators: Vec<_> = emulators.collect();
@@ -39,11 +39,11 @@ fn the_keys_that_vault_init_left_are_taken_over_whole_or_not_at_all() {
     let refused = |said: &Said, code: i32, word: &str| {
         assert!(said.code == Some(code) && said.stderr.contains(word), "{word:?}: {said:#?}");
     };
-    refused(&take_over(&home, &google), 2, "vault-init left no keys");
+    refused(&take_over(&home, &google), 2, "cannot find keys from vault-init");
 
     let answer = json!({"keys": [], "keys_base64": SHARES, "root_token": "s.root"});
     google.leave("unseal-keys.json.enc", &answer.to_string());
-    refused(&take_over(&home, &google), 1, "no root-token.enc");
+    refused(&take_over(&home, &google), 1, "but not root-token.enc");
 
     google.leave("root-token.enc", "s.root");
     let said = take_over(&home, &google).done();
@@ -52,5 +52,5 @@ fn the_keys_that_vault_init_left_are_taken_over_whole_or_not_at_all() {
     assert!(kept.contains(&format!("\"{KEY}/cryptoKeyVersions/1\"")), "{kept}");
     assert!(SHARES.iter().all(|share| !kept.contains(share)), "{kept}");
 
-    refused(&take_over(&home, &google), 1, "holds records of this cluster already");
+    refused(&take_over(&home, &google), 1, "already holds records of this cluster");
 }

@@ -1,4 +1,4 @@
-//! Volumes grow, and no server is ended for it.
+//! Volume expansion restarts no server.
 
 use serde_json::{Value, json};
 use vaultyard_e2e::kubernetes::Kube;
@@ -12,21 +12,21 @@ fn uid(cluster: &Kube, kind: &str, name: &str) -> Value {
     cluster.object(&[kind, name]).unwrap()["metadata"]["uid"].clone()
 }
 
-/// The storage of the test cluster makes no volume grow. In its place the test says that it was done.
+/// The test cluster's storage cannot expand volumes, so the test patches the claim's status.
 pub(crate) fn one_grows_under_its_server(cluster: &Kube) {
     let (server, claim) = (cluster.server(0), format!("data-{}", cluster.server(0)));
     let (pod, set) = (uid(cluster, "pod", &server), uid(cluster, "statefulset", cluster.name()));
     declare(cluster, "11Gi");
     let plan = cluster.plan(&[]);
     for said in
-        ["recreated without restarting its pods", "volumes     grow while their servers run"]
+        ["recreated without restarting its pods", "volumes     are expanded while their servers run"]
     {
         assert!(plan.stdout.contains(said), "{plan:#?}");
     }
     let late = cluster.apply_within("15s", &["--yes"]);
     assert_eq!(late.code, Some(4), "{late:#?}");
     let why =
-        format!("{claim} in the namespace {} has still to grow from 10Gi to 11Gi", cluster.name());
+        format!("{claim} in the namespace {} has yet to grow from 10Gi to 11Gi", cluster.name());
     assert!(late.stderr.contains(&why), "{late:#?}");
 
     let grown = json!({"status": {"capacity": {"storage": "11Gi"}}}).to_string();

@@ -1,4 +1,4 @@
-//! A pipeline whose signed log lies in a bucket.
+//! A pipeline that stores its signed log in a bucket.
 
 use std::net::Ipv4Addr;
 
@@ -35,7 +35,7 @@ fn another_machine_approves_and_a_release_without_a_safe_way_back_stops() {
     approve(&home, &standing(&waits).0);
     let stopped = deliver(&home);
     assert_eq!(stopped.code, Some(1), "{stopped:#?}");
-    for told in ["production is stopped, since 2.6.2 cannot follow 2.7.2", "snapshot restore"] {
+    for told in ["production is stopped: 2.7.2 cannot be downgraded to 2.6.2", "snapshot restore"] {
         assert!(stopped.stderr.contains(told), "{stopped:#?}");
     }
     assert_eq!(home.run(&["rollback", "production"]).code, Some(5));
@@ -43,19 +43,19 @@ fn another_machine_approves_and_a_release_without_a_safe_way_back_stops() {
     let heads = home.run(&["history", "verify"]).done();
     assert!(heads.contains("bob@example.com"), "{heads}");
     assert_eq!(elsewhere("history verify").done(), heads);
-    // An end that is cut off comes back; one that is changed is found.
+    // A truncated log is restored from the bucket; a modified one is detected.
     assert_eq!(
         home.shell("sed -i '$d' state/production.log; vaultyard history verify").done(),
         heads
     );
     let changed = home.shell("sed -i '$s/frozen/resumed/' state/production.log; vaultyard history");
-    assert!(changed.stderr.contains("is another one than"), "{changed:#?}");
+    assert!(changed.stderr.contains("differs from"), "{changed:#?}");
 }
 
 #[test]
 fn an_approval_that_is_killed_and_given_again_counts_once() {
     let google = Google::start(Ipv4Addr::LOCALHOST.into());
-    // With a bucket, `before` is when only that has it.
+    // With a bucket, at `before` the approval is only in the bucket.
     for (store, missing) in
         [(String::new(), [2, 1]), (format!("store: {}", google.snapshots()), [1, 1])]
     {
@@ -78,7 +78,7 @@ fn an_approval_that_is_killed_and_given_again_counts_once() {
         }
         assert!(home.shell(&format!("{line} bob")).done().contains("1 of 2 missing"));
         assert!(
-            home.shell(&format!("{line} cy")).done().contains("production may have the release")
+            home.shell(&format!("{line} cy")).done().contains("approved for production")
         );
     }
 }
