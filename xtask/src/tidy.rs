@@ -8,6 +8,7 @@ mod links;
 mod rust;
 mod sizes;
 mod text;
+mod words;
 
 use std::path::{Path, PathBuf};
 
@@ -32,17 +33,18 @@ pub(crate) fn check() -> Result<(), String> {
     let root = shell::root();
     let files = files(&root)?;
     let for_tests = rust::modules_for_tests(&files);
+    let is_for_tests =
+        |file: &File| rust::is_for_tests(&file.path) || for_tests.contains(&file.path);
     let mut faults = Vec::new();
     for file in &files {
-        let is_for_tests = rust::is_for_tests(&file.path) || for_tests.contains(&file.path);
-        for Fault { line, what } in faults_of(&root, file, is_for_tests) {
+        for Fault { line, what } in faults_of(&root, file, is_for_tests(file)) {
             faults.push(format!("{}:{line}: {what}", file.path.display()));
         }
     }
     let holds_unsafe = |file: &&File| file.is_rust() && rust::uses_unsafe(&file.content);
     let holders: Vec<_> = files.iter().filter(holds_unsafe).map(|file| file.path.clone()).collect();
     faults.extend(unsafe_fault(&holders));
-    faults.extend(sizes::faults(&files));
+    faults.extend(sizes::faults(files.iter().filter(|file| !is_for_tests(file))));
     faults.extend(circles::faults(&files));
     if faults.is_empty() { Ok(()) } else { Err(faults.join("\n")) }
 }
@@ -73,6 +75,7 @@ fn faults_of(root: &Path, file: &File, is_for_tests: bool) -> Vec<Fault> {
     }
     let File { path, content } = file;
     let mut faults = text::faults(content);
+    faults.extend(words::faults(file));
     if file.is_rust() {
         faults.extend(rust::faults(content, is_for_tests));
         faults.extend(rust::advice(path, content));

@@ -86,7 +86,7 @@ mod tests {
         std::fs::create_dir_all(base.join("old")).unwrap();
         make_each(&note, [&old, &new, &used].into_iter().map(PathBuf::as_path)).unwrap();
         assert!(old.is_dir() && new.is_dir());
-        write(&used.join("file"), "somebody's").unwrap();
+        write(&used.join("file"), "foreign").unwrap();
 
         remove_noted(&note).unwrap();
         assert!(base.join("old").is_dir() && !base.join("old/a").exists());

@@ -1,4 +1,4 @@
-//! Blanks the comments and literals in Rust source. Line breaks are preserved, so line numbers stay valid.
+//! Separates Rust code from its comments and literals. Line breaks are preserved, so line numbers stay valid.
 
 /// The text with every comment and every string or character literal blanked.
 pub(super) fn only(source: &str) -> String {
@@ -15,6 +15,13 @@ pub(super) fn only(source: &str) -> String {
         }
     }
     code
+}
+
+/// Returns the source with everything but comments and literals blanked.
+pub(super) fn text(source: &str) -> String {
+    let blank =
+        |(original, in_code)| if original == in_code && original != '\n' { ' ' } else { original };
+    source.chars().zip(only(source).chars()).map(blank).collect()
 }
 
 /// How many bytes of `rest` are a comment or literal that begins right here.

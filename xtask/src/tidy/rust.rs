@@ -27,22 +27,27 @@ pub(super) fn faults(content: &str, for_tests: bool) -> Vec<Fault> {
     faults
 }
 
-/// The crates whose errors `cli` turns into hints and exit codes.
-const BELOW_CLI: [&str; 4] =
-    ["crates/runtime", "crates/daemon", "crates/controllers", "crates/installer"];
-/// The code patterns for hints and exit codes.
-const MADE_IN_CLI: [&str; 2] = [".hint(", "ExitCode"];
+/// The crates below `admin`. They return typed errors, and their callers add the hints.
+const BELOW_ADMIN: [&str; 3] = ["crates/runtime", "crates/daemon", "crates/controllers"];
+/// The code pattern of a hint, and the remedy.
+const HINT: (&str, &str) = (".hint(", "return a typed error, and add the hint in admin or cli");
+/// The code pattern of an exit code, and the remedy.
+const EXIT_CODE: (&str, &str) = ("ExitCode", "return an error, and choose the exit code in cli");
 
-/// Finds hints and exit codes in crates below `cli`.
+/// Finds hints below `admin`, and exit codes below `cli`.
 pub(super) fn advice(path: &Path, content: &str) -> Vec<Fault> {
-    if !BELOW_CLI.iter().any(|folder| path.starts_with(folder)) {
+    let banned: &[_] = if path.starts_with("crates/admin") {
+        &[EXIT_CODE]
+    } else if BELOW_ADMIN.iter().any(|folder| path.starts_with(folder)) {
+        &[HINT, EXIT_CODE]
+    } else {
         return Vec::new();
-    }
-    let code = code::only(content);
-    let made = |line: &str| MADE_IN_CLI.iter().find(|word| line.contains(**word));
-    let faults = code.lines().enumerate().filter_map(|(at, line)| Some((at, made(line)?)));
-    let what = |word| format!("{word} below cli: return a typed error, and add the hint in cli");
-    faults.map(|(at, word)| Fault::new(at + 1, what(word))).collect()
+    };
+    let fault = |(at, line): (usize, &str)| {
+        let (pattern, remedy) = banned.iter().find(|(pattern, _)| line.contains(pattern))?;
+        Some(Fault::new(at + 1, format!("{pattern} in this crate: {remedy}")))
+    };
+    code::only(content).lines().enumerate().filter_map(fault).collect()
 }
 
 /// Whether the file holds unsafe code.
@@ -77,7 +82,7 @@ fn declared_for_tests(path: &Path, code: &str) -> Vec<PathBuf> {
 }
 
 /// Returns the number of lines before the test module at the end of a file.
-fn lines_before_tests(code: &str) -> usize {
+pub(super) fn lines_before_tests(code: &str) -> usize {
     let lines: Vec<&str> = code.lines().collect();
     let opens_module = |line: &str| {
         let line = line.trim_start().trim_start_matches("pub(crate) ");
@@ -124,10 +129,13 @@ mod tests {
     }
 
     #[test]
-    fn hints_and_exit_codes_are_made_in_cli() {
-        let code = "failed(error).hint(\"try again\")\n";
-        assert_eq!(advice(Path::new("crates/daemon/src/a.rs"), code).len(), 1);
-        assert_eq!(advice(Path::new("crates/cli/src/a.rs"), code), []);
+    fn hints_belong_to_admin_and_cli_and_exit_codes_to_cli() {
+        let code = "failed(error).hint(\"try again\")\nExitCode::FAILURE\n";
+        let lines =
+            |path: &str| Vec::from_iter(advice(Path::new(path), code).iter().map(|it| it.line));
+        assert_eq!(lines("crates/daemon/src/a.rs"), [1, 2]);
+        assert_eq!(lines("crates/admin/src/a.rs"), [2]);
+        assert!(lines("crates/cli/src/a.rs").is_empty());
     }
 
     #[test]

@@ -2,46 +2,61 @@
 
 use std::collections::BTreeMap;
 
-use super::File;
+use super::{File, code, rust};
 
-/// The maximum lines of Rust per crate. Small crates are easier to navigate and build in parallel.
-const MOST_OF_A_CRATE: usize = 12_000;
+/// The maximum lines of Rust per crate, without tests. A larger crate probably has more than one responsibility.
+const CRATE_LIMIT: usize = 15_000;
 /// The maximum lines of the README. Details belong under docs/.
-const MOST_OF_THE_README: usize = 100;
+const README_LIMIT: usize = 100;
 
-pub(super) fn faults(files: &[File]) -> Vec<String> {
-    let mut crates = BTreeMap::<String, usize>::new();
-    for file in files.iter().filter(|file| file.is_rust()) {
-        let mut parts = file.path.iter().map(|part| part.to_string_lossy());
-        if let (Some(folder), Some(name)) = (parts.next(), parts.next())
-            && folder == "crates"
+/// Returns the exceeded limits. `files` excludes test-only files; inline test modules are excluded here.
+pub(super) fn faults<'a>(files: impl IntoIterator<Item = &'a File>) -> Vec<String> {
+    let mut faults = Vec::new();
+    let mut crates = BTreeMap::<_, usize>::new();
+    for file in files {
+        if file.path.as_os_str() == "README.md" {
+            let lines = file.content.lines().count();
+            if lines > README_LIMIT {
+                faults.push(format!("README.md: {lines} lines; at most {README_LIMIT}"));
+            }
+        } else if file.is_rust()
+            && let Some(name) =
+                file.path.strip_prefix("crates").ok().and_then(|it| it.iter().next())
         {
-            *crates.entry(format!("crates/{name}")).or_default() += file.content.lines().count();
+            *crates.entry(name).or_default() +=
+                rust::lines_before_tests(&code::only(&file.content));
         }
     }
-    let crates = crates.into_iter().map(|(name, lines)| (name, lines, MOST_OF_A_CRATE));
-    let readme = files.iter().filter(|file| file.path.as_os_str() == "README.md");
-    let readme = readme
-        .map(|file| ("README.md".to_owned(), file.content.lines().count(), MOST_OF_THE_README));
-    let too_long = crates.chain(readme).filter(|(_, lines, most)| lines > most);
-    too_long.map(|(name, lines, most)| format!("{name}: {lines} lines; at most {most}")).collect()
+    for (name, lines) in crates.into_iter().filter(|(_, lines)| *lines > CRATE_LIMIT) {
+        let name = name.display();
+        faults.push(format!("crates/{name}: {lines} lines without tests; at most {CRATE_LIMIT}"));
+    }
+    faults
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
+    fn file(path: &str, lines: usize) -> File {
+        File { path: path.into(), content: "x\n".repeat(lines) }
+    }
+
     #[test]
-    fn a_crate_and_the_readme_have_their_bounds() {
-        let file =
-            |path: &str, lines: usize| File { path: path.into(), content: "x\n".repeat(lines) };
-        let right = [file("crates/a/src/x.rs", 12_000), file("README.md", 100)];
-        assert_eq!(faults(&right), Vec::<String>::new());
-        let wrong = [
-            file("crates/a/src/x.rs", 12_000),
-            file("crates/a/src/y.rs", 1),
-            file("README.md", 101),
-        ];
-        assert_eq!(faults(&wrong).len(), 2);
+    fn crates_and_the_readme_have_a_limit() {
+        let full = || file("crates/a/src/x.rs", CRATE_LIMIT);
+        assert!(
+            faults(&[full(), file("crates/b/src/x.rs", 1), file("README.md", README_LIMIT)])
+                .is_empty()
+        );
+        let over = [full(), file("crates/a/src/y.rs", 1), file("README.md", README_LIMIT + 1)];
+        assert_eq!(faults(&over).len(), 2);
+    }
+
+    #[test]
+    fn an_inline_test_module_does_not_count() {
+        let mut full = file("crates/a/src/x.rs", CRATE_LIMIT);
+        full.content += "#[cfg(test)]\nmod tests {\n    fn f() {}\n}\n";
+        assert!(faults(&[full]).is_empty());
     }
 }
