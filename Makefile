@@ -6,21 +6,26 @@
 KILLS ?= 50
 SEED ?=
 TARGET := $(or $(CARGO_TARGET_DIR),target)
+# The tests run servers that Debian installs here, and only root has these directories on the PATH by default.
+export PATH := $(PATH):/usr/sbin:/sbin
 
 help: ## list these commands
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' $(MAKEFILE_LIST) | while IFS="$$(printf '\t')" read -r name what; do \
 		printf '  make %-15s %s\n' "$$name" "$$what"; done
 
-up: build need-pip ## bring up the built-in cluster here and stay in the foreground (ARGS="..." is passed on)
-	@exec $(TARGET)/release/vaultyard up $(ARGS)
+# The wrapper and the tokio feature match the test build (xtask/src/builds.rs), so that `make test` reuses every crate
+# below those with fault injection.
+up: need-cargo need-cc need-pip ## build without optimisation and run the built-in cluster in the foreground (ARGS="..." is passed on)
+	@RUSTC_WORKSPACE_WRAPPER=clippy-driver cargo build --package vaultyard-cli --features tokio/test-util
+	@exec $(TARGET)/debug/vaultyard up $(ARGS)
 
-test: need-cargo need-cc ## install what the tests need and run them all, on real servers and a real Kubernetes (needs root)
+test: need-cargo need-cc ## run every test that this machine can run, and list the others (as root on Debian or Ubuntu: all)
 	@cargo xtask test
 
-test-local: need-cargo need-cc ## all of them but those on Kubernetes: no root needed
+test-local: need-cargo need-cc ## the same without Kubernetes
 	@cargo xtask test --local
 
-test-kubernetes: need-cargo need-cc ## only those on Kubernetes: three nodes on this machine (needs root)
+test-kubernetes: need-cargo need-cc ## only the Kubernetes tests: three nodes on this machine (needs root)
 	@cargo xtask test --kubernetes
 
 test-quick: need-cargo need-cc ## formatting, lints, layering and unit tests: no server is started

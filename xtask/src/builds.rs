@@ -12,7 +12,7 @@ use crate::{parts, shell};
 const BY_NAME: [&str; 3] = ["local", "kubernetes", "real_cluster"];
 
 /// Returns a cargo command that compiles workspace crates with clippy, which produces the same output as rustc. All
-/// test builds must use it, or they are built twice.
+/// test builds must use it, or they are built twice. `make up` sets the same wrapper.
 pub(crate) fn cargo() -> Command {
     let mut cargo = shell::cargo();
     cargo.env("RUSTC_WORKSPACE_WRAPPER", "clippy-driver");

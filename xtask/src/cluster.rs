@@ -34,7 +34,6 @@ cargo xtask cluster COMMAND
 
   up                          start the test cluster; if it is up, reconnect its nodes and recycle its volumes
   down                        remove the cluster, even a partial one
-  possible                    check that this machine can run it; fails with the reason if not
   status                      show the components and nodes; fails unless all are healthy
   exec -- COMMAND             run COMMAND in the cluster's network, with kubectl and KUBECONFIG set;
                               VAULTYARD_IMAGE and VAULTYARD_SERVER_IMAGE default to the loaded
@@ -56,7 +55,6 @@ pub(crate) fn run(words: &[&str]) -> Result<(), String> {
     match words {
         ["up"] => lifecycle::up(&layout),
         ["down"] => lifecycle::down(&layout),
-        ["possible"] => require(),
         ["status"] => status(&layout),
         ["exec", "--", program, words @ ..] => exec(&layout, &running()?, program, words),
         ["images"] => load_images(false).map(|made| print_references(&made)),

@@ -57,7 +57,9 @@ impl Build {
         let built = self.ready()?;
         let place = parts::folder().join(folder);
         remove(&place)?;
-        symlink(&built.folder, &place).map_err(|error| fault(&place, &error))
+        std::fs::create_dir_all(parts::folder())
+            .and_then(|()| symlink(&built.folder, &place))
+            .map_err(|error| fault(&place, &error))
     }
 
     fn sources(&self) -> PathBuf {
@@ -98,9 +100,8 @@ impl Build {
         // The compiler is faster with less frequent garbage collection.
         let settings = [("CGO_ENABLED", "0"), ("GOWORK", "off"), ("GOGC", "400")];
         build.current_dir(self.sources()).envs(settings).env("GOTMPDIR", &scratch);
-        shell::run(build.args(self.packages)).map_err(|reason| {
-            format!("{reason}\n{}: the build failed", work.display())
-        })?;
+        shell::run(build.args(self.packages))
+            .map_err(|reason| format!("{reason}\n{}: the build failed", work.display()))?;
         remove(&scratch)?;
         write(&work.join(FINISHED), inventory(&work)?)?;
         remove(folder)?;
@@ -116,11 +117,17 @@ pub(crate) fn read(file: &str) -> Result<String, String> {
     std::fs::read_to_string(&path).map_err(|error| fault(&path, &error))
 }
 
-/// Returns the cache directory outside the checkout, if the machine has one.
+/// Returns the cache that all checkouts share: `VAULTYARD_CACHE`, or else a directory in the user's cache directory,
+/// if it can be created.
 fn cache() -> Result<Option<PathBuf>, String> {
-    let named = std::env::var_os("VAULTYARD_CACHE").filter(|named| !named.is_empty());
-    let absolute = named.map(std::path::absolute).transpose();
-    absolute.map_err(|error| format!("VAULTYARD_CACHE: {error}"))
+    let variable = |name| std::env::var_os(name).filter(|it| !it.is_empty()).map(PathBuf::from);
+    if let Some(named) = variable("VAULTYARD_CACHE") {
+        let absolute = std::path::absolute(named).map(Some);
+        return absolute.map_err(|error| format!("VAULTYARD_CACHE: {error}"));
+    }
+    let base = variable("XDG_CACHE_HOME").or_else(|| Some(variable("HOME")?.join(".cache")));
+    let cache = base.map(|base| base.join("vaultyard-test-parts"));
+    Ok(cache.filter(|cache| cache.is_absolute() && std::fs::create_dir_all(cache).is_ok()))
 }
 
 /// The file that is written last, with the name and length of each program.

@@ -283,7 +283,7 @@ mod tests {
     fn an_unknown_image_is_refused_with_the_names_that_exist() {
         let reason = run(&["vault"]).unwrap_err();
         assert!(
-            reason.starts_with(r#"no image is called ["vault"]: module, openbao, openbao-2."#),
+            reason.starts_with(r#"unknown image ["vault"]: expected module, openbao, openbao-2."#),
             "{reason}"
         );
     }

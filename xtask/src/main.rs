@@ -20,7 +20,7 @@ use std::process::ExitCode;
 const HELP: &str = "\
 cargo xtask COMMAND
 
-  test                     run all checks in order; fails immediately without root
+  test                     run all checks that this machine can run, and list the others
   test --local             run the checks that need no Kubernetes
   test --kubernetes        run the Kubernetes tests on the test cluster
   test --quick             run the checks that start no server

@@ -12,14 +12,17 @@ pub(crate) mod helm;
 mod nginx;
 pub(crate) mod plugins;
 pub(crate) mod scanners;
+pub(crate) mod tools;
 pub(crate) mod vault;
 mod wheel;
 
+use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use crate::shell;
 use debian::Debian;
+pub(crate) use debian::can_install;
 use wheel::Wheel;
 
 /// The OpenBao that tests run against.
@@ -152,24 +155,26 @@ const POWERDNS_ZONES: Debian = Debian {
     purpose: "the storage backend for PowerDNS",
 };
 
-/// Common tools that the tests use.
-const COMMON: [Debian; 3] = [
-    Debian {
-        probe: &["curl", "--version"],
-        package: "curl",
-        purpose: "curl, a client of the proxy",
-    },
-    Debian {
-        probe: &["openssl", "version"],
-        package: "openssl",
-        purpose: "openssl, to verify certificates and signatures",
-    },
-    Debian {
-        probe: &["python3", "-c", "import ensurepip"],
-        package: "python3-venv",
-        purpose: "virtual environments, to install the wheel in",
-    },
-];
+const CURL: Debian = Debian {
+    probe: &["curl", "--version"],
+    package: "curl",
+    purpose: "curl, a client of the proxy",
+};
+const OPENSSL: Debian = Debian {
+    probe: &["openssl", "version"],
+    package: "openssl",
+    purpose: "openssl, to verify certificates and signatures",
+};
+const VENV: Debian = Debian {
+    probe: &["python3", "-c", "import ensurepip"],
+    package: "python3-venv",
+    purpose: "virtual environments, to install the wheel in",
+};
+const DPKG: Debian = Debian {
+    probe: &["dpkg", "--version"],
+    package: "dpkg",
+    purpose: "dpkg, to install the Debian package",
+};
 
 const REGISTRY: Debian = Debian {
     probe: &["docker-registry", "--version"],
@@ -237,10 +242,12 @@ pub(crate) fn for_cluster() -> Result<(), String> {
 
 /// Installs everything that the tests start.
 pub(crate) fn for_tests() -> Result<(), String> {
-    COMMON.iter().try_for_each(Debian::install)?;
-    [DIG, AGE, SOFTHSM, BIND, POWERDNS, POWERDNS_ZONES, REGISTRY, SKOPEO]
-        .iter()
-        .try_for_each(Debian::install)?;
+    tools::install()?;
+    programs_for_tests()
+}
+
+/// Builds or downloads the programs that local tests start, except Vault. Does not need root.
+pub(crate) fn programs_for_tests() -> Result<(), String> {
     acme::fetch()?;
     cert_manager::fetch()?;
     external_dns::fetch()?;
@@ -297,6 +304,17 @@ pub(crate) fn go(module: &Path) -> Result<PathBuf, String> {
     let own = Path::new("go");
     let asked = shell::output(Command::new(own).current_dir(module).args(["list", "-m"]));
     if asked.is_ok() { Ok(own.to_path_buf()) } else { GO.fetch() }
+}
+
+/// Returns `PATH` with a Go toolchain on it, for the unit tests that compile a Go program.
+pub(crate) fn path_with_go() -> Result<OsString, String> {
+    let mut path = std::env::var_os("PATH").unwrap_or_default();
+    let go = go(&shell::root().join("xtask/acme"))?;
+    if let Some(directory) = go.parent().filter(|directory| directory.is_absolute()) {
+        path.push(":");
+        path.push(directory);
+    }
+    Ok(path)
 }
 
 /// Returns the directory of test dependencies.

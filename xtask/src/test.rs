@@ -1,62 +1,83 @@
 //! Runs all checks, ordered to fail as early as possible.
 
-use std::time::Instant;
-
 use crate::builds::{binary_with_faults, lints, tests};
 use crate::{layering, parts, release, released, shell, tidy};
+use omissions::{ON_KUBERNETES, Omissions};
+use phases::Phases;
 
 mod kubernetes;
+mod omissions;
+mod phases;
 mod programs;
 mod slowest;
 
 /// The tests that install packages on a clean Debian.
 const ON_DEBIAN: &str = "soak::clean_debian::";
 
-/// A step has a heading and is timed.
-type Step = (&'static str, fn() -> Result<(), String>);
-
-const WITHOUT_SERVERS: &[Step] = &[
-    ("formatting", formatting),
-    ("layering", layering::check),
-    ("rules of this project", tidy::check),
-    ("licences, bans and sources of dependencies", deny),
-    ("builds and lints", lints),
-];
-
-const QUICK: &[Step] = &[("unit tests, generated files", quick_tests)];
-
-const VAULT: Step = (
-    "HashiCorp Vault, built from source unless cached",
-    parts::vault::for_tests,
-);
-
-const WITH_SERVERS: &[Step] = &[
-    ("test dependencies", parts::for_tests),
-    VAULT,
-    ("unit and integration tests, generated files", all_tests),
-    ("end-to-end tests", end_to_end),
-];
-
-const ON_KUBERNETES: &[Step] = &[
-    ("Kubernetes, built from source unless cached", kubernetes::build),
-    ("tests on Kubernetes", kubernetes::run),
-];
-
-/// Runs all checks.
+/// Runs all checks that this machine can run, and lists the others.
 pub(crate) fn everything() -> Result<(), String> {
-    kubernetes::require()?;
-    walk(&[WITHOUT_SERVERS, WITH_SERVERS, ON_KUBERNETES].concat())
+    run(kubernetes::unavailable())
 }
 
 /// Runs the checks that need no Kubernetes.
 pub(crate) fn local() -> Result<(), String> {
-    walk(&[WITHOUT_SERVERS, WITH_SERVERS].concat())
+    run(Some("only the local tests were requested".to_owned()))
+}
+
+/// Runs all checks. Leaves out Kubernetes if a reason for that is given.
+fn run(without_kubernetes: Option<String>) -> Result<(), String> {
+    let with_kubernetes = without_kubernetes.is_none();
+    let mut omissions = Omissions::detect();
+    if let Some(reason) = without_kubernetes {
+        omissions.add(reason, ON_KUBERNETES);
+    }
+    Phases::timed(|phases| {
+        static_checks(phases)?;
+        build(phases, with_kubernetes)?;
+        phases.run("unit and integration tests, generated files", || all_tests(&omissions))?;
+        phases.run("end-to-end tests", || end_to_end(&omissions))?;
+        if with_kubernetes {
+            phases.run("tests on Kubernetes", kubernetes::run)?;
+        }
+        Ok(())
+    })?;
+    print!("{omissions}");
+    Ok(())
+}
+
+fn static_checks(phases: &mut Phases) -> Result<(), String> {
+    phases.run("formatting", formatting)?;
+    phases.run("layering", layering::check)?;
+    phases.run("rules of this project", tidy::check)?;
+    phases.run("licences, bans and sources of dependencies", deny)
+}
+
+/// Builds the workspace and the third-party programs concurrently, because each leaves cores idle while it downloads
+/// or links. Both finish before any test starts.
+fn build(phases: &mut Phases, with_kubernetes: bool) -> Result<(), String> {
+    // A lint failure exits without waiting for the thread, which must therefore not be running apt-get.
+    phases.run("Debian packages", || {
+        parts::tools::install_available()?;
+        if with_kubernetes { parts::for_cluster() } else { Ok(()) }
+    })?;
+    let third_party = std::thread::spawn(move || {
+        parts::programs_for_tests()?;
+        parts::vault::for_tests()?;
+        if with_kubernetes { kubernetes::build() } else { Ok(()) }
+    });
+    phases.run("builds and lints", lints)?;
+    phases.run("remaining builds of third-party programs", || {
+        third_party.join().map_err(|_| "the build thread panicked".to_owned())?
+    })
 }
 
 /// Runs only the Kubernetes tests.
 pub(crate) fn on_kubernetes() -> Result<(), String> {
     kubernetes::require()?;
-    walk(ON_KUBERNETES)
+    Phases::timed(|phases| {
+        phases.run("Kubernetes and Helm, built from source unless cached", kubernetes::build)?;
+        phases.run("tests on Kubernetes", kubernetes::run)
+    })
 }
 
 /// Runs the slow Kubernetes tests whose names contain `name`.
@@ -68,7 +89,11 @@ pub(crate) fn soak_on_kubernetes(name: &str) -> Result<(), String> {
 
 /// Runs the checks that start no server.
 pub(crate) fn quick() -> Result<(), String> {
-    walk(&[WITHOUT_SERVERS, QUICK].concat())
+    Phases::timed(|phases| {
+        static_checks(phases)?;
+        phases.run("builds and lints", lints)?;
+        phases.run("unit tests, generated files", quick_tests)
+    })
 }
 
 /// Checks licences, bans and sources. Advisories are skipped, because their database is not in a package registry.
@@ -76,18 +101,6 @@ pub(crate) fn deny() -> Result<(), String> {
     let mut deny = std::process::Command::new(parts::cargo_deny()?);
     deny.current_dir(shell::root());
     shell::run(deny.args(["--log-level", "error", "check", "bans", "licenses", "sources"]))
-}
-
-fn walk(steps: &[Step]) -> Result<(), String> {
-    let began = Instant::now();
-    for (heading, step) in steps {
-        println!("\n== {heading}");
-        let began = Instant::now();
-        step().map_err(|reason| format!("{reason}\n\n== FAILED: {heading}"))?;
-        println!("== {heading}: {:.1} s", began.elapsed().as_secs_f64());
-    }
-    println!("\n== all checks passed in {:.0} s", began.elapsed().as_secs_f64());
-    Ok(())
 }
 
 fn formatting() -> Result<(), String> {
@@ -107,15 +120,15 @@ fn quick_tests() -> Result<(), String> {
             }
         }
     }
-    shell::run(&mut test)
+    shell::run(test.env("PATH", parts::path_with_go()?))
 }
 
 fn ending(path: &std::path::Path) -> Option<&str> {
     path.extension()?.to_str()
 }
 
-fn all_tests() -> Result<(), String> {
-    programs::run(tests(&["--quiet"]), processors())?;
+fn all_tests(omissions: &Omissions) -> Result<(), String> {
+    programs::run(tests(&["--quiet"]), processors(), omissions)?;
     shell::run(&mut tests(&["--quiet", "--doc"]))
 }
 
@@ -123,12 +136,13 @@ fn processors() -> usize {
     std::thread::available_parallelism().map_or(2, usize::from)
 }
 
-fn end_to_end() -> Result<(), String> {
+fn end_to_end(omissions: &Omissions) -> Result<(), String> {
     let packages = release::for_tests()?;
     // Clusters mostly wait for elections and for each other, so more can run than there are cores.
     let at_once = format!("--test-threads={}", processors() + 2);
     let mut tests = end_to_end_tests()?;
     tests.args(slowest::TIMED).args(["--skip", "soak::", &at_once]);
+    tests.args(omissions.arguments("e2e/local"));
     slowest::run(tests.env("VAULTYARD_PACKAGES", packages))
 }
 
@@ -158,18 +172,4 @@ fn end_to_end_tests() -> Result<std::process::Command, String> {
     // There are more servers than cores, mostly idle. This cuts their CPU time by a third.
     test.env("VAULTYARD_BIN", program).env("GOMAXPROCS", "1").env("GOGC", "300");
     Ok(test)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_walk_stops_at_the_first_failing_step_and_names_it() {
-        fn fails() -> Result<(), String> {
-            Err("broken".to_owned())
-        }
-        let outcome = walk(&[("one", || Ok(())), ("two", fails), ("three", || panic!("reached"))]);
-        assert_eq!(outcome.unwrap_err(), "broken\n\n== FAILED: two");
-    }
 }

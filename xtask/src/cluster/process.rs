@@ -81,9 +81,8 @@ pub(super) fn founder(node: &Node) -> String {
 
 /// A command that runs in all namespaces of a node.
 pub(super) fn within_node(layout: &Layout, node: &Node) -> Result<Command, String> {
-    let founder = running(layout, &founder(node)).ok_or_else(|| {
-        format!("{} is not running: run `cargo xtask cluster up`", node.name)
-    })?;
+    let founder = running(layout, &founder(node))
+        .ok_or_else(|| format!("{} is not running: run `cargo xtask cluster up`", node.name))?;
     let mut command = Command::new("nsenter");
     command.arg(format!("--target={}", founder.id)).args(["--mount", "--uts", "--net", "--"]);
     Ok(command)
@@ -188,7 +187,10 @@ pub(super) fn until(
         }
         if began.elapsed() >= patience {
             let detail = last.err().map_or_else(String::new, |reason| format!("\n{reason}"));
-            return Err(format!("timed out waiting for {what} after {} s{detail}", patience.as_secs()));
+            return Err(format!(
+                "timed out waiting for {what} after {} s{detail}",
+                patience.as_secs()
+            ));
         }
         std::thread::sleep(pause);
         pause = (pause * 2).min(Duration::from_millis(100));

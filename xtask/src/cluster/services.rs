@@ -62,10 +62,8 @@ pub(super) fn await_dns(layout: &Layout) -> Result<(), String> {
 /// Builds the pause image and pushes it once the registry responds.
 pub(super) fn push_pause(layout: &Layout) -> Result<(), String> {
     let made = image::make(image::Kind::Pause)?;
-    until(Duration::from_secs(10), "the registry", || {
-        push(&made.path, &made.name).map(|_| true)
-    })
-    .map_err(|reason| format!("{reason}\nits log: {}", layout.log("registry").display()))
+    until(Duration::from_secs(10), "the registry", || push(&made.path, &made.name).map(|_| true))
+        .map_err(|reason| format!("{reason}\nits log: {}", layout.log("registry").display()))
 }
 
 /// Pushes an OCI archive as `NAME:TAG` and returns its reference by digest.

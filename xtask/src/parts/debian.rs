@@ -22,9 +22,7 @@ impl Debian {
             return Ok(());
         }
         if !is_root() {
-            return Err(format!(
-                "{package} is missing ({purpose}): sudo apt-get install {package}"
-            ));
+            return Err(self.missing());
         }
         eprintln!("installing {package} with apt-get ({purpose})");
         apt(&["update"])
@@ -43,10 +41,21 @@ impl Debian {
         }
     }
 
-    fn is_there(&self) -> bool {
+    /// Returns the message that the package is missing, with the command that installs it.
+    pub(super) fn missing(&self) -> String {
+        let Self { package, purpose, .. } = self;
+        format!("{package} is missing ({purpose}): sudo apt-get install {package}")
+    }
+
+    pub(super) fn is_there(&self) -> bool {
         let [program, words @ ..] = self.probe else { return false };
         shell::output(Command::new(program).args(words)).is_ok()
     }
+}
+
+/// Returns whether this process can install Debian packages.
+pub(crate) fn can_install() -> bool {
+    is_root() && apt(&["--version"]).is_ok()
 }
 
 /// Runs `apt-get` with these arguments.

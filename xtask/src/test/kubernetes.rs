@@ -10,15 +10,21 @@ use crate::{builds, cluster, parts, release, released, shell};
 /// Fails early if this machine cannot run the test cluster.
 pub(super) fn require() -> Result<(), String> {
     cluster::require().map_err(|reason| {
-        format!(
-            "{reason}\nThe tests on Kubernetes cannot be run here. `make test-local` runs all others."
-        )
+        format!("{reason}\nThe Kubernetes tests cannot run here. `make test` runs all others.")
     })
 }
 
-/// Builds the third-party servers. This is a separate step so that it is timed separately.
+/// Returns the reason if this machine cannot run the test cluster or install its packages.
+pub(super) fn unavailable() -> Option<String> {
+    let without_apt =
+        "the test cluster needs apt-get, to install its packages: use Debian or Ubuntu";
+    cluster::require().err().or_else(|| (!parts::can_install()).then(|| without_apt.to_owned()))
+}
+
+/// Builds Kubernetes and Helm, unless they are cached.
 pub(super) fn build() -> Result<(), String> {
-    cluster::build()
+    cluster::build()?;
+    parts::helm::fetch()
 }
 
 /// Runs the tests. If the cluster is not up, starts it first and removes it afterwards.

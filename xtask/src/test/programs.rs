@@ -1,6 +1,7 @@
 //! Runs test binaries in parallel. cargo runs them sequentially, although many mostly wait for servers.
 
 use std::collections::VecDeque;
+use std::ffi::OsStr;
 use std::path::PathBuf;
 use std::process::Command;
 use std::sync::Mutex;
@@ -8,8 +9,9 @@ use std::time::Instant;
 
 use serde_json::Value;
 
+use super::omissions::Omissions;
 use crate::builds::parsed;
-use crate::shell;
+use crate::{parts, shell};
 
 /// A test binary and the package directory in which cargo would run it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -22,7 +24,8 @@ struct Program {
 }
 
 /// Builds the tests with the `cargo test` command `test`, and runs them. Shows the full output of each that fails.
-pub(super) fn run(mut test: Command, at_once: usize) -> Result<(), String> {
+pub(super) fn run(mut test: Command, at_once: usize, omissions: &Omissions) -> Result<(), String> {
+    let path = parts::path_with_go()?;
     test.args(["--no-run", "--message-format", "json-render-diagnostics"]);
     let mut programs = programs(&shell::output(&mut test)?);
     if programs.is_empty() {
@@ -35,7 +38,7 @@ pub(super) fn run(mut test: Command, at_once: usize) -> Result<(), String> {
         for _ in 0..at_once {
             scope.spawn(|| {
                 while let Some(program) = open.lock().ok().and_then(|mut open| open.pop_front()) {
-                    if let Err(why) = run_one(&program)
+                    if let Err(why) = run_one(&program, &path, omissions)
                         && let Ok(mut failed) = failed.lock()
                     {
                         failed.push(why);
@@ -48,10 +51,11 @@ pub(super) fn run(mut test: Command, at_once: usize) -> Result<(), String> {
     if failed.is_empty() { Ok(()) } else { Err(failed.join("\n")) }
 }
 
-fn run_one(program: &Program) -> Result<(), String> {
+fn run_one(program: &Program, path: &OsStr, omissions: &Omissions) -> Result<(), String> {
     let began = Instant::now();
     let mut command = Command::new(&program.path);
-    shell::output(command.arg("--quiet").current_dir(&program.folder))?;
+    command.arg("--quiet").args(omissions.arguments(&program.name));
+    shell::output(command.env("PATH", path).current_dir(&program.folder))?;
     println!("{}: {:.1} s", program.name, began.elapsed().as_secs_f64());
     Ok(())
 }
@@ -104,7 +108,7 @@ mod tests {
             folder: "/".into(),
             integration: false,
         };
-        let why = run_one(&program).unwrap_err();
+        let why = run_one(&program, OsStr::new(""), &Omissions::default()).unwrap_err();
         assert!(why.contains("/bin/ls --quiet") && why.contains("unrecognized option"), "{why}");
     }
 }

@@ -1,0 +1,99 @@
+//! The Debian packages that local tests run, and the tests that need each of them.
+
+use super::debian::{self, Debian};
+use super::{
+    AGE, BIND, CURL, DIG, DPKG, OPENSSL, PIP, POWERDNS, POWERDNS_ZONES, REGISTRY, SKOPEO, SOFTHSM,
+    VENV,
+};
+
+/// A selection of tests. Each entry is a test binary, as `PACKAGE/TARGET`, and a prefix of test names in it.
+pub(crate) type Tests = &'static [(&'static str, &'static str)];
+
+/// Packages that are used together.
+pub(crate) struct Tool {
+    packages: &'static [Debian],
+    /// The tests that cannot run without them.
+    pub(crate) tests: Tests,
+}
+
+const PACKAGE_UPGRADE: (&str, &str) = ("e2e/local", "packages::a_package_is_upgraded");
+
+pub(crate) const TOOLS: [Tool; 10] = [
+    Tool {
+        packages: &[CURL],
+        tests: &[
+            ("dns/providers", "a_disabled_record_of_powerdns"),
+            ("e2e/local", "certificates::an_authority_of_the_company"),
+        ],
+    },
+    Tool {
+        packages: &[OPENSSL],
+        tests: &[
+            ("certificates/it", "authority::openssl_accepts"),
+            ("e2e/local", "packages::a_signature_of_a_package"),
+            ("e2e/local", "safety::lock_outs::a_ca_is_verified"),
+            ("e2e/local", "safety::lock_outs::a_certificate_that_is_not_valid_yet"),
+        ],
+    },
+    Tool { packages: &[VENV], tests: &[("e2e/local", "packages::pip_installs"), PACKAGE_UPGRADE] },
+    Tool { packages: &[DPKG], tests: &[("e2e/local", "packages::dpkg_installs"), PACKAGE_UPGRADE] },
+    Tool { packages: &[DIG], tests: &[("e2e/local", "dns::")] },
+    Tool {
+        packages: &[AGE],
+        tests: &[
+            ("e2e/local", "keys::shares_that_were_handed"),
+            ("e2e/local", "rekeys::the_same_shares_are_encrypted"),
+        ],
+    },
+    Tool { packages: &[SOFTHSM], tests: &[("keys/module", "")] },
+    Tool {
+        packages: &[BIND, DIG],
+        tests: &[
+            ("dns/providers", "a_zone_of_bind"),
+            ("dns/providers", "a_server_that_"),
+            ("dns/providers", "proofs_of_a_wildcard"),
+            ("dns/take_over", ""),
+            ("e2e/local", "public_certificate::with_a_proof_"),
+            ("e2e/local", "safety::ownership::clusters_with_the_same_name"),
+        ],
+    },
+    Tool {
+        packages: &[POWERDNS, POWERDNS_ZONES, DIG],
+        tests: &[
+            ("dns/providers", "a_zone_of_powerdns"),
+            ("dns/providers", "a_disabled_record_of_powerdns"),
+            ("e2e/local", "public_certificate::a_name_is_published_at_powerdns"),
+        ],
+    },
+    Tool {
+        packages: &[REGISTRY, SKOPEO],
+        tests: &[("registry/registries", ""), ("e2e/local", "plugins::a_seal_and_a_login")],
+    },
+];
+
+impl Tool {
+    /// Returns the reason if a package is missing and this machine cannot install it.
+    pub(crate) fn unavailable(&self) -> Option<String> {
+        if debian::can_install() {
+            return None;
+        }
+        let missing = self.packages.iter().filter(|package| !package.is_there());
+        let missing: Vec<String> = missing.map(Debian::missing).collect();
+        (!missing.is_empty()).then(|| missing.join("\n"))
+    }
+
+    fn install(&self) -> Result<(), String> {
+        self.packages.iter().try_for_each(Debian::install)
+    }
+}
+
+/// Installs all tools.
+pub(super) fn install() -> Result<(), String> {
+    TOOLS.iter().try_for_each(Tool::install)
+}
+
+/// Installs pip, which no test run can do without, and the tools that are available to this machine.
+pub(crate) fn install_available() -> Result<(), String> {
+    PIP.install()?;
+    TOOLS.iter().filter(|tool| tool.unavailable().is_none()).try_for_each(Tool::install)
+}
