@@ -16,7 +16,7 @@ use crate::verdict::{self, Entry, Fault, Found, Outcome};
 use crate::{Access, Answer, Client, NoAnswer};
 
 /// How long clients may go without success. Longer than an election.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The write load.
 #[derive(Debug, Clone, Copy)]
@@ -92,14 +92,14 @@ impl Writing {
         let count = || self.shared.acknowledged.load(Ordering::Relaxed);
         let before = count();
         let goal = before + more;
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + TIMEOUT;
         while count() < goal {
             let trouble = self.shared.trouble.lock().unwrap().clone();
             let late = Instant::now() >= deadline;
             let got = count() - before;
             assert!(
                 !late,
-                "{got} more writes in {PATIENCE:?} after {before}, not {more}; last trouble: {trouble:?}"
+                "{got} more writes in {TIMEOUT:?} after {before}, not {more}; last trouble: {trouble:?}"
             );
             std::thread::sleep(Duration::from_millis(20));
         }
@@ -108,7 +108,7 @@ impl Writing {
     /// Waits until every client is waiting for a response, as after the server has frozen.
     #[track_caller]
     pub fn wait_for_all_in_flight(&self) {
-        crate::wait("all clients wait for an answer", PATIENCE, || {
+        crate::wait("all clients wait for an answer", TIMEOUT, || {
             let in_flight = self.shared.in_flight.load(Ordering::Relaxed);
             (in_flight == self.clients.len()).then_some(())
         });

@@ -33,7 +33,7 @@ use crate::{Access, Status, wait};
 pub use account::{Account, NoPods};
 pub use aws::Aws;
 pub use files::Files;
-pub use front::{Front, PATIENCE_OF_NGINX};
+pub use front::{Front, NGINX_TIMEOUT};
 pub use logs::Logs;
 pub use nodes::{Machines, Part};
 pub use other::OtherCluster;

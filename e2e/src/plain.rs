@@ -4,13 +4,13 @@ use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::time::Duration;
 
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Sends a request and returns the head and body of its successful response. `head` is the request line and headers.
 #[track_caller]
 pub(crate) fn ask(host: &str, head: &str, body: &[u8]) -> (String, String) {
     let mut stream = TcpStream::connect(host).expect("it listens");
-    stream.set_read_timeout(Some(PATIENCE)).unwrap();
+    stream.set_read_timeout(Some(TIMEOUT)).unwrap();
     let length = body.len();
     let rest = format!("host: {host}\r\nconnection: close\r\ncontent-length: {length}\r\n\r\n");
     stream.write_all(&[format!("{head}{rest}").as_bytes(), body].concat()).unwrap();

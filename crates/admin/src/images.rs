@@ -40,7 +40,7 @@ impl ImageOptions {
 }
 
 /// The timeout for resolving a tag at a registry.
-const LOOK_UP: Duration = Duration::from_secs(5);
+const LOOKUP_TIMEOUT: Duration = Duration::from_secs(5);
 /// The user of each image, and the flag that specifies it.
 const OWN: (&str, &str) = ("the controllers", "--image");
 const OF_SERVERS: (&str, &str) = ("the servers", "--server-image");
@@ -104,7 +104,7 @@ async fn by_digest(images: &ImageOptions) -> Result<Release, Failure> {
     let Some(tagged) = [own, of_servers].into_iter().find(|image| !has_digest(image)) else {
         return Err(refused);
     };
-    Err(match tokio::time::timeout(LOOK_UP, look_up(images, tagged)).await {
+    Err(match tokio::time::timeout(LOOKUP_TIMEOUT, look_up(images, tagged)).await {
         Ok(Some(image)) => {
             refused.hint(format!("a tag can be moved to another image; use {image}"))
         }

@@ -19,7 +19,7 @@ use async_trait::async_trait;
 use vaultyard_api::Status;
 use vaultyard_daemon::control::client::Control;
 use vaultyard_daemon::login::{self, LoggedIn};
-use vaultyard_daemon::state::{self, Known};
+use vaultyard_daemon::state::{self, LocalState};
 use vaultyard_daemon::{change, document, snapshots};
 use vaultyard_manifest::Target;
 use vaultyard_model::Cluster;
@@ -59,7 +59,7 @@ impl Local {
         state::folder(self.state.as_deref())
     }
 
-    fn known(&self) -> Result<Known> {
+    fn known(&self) -> Result<LocalState> {
         state::known(self.state.as_deref())
     }
 
@@ -99,7 +99,7 @@ impl ClusterAdmin for Local {
     }
 
     async fn declared(&self) -> Result<Declared> {
-        let Known { state, document, .. } = self.known()?;
+        let LocalState { state, document, .. } = self.known()?;
         let version_change = state.version_change().map_err(failed)?;
         Ok(Declared {
             target: Target::Local,
@@ -110,7 +110,7 @@ impl ClusterAdmin for Local {
     }
 
     async fn endpoint(&self) -> Result<Endpoint> {
-        let Known { state, layout, .. } = self.known()?;
+        let LocalState { state, layout, .. } = self.known()?;
         let roots = read_text(&state.paths().pki().join("ca/root.crt"))?;
         Ok(Endpoint { url: layout.url(), roots: Some(roots), ..Endpoint::default() })
     }

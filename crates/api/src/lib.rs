@@ -24,5 +24,5 @@ pub use images::{ListedAdvisories, MirroredImage};
 pub use listings::{ListedBinary, ListedCertificate};
 pub use phase::{Phase, Role};
 pub use plugins::ListedPlugin;
-pub use snapshots::{Found, Listed, Restored};
+pub use snapshots::{Listed, Restored, VerifiedSnapshot};
 pub use status::{Certificate, Condition, Controller, LastEnd, Server, Status};

@@ -10,14 +10,14 @@ use vaultyard_model::observed::{
 };
 use vaultyard_model::status::CertificateStatus;
 use vaultyard_model::{ClusterName, ServerName, Version};
-use vaultyard_plan::keepers::Reports;
+use vaultyard_plan::reconcilers::Reports;
 
 use crate::operation::Progress;
 use crate::snapshots::Listed;
 
-mod keepers_told;
+mod reconciler_reports;
 
-pub use keepers_told::KeepersTold;
+pub use reconciler_reports::ReconcilerReports;
 
 /// The snapshot that was taken for a version change.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -39,9 +39,9 @@ pub struct Report {
     /// The start time of the server process; `None` if it is not running.
     pub since: Option<Timestamp>,
     /// The server's health, as it reports it.
-    pub health: Result<HealthTold, String>,
+    pub health: Result<HealthReport, String>,
     /// The server's Raft state.
-    pub raft: Option<RaftTold>,
+    pub raft: Option<RaftReport>,
     /// Whether the leader has contacted it since it was unsealed. Older unsealers omit this.
     #[serde(default = "told_by_nobody")]
     pub reached: bool,
@@ -49,12 +49,12 @@ pub struct Report {
     pub free_bytes: Option<u64>,
     /// The last restart by the unsealer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub restart: Option<RestartTold>,
+    pub restart: Option<RestartReport>,
     /// The certificate that it serves.
-    pub certificate: Option<CertificateTold>,
+    pub certificate: Option<CertificateReport>,
     /// The status of the unsealer's reconcilers, one field each.
     #[serde(flatten)]
-    pub keepers: KeepersTold,
+    pub reconcilers: ReconcilerReports,
     /// The most recently requested snapshot, once it is taken.
     #[serde(default)]
     pub snapshot: Option<AskedSnapshot>,
@@ -69,9 +69,9 @@ pub struct Report {
     /// Whether the key-encryption key is stored with the data, so that a copy of the disk can be decrypted.
     pub key_beside_data: bool,
     /// The Raft configuration, as the leader reports it.
-    pub peers: Option<Vec<PeerTold>>,
+    pub peers: Option<Vec<PeerReport>>,
     /// The result of the probe read through the leader.
-    pub probe: ProbeTold,
+    pub probe: ProbeReport,
 }
 
 fn told_by_nobody() -> bool {
@@ -80,15 +80,15 @@ fn told_by_nobody() -> bool {
 
 /// See [`Health`].
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct HealthTold {
-    state: StateTold,
+pub struct HealthReport {
+    state: StateReport,
     version: Option<String>,
 }
 
 /// See [`State`].
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-enum StateTold {
+enum StateReport {
     Uninitialised,
     Sealed,
     Standby,
@@ -99,7 +99,7 @@ enum StateTold {
 /// See [`LeaderSeen`].
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub struct RaftTold {
+pub struct RaftReport {
     is_self: bool,
     leader_address: String,
     committed: u64,
@@ -109,14 +109,14 @@ pub struct RaftTold {
 /// See [`CertificateStatus`].
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub struct CertificateTold {
+pub struct CertificateReport {
     serial: String,
     not_after: Timestamp,
 }
 
 /// See [`Peer`].
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct PeerTold {
+pub struct PeerReport {
     server: String,
     voter: bool,
     leader: bool,
@@ -125,7 +125,7 @@ pub struct PeerTold {
 /// See [`Probe`].
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub enum ProbeTold {
+pub enum ProbeReport {
     /// There is no known leader.
     NotTried,
     /// The secret was read.
@@ -140,7 +140,7 @@ pub enum ProbeTold {
         /// Set for a server error. It is a field and not a variant, so that older controllers can
         /// read the report.
         #[serde(default, skip_serializing_if = "Option::is_none")]
-        failing: Option<FailingTold>,
+        failing: Option<FailureReport>,
     },
     /// The leader does not respond.
     Silent {
@@ -156,7 +156,7 @@ pub enum ProbeTold {
 /// See [`Probe::Failing`].
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub struct FailingTold {
+pub struct FailureReport {
     leader: String,
     lasted_micros: u64,
     times: u32,
@@ -164,7 +164,7 @@ pub struct FailingTold {
 
 /// Why and when the unsealer last restarted its server.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct RestartTold {
+pub struct RestartReport {
     /// The reason.
     pub why: String,
     /// When the process had exited.
@@ -178,7 +178,7 @@ pub struct Sources<'a> {
     /// The last observation.
     pub observed: &'a Observed,
     /// The reports of the unsealer's reconcilers.
-    pub keepers: &'a Reports,
+    pub reconcilers: &'a Reports,
     /// The most recently requested snapshot; see [`Report`].
     pub snapshot: Option<AskedSnapshot>,
     /// The progress of the last operation.
@@ -212,10 +212,10 @@ impl From<Sources<'_>> for Report {
             free_bytes: seen.and_then(|seen| seen.free_bytes),
             restart: seen.and_then(|seen| {
                 let end = seen.last_end.as_ref()?;
-                Some(RestartTold { why: end.exit.reason.clone()?, at: end.at })
+                Some(RestartReport { why: end.exit.reason.clone()?, at: end.at })
             }),
             certificate: served.map(Into::into),
-            keepers: sources.keepers.into(),
+            reconcilers: sources.reconcilers.into(),
             snapshot: sources.snapshot,
             operation: sources.operation,
             kept_snapshots: sources.kept_snapshots,
@@ -244,7 +244,7 @@ impl Report {
 
     /// Returns the Raft configuration, without peers that are not servers of this cluster.
     pub fn peers(&self, cluster: &ClusterName) -> Option<Vec<Peer>> {
-        let peer = |told: &PeerTold| {
+        let peer = |told: &PeerReport| {
             let server = cluster.server_named(&told.server)?;
             Some(Peer { server, voter: told.voter, leader: told.leader })
         };
@@ -254,9 +254,9 @@ impl Report {
     /// Returns the result of the probe read through the leader.
     pub fn probe(&self, cluster: &ClusterName) -> Probe {
         match &self.probe {
-            ProbeTold::NotTried => Probe::NotTried,
-            ProbeTold::Read { micros } => Probe::Read(Duration::from_micros(*micros)),
-            ProbeTold::Answered { error, failing } => {
+            ProbeReport::NotTried => Probe::NotTried,
+            ProbeReport::Read { micros } => Probe::Read(Duration::from_micros(*micros)),
+            ProbeReport::Answered { error, failing } => {
                 let failing = failing.as_ref().and_then(|told| {
                     let (lasted, times) = (Duration::from_micros(told.lasted_micros), told.times);
                     let leader = cluster.server_named(&told.leader)?;
@@ -264,7 +264,7 @@ impl Report {
                 });
                 failing.unwrap_or_else(|| Probe::Answered(error.clone()))
             }
-            ProbeTold::Silent { leader, lasted_micros, times } => {
+            ProbeReport::Silent { leader, lasted_micros, times } => {
                 let lasted = Duration::from_micros(*lasted_micros);
                 match cluster.server_named(leader) {
                     Some(leader) => Probe::Silent { leader, lasted, times: *times },
@@ -276,65 +276,65 @@ impl Report {
 
     /// Returns the certificate that the server presents.
     pub fn served(&self) -> Option<CertificateStatus> {
-        let CertificateTold { serial, not_after } = self.certificate.clone()?;
+        let CertificateReport { serial, not_after } = self.certificate.clone()?;
         Some(CertificateStatus { serial, not_after })
     }
 }
 
-impl From<&Health> for HealthTold {
+impl From<&Health> for HealthReport {
     fn from(health: &Health) -> Self {
         let state = match health.state {
-            State::Uninitialised => StateTold::Uninitialised,
-            State::Sealed => StateTold::Sealed,
-            State::Standby => StateTold::Standby,
-            State::Active => StateTold::Active,
-            State::Removed => StateTold::Removed,
+            State::Uninitialised => StateReport::Uninitialised,
+            State::Sealed => StateReport::Sealed,
+            State::Standby => StateReport::Standby,
+            State::Active => StateReport::Active,
+            State::Removed => StateReport::Removed,
         };
         Self { state, version: health.version.as_ref().map(ToString::to_string) }
     }
 }
 
-impl From<&HealthTold> for Health {
-    fn from(told: &HealthTold) -> Self {
+impl From<&HealthReport> for Health {
+    fn from(told: &HealthReport) -> Self {
         let state = match told.state {
-            StateTold::Uninitialised => State::Uninitialised,
-            StateTold::Sealed => State::Sealed,
-            StateTold::Standby => State::Standby,
-            StateTold::Active => State::Active,
-            StateTold::Removed => State::Removed,
+            StateReport::Uninitialised => State::Uninitialised,
+            StateReport::Sealed => State::Sealed,
+            StateReport::Standby => State::Standby,
+            StateReport::Active => State::Active,
+            StateReport::Removed => State::Removed,
         };
         let version = told.version.as_deref().and_then(|text| Version::new(text).ok());
         Self { state, version }
     }
 }
 
-impl From<&LeaderSeen> for RaftTold {
+impl From<&LeaderSeen> for RaftReport {
     fn from(seen: &LeaderSeen) -> Self {
         let LeaderSeen { is_self, leader_address, committed, applied } = seen.clone();
         Self { is_self, leader_address, committed, applied }
     }
 }
 
-impl From<&RaftTold> for LeaderSeen {
-    fn from(told: &RaftTold) -> Self {
-        let RaftTold { is_self, leader_address, committed, applied } = told.clone();
+impl From<&RaftReport> for LeaderSeen {
+    fn from(told: &RaftReport) -> Self {
+        let RaftReport { is_self, leader_address, committed, applied } = told.clone();
         Self { is_self, leader_address, committed, applied }
     }
 }
 
-impl From<&CertificateStatus> for CertificateTold {
+impl From<&CertificateStatus> for CertificateReport {
     fn from(status: &CertificateStatus) -> Self {
         Self { serial: status.serial.clone(), not_after: status.not_after }
     }
 }
 
-impl From<&Peer> for PeerTold {
+impl From<&Peer> for PeerReport {
     fn from(peer: &Peer) -> Self {
         Self { server: peer.server.to_string(), voter: peer.voter, leader: peer.leader }
     }
 }
 
-impl From<&Probe> for ProbeTold {
+impl From<&Probe> for ProbeReport {
     fn from(probe: &Probe) -> Self {
         let micros = |time: &Duration| u64::try_from(time.as_micros()).unwrap_or(u64::MAX);
         match probe {
@@ -343,7 +343,7 @@ impl From<&Probe> for ProbeTold {
             Probe::Answered(error) => Self::Answered { error: error.clone(), failing: None },
             Probe::Failing { leader, lasted, times, error } => {
                 let (leader, lasted_micros) = (leader.to_string(), micros(lasted));
-                let failing = Some(FailingTold { leader, lasted_micros, times: *times });
+                let failing = Some(FailureReport { leader, lasted_micros, times: *times });
                 Self::Answered { error: error.clone(), failing }
             }
             Probe::Silent { leader, lasted, times } => Self::Silent {
@@ -357,8 +357,8 @@ impl From<&Probe> for ProbeTold {
 
 #[cfg(test)]
 mod tests {
-    use vaultyard_model::port::keeper::{self, Waiting};
-    use vaultyard_plan::keepers::UNSEALER;
+    use vaultyard_model::port::reconciler::{self, Waiting};
+    use vaultyard_plan::reconcilers::UNSEALER;
 
     use super::*;
 
@@ -391,19 +391,19 @@ mod tests {
             elections_won: [].into(),
         };
         let waiting = Waiting { reason: "it waits".to_owned(), stuck: true };
-        let report = keeper::Report {
+        let report = reconciler::Report {
             last_success: Some(at(3)),
             waiting: Some(waiting),
             begun: true,
             found: None,
         };
-        let mut keepers = Reports::default();
-        keepers.add(&UNSEALER, None, report);
+        let mut reconcilers = Reports::default();
+        reconcilers.add(&UNSEALER, None, report);
         let served = CertificateStatus { serial: "0a".to_owned(), not_after: at(99) };
         Report::from(Sources {
             server: &server,
             observed: &observed,
-            keepers: &keepers,
+            reconcilers: &reconcilers,
             snapshot: None,
             operation: None,
             kept_snapshots: None,
@@ -443,7 +443,7 @@ mod tests {
             assert_eq!(seen.raft.map(|raft| (raft.committed, raft.applied)), Some((9, 8)));
             assert_eq!(read.peers(&cluster).map(|peers| peers.len()), Some(1));
             assert_eq!(read.served().map(|served| served.not_after), Some(at(99)));
-            let unsealer = read.keepers.of(&UNSEALER);
+            let unsealer = read.reconcilers.of(&UNSEALER);
             assert!(unsealer.waiting.is_some_and(|waiting| waiting.stuck));
         }
     }

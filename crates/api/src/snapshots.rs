@@ -39,7 +39,7 @@ impl Listed {
 /// The result of verifying a snapshot.
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Found {
+pub struct VerifiedSnapshot {
     /// Its name.
     pub name: String,
     /// The cluster's name.
@@ -64,7 +64,7 @@ pub struct Found {
     pub restored: Option<Restored>,
 }
 
-/// The result of a restore test; see [`Found`].
+/// The result of a restore test; see [`VerifiedSnapshot`].
 #[derive(Serialize, Deserialize)]
 pub struct Restored {
     /// How long it took.

@@ -6,7 +6,7 @@ use std::time::Duration;
 use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey, AwsCredential, AwsCredentialProvider};
 use object_store::{ClientOptions, RetryConfig, StaticCredentialProvider};
 use vaultyard_model::cluster::AwsRegion;
-use vaultyard_model::port::custody::CustodyError;
+use vaultyard_model::port::key_storage::KeyStorageError;
 use vaultyard_model::{Secret, chain};
 
 use crate::service::own_address;
@@ -51,11 +51,11 @@ impl Account {
         Some(Self(Arc::new(StaticCredentialProvider::new(credential))))
     }
 
-    pub(crate) async fn credential(&self) -> Result<Arc<AwsCredential>, CustodyError> {
+    pub(crate) async fn credential(&self) -> Result<Arc<AwsCredential>, KeyStorageError> {
         let got = self.0.get_credential().await;
         // The library does not distinguish transient from permanent errors.
         got.map_err(|error| {
-            CustodyError::Retryable(format!("cannot get AWS credentials: {}", chain(&error)))
+            KeyStorageError::Retryable(format!("cannot get AWS credentials: {}", chain(&error)))
         })
     }
 }

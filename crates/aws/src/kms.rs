@@ -10,11 +10,11 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use vaultyard_model::Secret;
 use vaultyard_model::cluster::{AwsKey, AwsRegion, Web};
-use vaultyard_model::port::custody::{Custody, CustodyError, KeyEncryption, WrappedKey};
+use vaultyard_model::port::key_storage::{KeyEncryption, KeyStorage, KeyStorageError, WrappedKey};
 use zeroize::Zeroizing;
 
 use crate::hidden::Hidden;
-use crate::service::{AwsResponse, Call, Said, Service};
+use crate::service::{AwsResponse, Call, ErrorBody, Service};
 use crate::{Account, NoClient};
 
 const NAME: &str = "AWS KMS";
@@ -90,9 +90,9 @@ impl AwsKms {
         operation: &str,
         act: &str,
         request: &Request<'_>,
-    ) -> Result<T, CustodyError> {
+    ) -> Result<T, KeyStorageError> {
         let no_request =
-            || CustodyError::Fatal(format!("{NAME} cannot {act}: cannot build the request"));
+            || KeyStorageError::Fatal(format!("{NAME} cannot {act}: cannot build the request"));
         let mut body = Zeroizing::new(Vec::with_capacity(ROOM));
         serde_json::to_writer(&mut *body, request).map_err(|_| no_request())?;
         let target = HeaderValue::from_str(&format!("TrentService.{operation}"));
@@ -113,11 +113,11 @@ impl AwsKms {
         })
     }
 
-    fn refused(&self, act: &str, answer: &AwsResponse) -> CustodyError {
+    fn refused(&self, act: &str, answer: &AwsResponse) -> KeyStorageError {
         let Refusal { kind, message } = serde_json::from_slice(&answer.body).unwrap_or_default();
         // Some responses qualify the type with its namespace: com.amazonaws.kms#NotFoundException.
         let code = kind.rsplit('#').next().unwrap_or_default().to_owned();
-        self.service.refused(act, answer.status, Said { code, message }, NEEDS)
+        self.service.refused(act, answer.status, ErrorBody { code, message }, NEEDS)
     }
 }
 
@@ -127,12 +127,12 @@ fn encryption_context(context: &[u8]) -> EncryptionContext {
 
 #[async_trait]
 impl KeyEncryption for AwsKms {
-    fn describe(&self) -> Custody {
+    fn describe(&self) -> KeyStorage {
         let location = format!("{NAME} {} in {}", self.key, self.region);
-        Custody { location, key_beside_data: false }
+        KeyStorage { location, key_beside_data: false }
     }
 
-    async fn wrap_key(&self, key: &Secret, context: &[u8]) -> Result<WrappedKey, CustodyError> {
+    async fn wrap_key(&self, key: &Secret, context: &[u8]) -> Result<WrappedKey, KeyStorageError> {
         let act = format!("encrypt with {}", self.key);
         let plain = Zeroizing::new(STANDARD.encode(key.expose()));
         let request = Request {
@@ -149,7 +149,11 @@ impl KeyEncryption for AwsKms {
     }
 
     /// Decrypts with the ARN of the key that encrypted, because an alias may have been changed since.
-    async fn unwrap_key(&self, key: &WrappedKey, context: &[u8]) -> Result<Secret, CustodyError> {
+    async fn unwrap_key(
+        &self,
+        key: &WrappedKey,
+        context: &[u8],
+    ) -> Result<Secret, KeyStorageError> {
         let act = format!("decrypt with {}", key.key_id);
         let request = Request {
             key_id: &key.key_id,

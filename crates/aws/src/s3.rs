@@ -13,10 +13,10 @@ use md5::{Digest, Md5};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Deserialize;
 use vaultyard_model::cluster::{AwsRegion, Bucket, Prefix, Web};
-use vaultyard_model::port::custody::{Create, CustodyError, KeyStore, Object, ObjectName};
+use vaultyard_model::port::key_storage::{Create, KeyStorageError, KeyStore, Object, ObjectName};
 use zeroize::Zeroizing;
 
-use crate::service::{AwsResponse, Call, Said, Service};
+use crate::service::{AwsResponse, Call, ErrorBody, Service};
 use crate::{Account, NoClient};
 
 const BYTES: &str = "application/octet-stream";
@@ -74,13 +74,13 @@ impl S3 {
         path: &str,
         headers: &[(HeaderName, HeaderValue)],
         body: &[u8],
-    ) -> Result<AwsResponse, CustodyError> {
+    ) -> Result<AwsResponse, KeyStorageError> {
         let body = Zeroizing::new(body.to_vec());
         self.service.ask(Call { act, method, path, headers, body, piece: 0 }).await
     }
 
     /// Creates an object in one request. Returns `false` if it already exists.
-    async fn put(&self, name: impl Display, bytes: &[u8]) -> Result<bool, CustodyError> {
+    async fn put(&self, name: impl Display, bytes: &[u8]) -> Result<bool, KeyStorageError> {
         let (place, path) = self.place(name);
         let act = format!("create {place}");
         let kind = (header::CONTENT_TYPE, HeaderValue::from_static(BYTES));
@@ -94,7 +94,7 @@ impl S3 {
     }
 
     /// Deletes an object if it exists.
-    async fn delete(&self, name: impl Display) -> Result<(), CustodyError> {
+    async fn delete(&self, name: impl Display) -> Result<(), KeyStorageError> {
         let (place, path) = self.place(name);
         let act = format!("delete {place}");
         let answer = self.ask(&act, Method::DELETE, &path, &[], b"").await?;
@@ -105,14 +105,14 @@ impl S3 {
         }
     }
 
-    fn refused(&self, act: &str, answer: &AwsResponse, needs: &str) -> CustodyError {
+    fn refused(&self, act: &str, answer: &AwsResponse, needs: &str) -> KeyStorageError {
         let refusal: Refusal = quick_xml::de::from_reader(&**answer.body).unwrap_or_default();
-        let said = Said { code: refusal.code, message: refusal.message };
+        let said = ErrorBody { code: refusal.code, message: refusal.message };
         self.service.refused(act, answer.status, said, needs)
     }
 
     /// Checks that the bucket exists and can be listed. Otherwise a 404 does not prove that an object is absent.
-    async fn bucket_is_there(&self) -> Result<(), CustodyError> {
+    async fn bucket_is_there(&self) -> Result<(), KeyStorageError> {
         let act = format!("access s3://{}", self.bucket);
         let answer = self.ask(&act, Method::HEAD, &format!("/{}", self.bucket), &[], b"").await?;
         match answer.status {
@@ -133,9 +133,9 @@ fn only_new() -> (HeaderName, HeaderValue) {
 
 /// Returns the checksum header. A bucket with default Object Lock rejects uploads without it, even signed ones
 /// (<https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutObject.html>, `Content-MD5`).
-fn checksum(bytes: &[u8]) -> Result<(HeaderName, HeaderValue), CustodyError> {
+fn checksum(bytes: &[u8]) -> Result<(HeaderName, HeaderValue), KeyStorageError> {
     let sum = HeaderValue::try_from(STANDARD.encode(Md5::digest(bytes)));
-    let sum = sum.map_err(|error| CustodyError::Fatal(error.to_string()))?;
+    let sum = sum.map_err(|error| KeyStorageError::Fatal(error.to_string()))?;
     Ok((HeaderName::from_static("content-md5"), sum))
 }
 
@@ -145,12 +145,12 @@ impl KeyStore for S3 {
         format!("bucket s3://{}/{}", self.bucket, self.prefix)
     }
 
-    async fn create(&self, name: &ObjectName, bytes: &[u8]) -> Result<Create, CustodyError> {
+    async fn create(&self, name: &ObjectName, bytes: &[u8]) -> Result<Create, KeyStorageError> {
         let is_new = self.put(name, bytes).await?;
         Ok(if is_new { Create::Created(VERSION) } else { Create::Exists })
     }
 
-    async fn read(&self, name: &ObjectName) -> Result<Option<Object>, CustodyError> {
+    async fn read(&self, name: &ObjectName) -> Result<Option<Object>, KeyStorageError> {
         let (place, path) = self.place(name);
         let act = format!("read {place}");
         let answer = self.ask(&act, Method::GET, &path, &[], b"").await?;
@@ -164,7 +164,7 @@ impl KeyStore for S3 {
         }
     }
 
-    async fn discard_probe(&self, probe: &str) -> Result<(), CustodyError> {
+    async fn discard_probe(&self, probe: &str) -> Result<(), KeyStorageError> {
         self.delete(ObjectName::Probe(probe.to_owned())).await
     }
 }

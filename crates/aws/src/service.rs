@@ -11,7 +11,7 @@ use object_store::aws::AwsAuthorizer;
 use object_store::client::{HttpClient, HttpConnector, HttpRequestBody, ReqwestConnector};
 use vaultyard_model::chain;
 use vaultyard_model::cluster::{AwsRegion, Web};
-use vaultyard_model::port::custody::CustodyError;
+use vaultyard_model::port::key_storage::KeyStorageError;
 use zeroize::Zeroizing;
 
 use crate::Account;
@@ -83,7 +83,7 @@ impl Service {
     }
 
     /// Signs and sends a request, and reads the response.
-    pub(crate) async fn ask(&self, call: Call<'_>) -> Result<AwsResponse, CustodyError> {
+    pub(crate) async fn ask(&self, call: Call<'_>) -> Result<AwsResponse, KeyStorageError> {
         let Call { act, method, path, headers, body, piece } = call;
         let mut request = Request::builder().method(method).uri(format!("{}{path}", self.base));
         for (name, value) in headers {
@@ -99,7 +99,7 @@ impl Service {
             .map_err(|error| self.fatal(act, &error))?;
 
         let failed = |error: &dyn std::error::Error| {
-            CustodyError::Retryable(format!("{} cannot {act}: {}", self.name, chain(error)))
+            KeyStorageError::Retryable(format!("{} cannot {act}: {}", self.name, chain(error)))
         };
         let answer = http.execute(request).await.map_err(|error| failed(&error))?;
         let (parts, mut incoming) = answer.into_parts();
@@ -119,9 +119,9 @@ impl Service {
         &self,
         act: &str,
         status: u16,
-        Said { code, message }: Said,
+        ErrorBody { code, message }: ErrorBody,
         needs: &str,
-    ) -> CustodyError {
+    ) -> KeyStorageError {
         let said = match (code.as_str(), message.as_str()) {
             ("", "") => "no reason given".to_owned(),
             (code, "") => code.to_owned(),
@@ -129,28 +129,28 @@ impl Service {
         };
         let text = format!("{} cannot {act}: HTTP {status}: {said}", self.name);
         if matches!(status, 408 | 429 | 500..) || PASSES.contains(&code.as_str()) {
-            CustodyError::Retryable(text)
+            KeyStorageError::Retryable(text)
         } else {
-            CustodyError::Fatal(format!("{text}; {needs}"))
+            KeyStorageError::Fatal(format!("{text}; {needs}"))
         }
     }
 
     /// Returns the error for a response that the real service would not send.
-    pub(crate) fn odd(&self, act: &str, why: &str) -> CustodyError {
+    pub(crate) fn odd(&self, act: &str, why: &str) -> KeyStorageError {
         let Self { name, base, .. } = self;
-        CustodyError::Fatal(format!(
+        KeyStorageError::Fatal(format!(
             "{name} cannot {act}: {why}; check that {base} is the right endpoint"
         ))
     }
 
-    fn fatal(&self, act: &str, why: &dyn Display) -> CustodyError {
-        CustodyError::Fatal(format!("{} cannot {act}: {why}", self.name))
+    fn fatal(&self, act: &str, why: &dyn Display) -> KeyStorageError {
+        KeyStorageError::Fatal(format!("{} cannot {act}: {why}", self.name))
     }
 }
 
 /// The error code and message of a failed call.
 #[derive(Default)]
-pub(crate) struct Said {
+pub(crate) struct ErrorBody {
     pub(crate) code: String,
     pub(crate) message: String,
 }

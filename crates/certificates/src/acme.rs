@@ -49,7 +49,7 @@ pub struct Client {
 
 /// The certificate to order.
 #[derive(Clone, Copy)]
-pub struct Wish<'a> {
+pub struct CertificateOrder<'a> {
     /// The host names; the first is the main one.
     pub names: &'a [DnsName],
     /// The chain (PEM) of the certificate being replaced. A server that supports this exempts the order from its rate

@@ -10,7 +10,7 @@ use vaultyard_daemon::error::DaemonError;
 use vaultyard_delivery::approval::{Refusal, Refused};
 use vaultyard_delivery::log::Untrusted;
 use vaultyard_pipeline::PipelineError;
-use vaultyard_plan::versions::NoWayBack;
+use vaultyard_plan::versions::NoRollback;
 use vaultyard_runtime::error::RuntimeError;
 
 const RESTORES: &str = "run `vaultyard rollback --restore` to return to the old version and that snapshot; it asks for confirmation";
@@ -63,7 +63,7 @@ fn of_pipeline(error: &PipelineError) -> Option<String> {
         E::NeverVerified { .. } => {
             "use `vaultyard promote` to deploy another release; approvals still apply"
         }
-        E::NoWayBack { environment, restores: true, .. } => {
+        E::NoRollback { environment, restores: true, .. } => {
             return Some(format!(
                 "run `vaultyard rollback {environment} --restore`; it asks for confirmation"
             ));
@@ -93,7 +93,7 @@ fn of_runtime(error: &RuntimeError) -> Option<String> {
         E::DataInBucket(_) => {
             "turn on object versioning for the bucket; restore older versions while every server is stopped"
         }
-        E::NotSound(_) => {
+        E::NotIntact(_) => {
             "`vaultyard snapshot list` shows the others; `vaultyard snapshot take` takes a new one"
         }
         E::SnapshotWithoutKeys { lacks, .. } => {
@@ -107,10 +107,10 @@ fn of_runtime(error: &RuntimeError) -> Option<String> {
         E::Sealed => "import it without spec.seal, and add spec.seal afterwards",
         E::OtherSeal => "the snapshot may predate spec.seal or its current key; use a newer one",
         E::NothingToUndo => "to change anything else, run `vaultyard apply`",
-        E::NoWayBack(NoWayBack::NotChanged { .. }) => {
+        E::NoRollback(NoRollback::NotChanged { .. }) => {
             "to change to another version, run `vaultyard upgrade --to VERSION`"
         }
-        E::NoWayBack(NoWayBack::Passed { snapshot: Some(_), .. }) => RESTORES,
+        E::NoRollback(NoRollback::Passed { snapshot: Some(_), .. }) => RESTORES,
         E::NotOfSnapshot { .. } => "a restore can only undo the last upgrade; nothing was changed",
         E::KeysBesideCluster => {
             "store the keys in googleStorage or s3, with an encryption other than local"
@@ -128,7 +128,7 @@ fn of_runtime(error: &RuntimeError) -> Option<String> {
         | E::NoLogins(_)
         | E::NoKeys
         | E::ThrowAwayServer { .. }
-        | E::NoWayBack(_)
+        | E::NoRollback(_)
         | E::CannotListen { .. }
         | E::ProxyEnded
         | E::NoOwnProgram => return None,

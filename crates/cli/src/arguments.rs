@@ -3,6 +3,7 @@
 mod certificates;
 mod delivery;
 mod dns;
+mod help;
 pub(crate) mod images;
 mod keys;
 mod snapshots;
@@ -45,6 +46,7 @@ Examples:
 
 /// Options shared by all commands.
 #[derive(Args)]
+#[command(next_help_heading = "Global options")]
 pub(crate) struct Common {
     /// The state directory of a cluster on this machine [default: the platform's state
     /// directory, for example ~/.local/state/vaultyard]
@@ -84,8 +86,10 @@ Vaultyard exits with the exit code of COMMAND.
 Example:
   vaultyard run -- bao kv put secret/hello name=world")]
     Run(Run),
-    /// Check whether `up` would work: document, binary, addresses and state directory; on
-    /// Kubernetes, permissions, objects, zones and volumes
+    /// Check whether `up` would work
+    #[command(after_help = "\
+Checks the document, the server binary, the addresses and the state directory. On Kubernetes, checks permissions, \
+existing objects, zones and volumes.")]
     Check(Check),
     /// Show what `apply` would change
     #[command(after_help = "\
@@ -314,13 +318,13 @@ const KUBERNETES: &str = "Kubernetes";
 #[derive(Args)]
 pub(crate) struct Kubernetes {
     /// The kubeconfig file [default: $KUBECONFIG, else ~/.kube/config]
-    #[arg(long, global = true, value_name = "FILE", help_heading = KUBERNETES)]
+    #[arg(long, global = true, value_name = "FILE")]
     pub(crate) kubeconfig: Option<PathBuf>,
     /// The kubeconfig context [default: the current context]
-    #[arg(long, global = true, value_name = "NAME", help_heading = KUBERNETES)]
+    #[arg(long, global = true, value_name = "NAME")]
     pub(crate) context: Option<String>,
     /// The namespace of the cluster [default: search all namespaces]
-    #[arg(long, short, global = true, value_name = "NAME", help_heading = KUBERNETES)]
+    #[arg(long, short, global = true, value_name = "NAME")]
     pub(crate) namespace: Option<String>,
 }
 
@@ -616,9 +620,9 @@ fn without_empty_variables(
         .mut_subcommands(|command| without_empty_variables(command, variable))
 }
 
-/// Returns the definition of the command line, for completions.
+/// Returns the definition of the command line.
 pub(crate) fn description() -> clap::Command {
-    Arguments::command()
+    help::grouped(Arguments::command())
 }
 
 #[cfg(test)]

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use vaultyard_daemon::state::Known;
+use vaultyard_daemon::state::LocalState;
 use vaultyard_runtime::shell::quoted;
 use vaultyard_runtime::system;
 
@@ -14,7 +14,7 @@ pub(crate) use others::overruled;
 use others::{beside_proxies, overruling};
 
 /// Returns the `BAO_*` and `VAULT_*` variables for reaching the cluster.
-pub(crate) fn variables(known: &Known) -> Vec<(String, String)> {
+pub(crate) fn variables(known: &LocalState) -> Vec<(String, String)> {
     let authority = known.state.paths().pki().join("ca/root.crt");
     let own = both([
         ("ADDR", known.layout.url()),
@@ -40,7 +40,7 @@ pub(crate) fn both<const N: usize>(values: [(&str, String); N]) -> Vec<(String, 
 }
 
 /// Returns the directories of `vaultyard` and the server binary that are missing from `PATH`.
-pub(crate) fn missing_from_path(known: &Known) -> Vec<PathBuf> {
+pub(crate) fn missing_from_path(known: &LocalState) -> Vec<PathBuf> {
     let servers = &known.document.cluster.servers;
     let program = servers.software.program();
     let fetched = known.state.paths().binaries().join(servers.version.to_string());

@@ -5,8 +5,8 @@ use std::io::IsTerminal;
 use std::path::Path;
 
 use vaultyard_keys::envelope::Keys;
+use vaultyard_keys::parsed_shares::{self, ParsedShares};
 use vaultyard_keys::take_over::Left;
-use vaultyard_keys::written::{self, Written};
 use vaultyard_manifest::Encoding;
 use vaultyard_model::port::clock::Clock;
 use vaultyard_model::{Cluster, Secret};
@@ -37,7 +37,7 @@ pub(crate) fn whole(path: &Path) -> Result<File, Failure> {
 
 /// Reads the unseal keys for the snapshot.
 pub(crate) fn keys(arguments: &Import, cluster: &Cluster) -> Result<Keys, Failure> {
-    let Written { shares, threshold } = match &arguments.keys {
+    let ParsedShares { shares, threshold } = match &arguments.keys {
         Some(path) => of_file(path)?,
         None => asked_for()?,
     };
@@ -56,7 +56,7 @@ pub(crate) fn keys(arguments: &Import, cluster: &Cluster) -> Result<Keys, Failur
     left.into_keys(&SystemRandom, SystemClock.now()).map_err(bad_input)
 }
 
-fn of_file(path: &Path) -> Result<Written, Failure> {
+fn of_file(path: &Path) -> Result<ParsedShares, Failure> {
     let wrong = |what: String| {
         let what = format!("{}: {what}", path.display());
         Failure::text(Kind::BadInput, what).hint(
@@ -70,11 +70,11 @@ fn of_file(path: &Path) -> Result<Written, Failure> {
     let bytes = Zeroizing::new(std::fs::read(path).map_err(|error| wrong(error.to_string()))?);
     let text = Encoding::of(&bytes).decode(&bytes);
     let text = text.ok_or_else(|| wrong("not UTF-8 or UTF-16 text".to_owned()))?;
-    written::read(&Zeroizing::new(text)).map_err(|error| wrong(error.to_string()))
+    parsed_shares::read(&Zeroizing::new(text)).map_err(|error| wrong(error.to_string()))
 }
 
 /// Prompts for the shares one at a time, without echo.
-fn asked_for() -> Result<Written, Failure> {
+fn asked_for() -> Result<ParsedShares, Failure> {
     if !std::io::stdin().is_terminal() {
         return Err(Failure::text(Kind::BadInput, "no unseal keys were given for the snapshot")
             .hint("pass --keys FILE, or run on a terminal to be prompted for them"));
@@ -88,12 +88,12 @@ fn asked_for() -> Result<Written, Failure> {
         if typed.trim().is_empty() {
             break;
         }
-        match written::read(&typed) {
+        match parsed_shares::read(&typed) {
             Ok(mut written) => shares.append(&mut written.shares),
             Err(_) => eprintln!("That is not a valid unseal key."),
         }
     }
     // Assume that the user entered exactly the threshold.
     let threshold = u8::try_from(shares.len()).ok();
-    Ok(Written { shares, threshold })
+    Ok(ParsedShares { shares, threshold })
 }

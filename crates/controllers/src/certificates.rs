@@ -35,12 +35,12 @@ use super::declared::{self, Changes, Followed};
 use super::leader_election::{self, Context};
 use super::{instance, proxy, standing, trust};
 use crate::error::ControllerError;
-use crate::public::PublicKeepers;
+use crate::public::PublicReconcilers;
 
 /// The field manager of this controller.
 pub(crate) const MANAGER: &str = "vaultyard-certificates-controller";
 /// The longest interval between clock checks. Timers do not advance while a machine is suspended.
-const LOOK_AT_LEAST: Duration = Duration::from_secs(600);
+const MAX_POLL_INTERVAL: Duration = Duration::from_secs(600);
 /// The Secret entry with the roots that the certificate holder trusts.
 const ROOT: &str = "ca.crt";
 /// The Secret entry with the CAs that servers trust for client certificates.
@@ -60,10 +60,11 @@ pub async fn run() -> Result<(), Failure> {
 async fn work(context: &Context) -> Result<std::convert::Infallible, Failure> {
     let Context { api, names, .. } = context;
     let random: Arc<dyn Random> = Arc::new(SystemRandom);
-    let keeper = Keeper { api: api.clone(), secrets: Secrets::new(context, &random), random };
+    let reconciler =
+        Reconciler { api: api.clone(), secrets: Secrets::new(context, &random), random };
     let object = ClusterObject::new(api.clone(), names);
     let mut document: Changes = Box::pin(object.watch());
-    let written = keeper.secrets.all().map(|secret| secret.object().clone()).into_iter();
+    let written = reconciler.secrets.all().map(|secret| secret.object().clone()).into_iter();
     let mut written: SelectAll<_> = written
         .chain([trust::object(names)])
         .map(|object| Box::pin(vaultyard_target_kubernetes::watch::watch(api.clone(), object)))
@@ -71,7 +72,7 @@ async fn work(context: &Context) -> Result<std::convert::Infallible, Failure> {
     let mut now = declared::next(&mut document, None).await?;
     // Certificates expire even if the VaultCluster is rejected or deleted, and the running servers still use them.
     let mut followed = Followed::default();
-    let mut public = PublicKeepers::default();
+    let mut public = PublicReconcilers::default();
     loop {
         followed.look(api, names, now.as_ref()).await?;
         let (next, refusal) = match (&followed.document, &followed.refused) {
@@ -81,17 +82,18 @@ async fn work(context: &Context) -> Result<std::convert::Infallible, Failure> {
                 let cluster = document.cluster.standing(servers);
                 let asked = asked(now.as_ref());
                 let account = public.account.borrow_and_update().clone();
-                let opened = keeper.authority(&cluster, names, asked, SystemClock.now()).await?;
+                let opened =
+                    reconciler.authority(&cluster, names, asked, SystemClock.now()).await?;
                 let next =
-                    keeper.keep(&cluster, names, (&opened, account), SystemClock.now()).await?;
+                    reconciler.keep(&cluster, names, (&opened, account), SystemClock.now()).await?;
                 public.follow(context, &document.cluster, now.as_ref(), opened.instance);
                 (next, opened.refusal)
             }
             (None, Some(why)) => return Err(failed(ControllerError::DocumentRefused(why.clone()))),
             (None, None) => (None, None),
         };
-        context.hindrance.set(refusal);
-        let pause = next.map_or(LOOK_AT_LEAST, |next| until(next, SystemClock.now()));
+        context.blocking_error.set(refusal);
+        let pause = next.map_or(MAX_POLL_INTERVAL, |next| until(next, SystemClock.now()));
         tokio::select! {
             other = declared::next(&mut document, now.as_ref()) => now = other?,
             Some(changed) = written.next() => {
@@ -109,7 +111,7 @@ fn asked(object: Option<&Value>) -> Option<Asked> {
 }
 
 fn until(next: Timestamp, now: Timestamp) -> Duration {
-    Duration::try_from(next.duration_since(now)).unwrap_or_default().min(LOOK_AT_LEAST)
+    Duration::try_from(next.duration_since(now)).unwrap_or_default().min(MAX_POLL_INTERVAL)
 }
 
 /// The Secrets that this controller writes.
@@ -152,21 +154,21 @@ struct Opened {
 }
 
 /// Returns why this step was refused, if the error on the controller's Lease is about it.
-pub fn refusal_in<'a>(hindrance: &'a str, step: &Asked) -> Option<&'a str> {
-    hindrance.strip_prefix(&refused(step))
+pub fn refusal_in<'a>(blocking_error: &'a str, step: &Asked) -> Option<&'a str> {
+    blocking_error.strip_prefix(&refused(step))
 }
 
 fn refused(step: &Asked) -> String {
     format!("rotate-ca ({}) is refused: ", step.step.as_str())
 }
 
-struct Keeper {
+struct Reconciler {
     api: Api,
     secrets: Secrets,
     random: Arc<dyn Random>,
 }
 
-impl Keeper {
+impl Reconciler {
     /// Updates all certificates and returns when the next one is due for renewal.
     async fn keep(
         &self,

@@ -53,7 +53,7 @@ async fn work(context: &Context) -> Result<Infallible, Failure> {
     let mut changes: Changes = Box::pin(object.watch());
     let mut now = declared::next(&mut changes, None).await?;
     let mut followed = Followed::default();
-    let mut before: Option<Stands> = None;
+    let mut before: Option<ScaleInputs> = None;
     loop {
         followed.look(&context.api, &context.names, now.as_ref()).await?;
         let mut stands = None;
@@ -65,7 +65,7 @@ async fn work(context: &Context) -> Result<Infallible, Failure> {
             let runs = servers + u8::from(standing::coming(now, cluster).is_some());
             stands = Some((VaultCluster::new(now).generation, servers, runs));
         }
-        let standing = Standing::after(before.as_ref(), stands.as_ref());
+        let standing = Membership::after(before.as_ref(), stands.as_ref());
         now = tokio::select! {
             failure = keep(context, &release, &object, now.as_ref(), standing, &followed) => return failure,
             other = declared::next(&mut changes, now.as_ref()) => other?,
@@ -75,11 +75,11 @@ async fn work(context: &Context) -> Result<Infallible, Failure> {
 }
 
 /// The document's generation, the current number of servers, and the number of server pods.
-type Stands = (Option<u64>, u8, u8);
+type ScaleInputs = (Option<u64>, u8, u8);
 
 /// The current server counts.
 #[derive(Clone, Copy, Default)]
-struct Standing {
+struct Membership {
     /// The current number of servers.
     servers: u8,
     /// The number of pods, which is one higher while a server is joining.
@@ -88,9 +88,9 @@ struct Standing {
     resumes: bool,
 }
 
-impl Standing {
+impl Membership {
     /// Compares the current generation and counts with the previous ones.
-    fn after(before: Option<&Stands>, now: Option<&Stands>) -> Self {
+    fn after(before: Option<&ScaleInputs>, now: Option<&ScaleInputs>) -> Self {
         let Some((generation, servers, runs)) = now else { return Self::default() };
         let resumes = before.is_some_and(|before| before.0 == *generation && Some(before) != now);
         Self { servers: *servers, runs: *runs, resumes }
@@ -103,11 +103,11 @@ async fn keep(
     release: &Release,
     object: &ClusterObject,
     declared: Option<&Value>,
-    standing: Standing,
+    standing: Membership,
     Followed { document, refused, protection, rollback }: &Followed,
 ) -> Result<Infallible, Failure> {
     let Some(declared) = declared else {
-        context.hindrance.set(None);
+        context.blocking_error.set(None);
         info!("no VaultCluster exists: nothing is changed until one is created");
         return std::future::pending().await;
     };
@@ -117,7 +117,7 @@ async fn keep(
     let Some(Document { cluster, text, .. }) = document else {
         let why = refused.clone().unwrap_or_default();
         status::refused(object, declared, &why).await.map_err(failed)?;
-        context.hindrance.set(Some(why));
+        context.blocking_error.set(Some(why));
         return std::future::pending().await;
     };
     let stopped = declared::is_stopped(declared);

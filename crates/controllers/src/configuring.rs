@@ -3,7 +3,7 @@
 use async_trait::async_trait;
 use vaultyard_model::chain;
 use vaultyard_model::port::host::HostError;
-use vaultyard_runtime::keepers::reload::Configuration;
+use vaultyard_runtime::reconcilers::reload::Configuration;
 use vaultyard_target_kubernetes::pod::{Paths, files};
 
 use super::pod::ServerPod;

@@ -14,7 +14,7 @@ use vaultyard_delivery::protection::Protection;
 use vaultyard_manifest::{API_VERSION, KIND, Target};
 use vaultyard_model::port::clock::Clock;
 use vaultyard_model::{Cluster, Version};
-use vaultyard_plan::change::{self, Fault};
+use vaultyard_plan::change::{self, Violation};
 use vaultyard_render::kubernetes::pod::DOCUMENT_FILE;
 use vaultyard_render::kubernetes::{Names, Object};
 use vaultyard_runtime::document::{self, Document};
@@ -198,10 +198,10 @@ fn cannot_follow(
 }
 
 /// Returns the changes from `old` to `new` that the cluster cannot make. `object` is its `VaultCluster`.
-pub fn unfollowed(old: &Cluster, new: &Cluster, object: Option<&Value>) -> Vec<Fault> {
+pub fn unfollowed(old: &Cluster, new: &Cluster, object: Option<&Value>) -> Vec<Violation> {
     let mut faults = change::refuse(old, new);
     // Check the upgrade path against the running versions instead of the old document.
-    faults.retain(|fault| !fault.is_refused_passage());
+    faults.retain(|fault| !fault.is_refused_upgrade());
     let wanted = &new.servers.version;
     let restores =
         object.is_some_and(|it| is_stopped(it) && rollback::requested(it, new).is_some());
@@ -209,10 +209,10 @@ pub fn unfollowed(old: &Cluster, new: &Cluster, object: Option<&Value>) -> Vec<F
         let running = object.and_then(version_change::running);
         let running = running.unwrap_or_else(|| [old.servers.version.clone()].into());
         let change = object.and_then(version_change::read);
-        let way_back = change.filter(|change| change.leads_back_to(wanted));
-        let way_back = way_back.map(|change| change.towards);
-        let others = running.iter().filter(|version| Some(*version) != way_back.as_ref());
-        faults.extend(others.filter_map(|version| change::passage(old, new, version)));
+        let rollback_path = change.filter(|change| change.leads_back_to(wanted));
+        let rollback_path = rollback_path.map(|change| change.towards);
+        let others = running.iter().filter(|version| Some(*version) != rollback_path.as_ref());
+        faults.extend(others.filter_map(|version| change::upgrade_path(old, new, version)));
         let at_rest = object.is_some_and(is_stopped);
         faults.extend(change::at_rest(old, new).filter(|_| at_rest));
     }

@@ -13,21 +13,21 @@ use tokio::sync::watch;
 use vaultyard_certificates::Certificate;
 use vaultyard_model::observed::ProcessSeen;
 use vaultyard_model::port::host::Host;
-use vaultyard_model::port::keeper::{Keeper, Round, Waiting};
+use vaultyard_model::port::reconciler::{ReconcileOutcome, Reconciler, Waiting};
 use vaultyard_model::status::CertificateStatus;
 use vaultyard_model::{ServerName, chain};
-use vaultyard_runtime::keepers::served_certificate::{self, Loading};
+use vaultyard_runtime::reconcilers::served_certificate::{self, Loading};
 use vaultyard_target_kubernetes::pod::{Paths, PodHost, files};
 
 use super::mounted::Mounted;
 
 /// The idle poll interval. Kubelet takes about a minute to update a mounted Secret anyway.
-const CALM: Duration = Duration::from_secs(5);
+const IDLE_INTERVAL: Duration = Duration::from_secs(5);
 /// The poll interval while a certificate is unverified.
 const BUSY: Duration = Duration::from_millis(200);
 
 /// The certificate reconciler of one server pod.
-pub(crate) struct DeliveryKeeper {
+pub(crate) struct DeliveryReconciler {
     pub(crate) server: ServerName,
     pub(crate) paths: Paths,
     pub(crate) host: PodHost,
@@ -41,16 +41,16 @@ pub(crate) struct DeliveryKeeper {
 }
 
 #[async_trait]
-impl Keeper for DeliveryKeeper {
-    async fn round(&mut self, _: Timestamp) -> Round {
+impl Reconciler for DeliveryReconciler {
+    async fn reconcile(&mut self, _: Timestamp) -> ReconcileOutcome {
         let unproven = self.deliver().await.err();
-        let next = if unproven.is_some() { BUSY } else { CALM };
+        let next = if unproven.is_some() { BUSY } else { IDLE_INTERVAL };
         let waiting = unproven.map(|reason| Waiting { reason, stuck: false });
-        Round { did: None, waiting, next }
+        ReconcileOutcome { did: None, waiting, next }
     }
 }
 
-impl DeliveryKeeper {
+impl DeliveryReconciler {
     async fn deliver(&mut self) -> Result<(), String> {
         for mounted in &mut self.shows {
             mounted.follow()?;

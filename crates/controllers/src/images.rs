@@ -2,22 +2,22 @@
 //! reports through its Lease, from which the cluster controller derives the `ImagesAllowed` condition.
 
 mod advisories;
-mod keeper;
+mod reconciler;
 
 use std::convert::Infallible;
 use std::sync::Arc;
 
 use futures_util::StreamExt;
 use tokio::sync::watch;
-use vaultyard_api::report::KeepersTold;
-use vaultyard_engine::keeping::Running;
-use vaultyard_plan::keepers::IMAGE_POLICY;
+use vaultyard_api::report::ReconcilerReports;
+use vaultyard_engine::reconcile_loop::Running;
+use vaultyard_plan::reconcilers::IMAGE_POLICY;
 use vaultyard_render::kubernetes::controllers::IMAGES;
 use vaultyard_runtime::failure::{Failure, failed};
 use vaultyard_runtime::system::SystemClock;
 use vaultyard_target_kubernetes::cluster::ClusterObject;
 
-use self::keeper::{ImageWatcher, Watched};
+use self::reconciler::{ImageWatcher, Watched};
 use crate::declared::{self, Followed};
 use crate::error::ControllerError;
 use crate::leader_election::{self, Context};
@@ -39,8 +39,8 @@ async fn work(context: &Context) -> Result<Infallible, Failure> {
     let (mut changes, mut followed) = (Box::pin(object.watch()), Followed::default());
     let watched = watch::Sender::new(None::<Watched>);
     let mut running = Running::new(Arc::new(SystemClock));
-    let keeper = ImageWatcher::new(own, watched.subscribe());
-    let mut report = running.start(&IMAGE_POLICY, None, keeper, watched.subscribe());
+    let reconciler = ImageWatcher::new(own, watched.subscribe());
+    let mut report = running.start(&IMAGE_POLICY, None, reconciler, watched.subscribe());
     loop {
         tokio::select! {
             change = changes.next() => {
@@ -48,7 +48,7 @@ async fn work(context: &Context) -> Result<Infallible, Failure> {
                 // Keep the image inventories while the API server is unreachable.
                 let Ok(Some(now)) = change else { continue };
                 followed.look(&context.api, &context.names, Some(&now)).await?;
-                context.hindrance.set(None);
+                context.blocking_error.set(None);
                 let known = followed.document.as_ref().zip(declared::status(&now));
                 let now = known.and_then(|(document, status)| Watched::of(&document.cluster, status));
                 if now.is_some() && *watched.borrow() != now {
@@ -57,8 +57,8 @@ async fn work(context: &Context) -> Result<Infallible, Failure> {
             }
             news = report.changed() => {
                 news.map_err(|_| ended("the image policy reconciler"))?;
-                let told = KeepersTold::from_iter([(&IMAGE_POLICY, report.borrow().clone())]);
-                context.keepers.send_replace(serde_json::to_string(&told).ok());
+                let told = ReconcilerReports::from_iter([(&IMAGE_POLICY, report.borrow().clone())]);
+                context.reconcilers.send_replace(serde_json::to_string(&told).ok());
             }
         }
     }

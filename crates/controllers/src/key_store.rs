@@ -9,7 +9,7 @@ use vaultyard_keys::stored;
 use vaultyard_model::Cluster;
 use vaultyard_model::cluster::{Keys, Store};
 use vaultyard_model::port::clock::Random;
-use vaultyard_model::port::custody::{CustodyError, KeyEncryption, KeyStore, KeyText};
+use vaultyard_model::port::key_storage::{KeyEncryption, KeyStorageError, KeyStore, KeyText};
 use vaultyard_render::kubernetes::Names;
 use vaultyard_render::kubernetes::labels::labels;
 use vaultyard_render::kubernetes::server_pod::KEY_FILES_FOLDER;
@@ -87,7 +87,7 @@ pub async fn store(api: &Api, names: &Names, store: &Store) -> Result<Arc<dyn Ke
 enum KeyError {
     /// The store cannot be checked for existing keys.
     #[error("cannot determine whether it is safe to create a key-encryption key: {0}")]
-    Store(CustodyError),
+    Store(KeyStorageError),
     /// The key does not exist.
     #[error("{key} does not exist: either the cluster is not initialised yet, or the key was lost")]
     Absent {

@@ -14,10 +14,10 @@ use vaultyard_keys::record::Generation;
 use vaultyard_keys::stored::{self, KeyRing};
 use vaultyard_model::access::Identity;
 use vaultyard_model::observed::Observed;
-use vaultyard_model::port::custody::{KeyEncryption, KeyStore};
+use vaultyard_model::port::key_storage::{KeyEncryption, KeyStore};
 use vaultyard_model::{ClusterName, ServerName};
 use vaultyard_runtime::failure::{Failure, failed};
-use vaultyard_runtime::keepers::snapshot_schedule::Taking;
+use vaultyard_runtime::reconcilers::snapshot_schedule::Taking;
 use vaultyard_runtime::snapshots::{self, Leader, Moment, named};
 use vaultyard_snapshots::file::Unlocked;
 use vaultyard_snapshots::folder::Name;
@@ -98,16 +98,16 @@ impl LeaderAccess {
     }
 
     /// Returns the named snapshot after verifying that the cluster could be restored from it.
-    pub(crate) async fn sound(&self, name: &str) -> Result<Sound<'_>, Failure> {
+    pub(crate) async fn sound(&self, name: &str) -> Result<IntactSnapshot<'_>, Failure> {
         let (name, ring, repository) = (named(name)?, self.keys().await?, self.repository());
         let Self { cluster, encryption, .. } = self;
         let verified = snapshots::sound(&name, &repository, cluster, &ring, &**encryption).await?;
-        Ok(Sound { leader_access: self, repository, name, ring, verified })
+        Ok(IntactSnapshot { leader_access: self, repository, name, ring, verified })
     }
 }
 
 /// A verified snapshot and the cluster's keys.
-pub(crate) struct Sound<'a> {
+pub(crate) struct IntactSnapshot<'a> {
     leader_access: &'a LeaderAccess,
     pub(crate) repository: Arc<SnapshotRepository>,
     pub(crate) name: Name,
@@ -115,7 +115,7 @@ pub(crate) struct Sound<'a> {
     pub(crate) verified: Verified,
 }
 
-impl Sound<'_> {
+impl IntactSnapshot<'_> {
     /// Opens the snapshot for decryption.
     pub(crate) async fn unlock(&self) -> Result<Unlocked<BufReader<File>>, Failure> {
         let LeaderAccess { cluster, encryption, .. } = self.leader_access;

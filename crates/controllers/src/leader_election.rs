@@ -21,7 +21,7 @@ use vaultyard_target_kubernetes::kind::LEASE;
 use vaultyard_target_kubernetes::lease::{Candidate, Election};
 use vaultyard_target_kubernetes::{Api, Reference};
 
-use super::hindrance::Hindrance;
+use super::blocking_error::BlockingError;
 use super::{gauges, pod, probes};
 
 /// The minimum and maximum backoff after a failure.
@@ -37,13 +37,13 @@ pub struct Context {
     /// The names of the cluster's objects.
     pub(crate) names: Names,
     /// The blocking error, reported by the readiness probe and the Lease.
-    pub(crate) hindrance: Hindrance,
+    pub(crate) blocking_error: BlockingError,
     /// The number of drift corrections.
     pub(crate) corrected: Counter,
     /// The status that the cluster controller last composed.
     pub(crate) status: watch::Sender<Option<Status>>,
     /// The state of this controller's reconcilers as JSON, for the cluster controller.
-    pub(crate) keepers: watch::Sender<Option<String>>,
+    pub(crate) reconcilers: watch::Sender<Option<String>>,
 }
 
 impl Context {
@@ -55,9 +55,9 @@ impl Context {
         let labels = system::variable(COMMON_LABELS).unwrap_or_default();
         let names = Names::new(&cluster, &namespace).labelled(&labels);
         let api = Api::in_cluster().map_err(failed)?;
-        let (hindrance, corrected) = (Hindrance::default(), Counter::default());
-        let (status, keepers) = (watch::channel(None).0, watch::channel(None).0);
-        Ok(Self { api, names, hindrance, corrected, status, keepers })
+        let (blocking_error, corrected) = (BlockingError::default(), Counter::default());
+        let (status, reconcilers) = (watch::channel(None).0, watch::channel(None).0);
+        Ok(Self { api, names, blocking_error, corrected, status, reconcilers })
     }
 }
 
@@ -70,7 +70,7 @@ where
 {
     let mut stops = Stops::listen()?;
     let context = Context::take()?;
-    let door = probes::open().await?;
+    let listener = probes::open().await?;
     let lease = controller.objects(&context.names);
     let lease_name = lease.clone();
     let lease = Reference::within(LEASE, context.names.operations(), &lease);
@@ -80,16 +80,16 @@ where
         Candidate {
             identity: pod::name()?,
             labels: labels(&context.names, Some(controller.component)),
-            hindrance: context.hindrance.changes(),
-            keepers: context.keepers.subscribe(),
+            blocking_error: context.blocking_error.changes(),
+            reconcilers: context.reconcilers.subscribe(),
         },
         Arc::new(SystemClock),
     );
-    let (hindrance, corrected) = (context.hindrance.clone(), context.corrected.clone());
+    let (blocking_error, corrected) = (context.blocking_error.clone(), context.corrected.clone());
     let (turn, status) = (leads.clone(), context.status.clone());
-    tokio::spawn(probes::answer(door, move |path| {
+    tokio::spawn(probes::answer(listener, move |path| {
         std::future::ready(match path.as_str() {
-            "/ready" => Some(probes::readiness(hindrance.get().as_deref())),
+            "/ready" => Some(probes::readiness(blocking_error.get().as_deref())),
             "/metrics" => {
                 let mut registry = Registry::with_prefix("vaultyard");
                 let leads = *turn.borrow();
@@ -136,7 +136,7 @@ where
                     pause = PAUSES.0;
                     last = failure.message().to_owned();
                 }
-                context.hindrance.set(Some(last.clone()));
+                context.blocking_error.set(Some(last.clone()));
                 tokio::select! {
                     () = tokio::time::sleep(pause) => {
                         pause = (pause * 2).min(PAUSES.1);
@@ -148,7 +148,7 @@ where
             _ = &mut lost => {}
         }
         // The new leader reports its own errors.
-        context.hindrance.set(None);
+        context.blocking_error.set(None);
         pause = PAUSES.0;
     }
 }

@@ -19,7 +19,7 @@ use vaultyard_engine::departure::stays_out;
 use vaultyard_model::access::Identity;
 use vaultyard_model::observed::Observed;
 use vaultyard_model::port::host::Host;
-use vaultyard_model::port::keeper::{Keeper, Round, Waiting};
+use vaultyard_model::port::reconciler::{ReconcileOutcome, Reconciler, Waiting};
 use vaultyard_model::port::server::Operator;
 use vaultyard_model::{ServerName, chain};
 use vaultyard_render::kubernetes::Names;
@@ -42,13 +42,13 @@ const LEAVES: &str = "its server is leaving the cluster";
 /// The poll interval during a removal.
 const PAUSE: Duration = Duration::from_millis(500);
 /// The reconcile interval while no server is leaving.
-const CALM: Duration = Duration::from_secs(5);
+const IDLE_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Removes this pod's server and keeps reporting the result. Only reports if the server is not a member.
-pub async fn leave(pod: &ServerPod, role: Role, door: TcpListener) -> Failure {
+pub async fn leave(pod: &ServerPod, role: Role, listener: TcpListener) -> Failure {
     let left = Arc::new(AtomicBool::new(false));
     let answers = left.clone();
-    let answers = probes::answer(door, move |path| {
+    let answers = probes::answer(listener, move |path| {
         let (status, line) = match (role, answers.load(Ordering::Relaxed)) {
             (Role::Outside, _) => (StatusCode::SERVICE_UNAVAILABLE, OUTSIDE),
             (_, true) => (StatusCode::GONE, LEFT),
@@ -110,7 +110,7 @@ async fn end(pod: &ServerPod) -> Result<(), Failure> {
 }
 
 /// Removes a leaving server that is down from Raft, while this pod's server is the leader.
-pub(crate) struct DepartureKeeper {
+pub(crate) struct DepartureReconciler {
     /// This pod's server.
     pub(crate) server: ServerName,
     pub(crate) names: Names,
@@ -120,7 +120,7 @@ pub(crate) struct DepartureKeeper {
     pub(crate) operator: Arc<dyn Operator>,
 }
 
-impl DepartureKeeper {
+impl DepartureReconciler {
     /// Returns the leaving member, if this unsealer is responsible for removing it.
     fn leaving(&self) -> Option<ServerName> {
         let leaving = standing::leaving(&self.declared.borrow(), &self.names)?;
@@ -133,22 +133,26 @@ impl DepartureKeeper {
 }
 
 #[async_trait]
-impl Keeper for DepartureKeeper {
-    async fn round(&mut self, _: Timestamp) -> Round {
+impl Reconciler for DepartureReconciler {
+    async fn reconcile(&mut self, _: Timestamp) -> ReconcileOutcome {
         let Some(leaving) = self.leaving() else {
             let leaves = standing::leaving(&self.declared.borrow(), &self.names).is_some();
-            let next = if leaves { PAUSE } else { CALM };
-            return Round { did: None, waiting: None, next };
+            let next = if leaves { PAUSE } else { IDLE_INTERVAL };
+            return ReconcileOutcome { did: None, waiting: None, next };
         };
         match self.operator.remove_peer(&leaving).await {
             Ok(()) => {
                 info!(server = %leaving, "removed the leaving server from Raft");
-                Round { did: Some("remove-peer"), waiting: None, next: PAUSE }
+                ReconcileOutcome { did: Some("remove-peer"), waiting: None, next: PAUSE }
             }
             Err(error) => {
                 let reason = format!("cannot remove {leaving} from Raft: {}", chain(&error));
                 warn!("{reason}");
-                Round { did: None, waiting: Some(Waiting { reason, stuck: false }), next: PAUSE }
+                ReconcileOutcome {
+                    did: None,
+                    waiting: Some(Waiting { reason, stuck: false }),
+                    next: PAUSE,
+                }
             }
         }
     }

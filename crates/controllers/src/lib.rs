@@ -3,6 +3,7 @@
 //! Each module is named after its command: [`prepare`], [`unsealer`] and [`prover`] run in every server pod, [`proxy`]
 //! in the proxy pods, and [`certificates`], [`cluster`] and [`images`] in the operations namespace.
 
+pub mod blocking_error;
 pub mod certificates;
 pub mod cluster;
 pub mod configuring;
@@ -11,10 +12,10 @@ pub mod delivery;
 pub mod draining;
 pub mod error;
 pub mod gauges;
-pub mod hindrance;
 pub mod holding;
 pub mod images;
 mod instance;
+pub mod key_commands;
 pub mod key_store;
 pub mod leader_access;
 pub mod leader_election;
@@ -51,4 +52,3 @@ pub mod unsealer;
 pub mod unsealer_api;
 pub mod version_change;
 pub mod volumes;
-pub mod with_keys;

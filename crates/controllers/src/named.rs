@@ -13,21 +13,21 @@ use vaultyard_target_kubernetes::kind::POD;
 use vaultyard_target_kubernetes::{Api, Reference, pods};
 
 /// The pod poll interval.
-const LOOK: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// The total timeout, so that an unschedulable pod does not block the others.
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Waits a limited time until the pods of these servers have DNS records.
 pub async fn all(api: &Api, names: &Names, servers: impl IntoIterator<Item = ServerName>) {
     let named = async {
         for server in servers {
             while !is_named(api, names, &server).await {
-                sleep(LOOK).await;
+                sleep(POLL_INTERVAL).await;
             }
         }
     };
-    if timeout(PATIENCE, named).await.is_err() {
-        info!("the pods of some servers have not started within {PATIENCE:?}");
+    if timeout(TIMEOUT, named).await.is_err() {
+        info!("the pods of some servers have not started within {TIMEOUT:?}");
     }
 }
 

@@ -18,11 +18,11 @@ use vaultyard_keys::generate_root::record::RootRecord;
 use vaultyard_keys::rekey::{Ports, Wanted, reinstate, rekey, rewrap};
 use vaultyard_keys::stored::KeyRing;
 use vaultyard_model::Secret;
-use vaultyard_model::port::keeper::{Keeper, Round};
+use vaultyard_model::port::reconciler::{ReconcileOutcome, Reconciler};
 use vaultyard_runtime::error::RuntimeError;
 use vaultyard_runtime::failure::{Failure, failed};
 use vaultyard_runtime::faults;
-use vaultyard_runtime::restore_test::{self, WayIn};
+use vaultyard_runtime::restore_test::{self, AdminLogin};
 use vaultyard_runtime::snapshots::{Leader, Moment, found, listed, named, put_in_place};
 use vaultyard_runtime::system::SystemRandom;
 use vaultyard_snapshots::repository::SnapshotRepository;
@@ -30,21 +30,21 @@ use vaultyard_snapshots::verify::Verified;
 use vaultyard_target_kubernetes::pod::PodHost;
 use vaultyard_vault::Client;
 
-use super::leader_access::{AtLeader, LeaderAccess, Sound};
+use super::leader_access::{AtLeader, IntactSnapshot, LeaderAccess};
 use super::operation::{self, Next};
 use super::protection::{self, Allowed};
 use super::restore_tests::RestoreTests;
 use crate::error::ControllerError;
 
 /// The poll interval while the `VaultCluster` is unchanged.
-const LOOK: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// The idle poll interval for remote snapshot stores.
-const LOOK_ELSEWHERE: Duration = Duration::from_secs(60);
+const REMOTE_POLL_INTERVAL: Duration = Duration::from_secs(60);
 /// How long after a restore the cluster may take to elect a leader and accept the administrator's login.
 const LED_AGAIN: Duration = Duration::from_secs(60);
 
 /// The reconciler that runs requested operations.
-pub(crate) struct OperationKeeper {
+pub(crate) struct OperationReconciler {
     pub(crate) leader_access: Arc<LeaderAccess>,
     /// The `VaultCluster`, which holds the request.
     pub(crate) declared: watch::Receiver<Value>,
@@ -70,8 +70,8 @@ pub(crate) struct Looked {
 }
 
 #[async_trait]
-impl Keeper for OperationKeeper {
-    async fn round(&mut self, now: Timestamp) -> Round {
+impl Reconciler for OperationReconciler {
+    async fn reconcile(&mut self, now: Timestamp) -> ReconcileOutcome {
         self.look(now).await;
         let next = {
             let declared = self.declared.borrow();
@@ -89,11 +89,11 @@ impl Keeper for OperationKeeper {
                 self.told.send_replace(Some(progress));
             }
         }
-        Round { did: None, waiting: None, next: LOOK }
+        ReconcileOutcome { did: None, waiting: None, next: POLL_INTERVAL }
     }
 }
 
-impl OperationKeeper {
+impl OperationReconciler {
     /// Returns whether this pod runs the operation. A snapshot on a volume is read in that pod. Everything else runs in
     /// the leader's pod, or in the first pod if the work needs no leader and there is none.
     fn is_mine(&self, work: &Work) -> bool {
@@ -118,7 +118,7 @@ impl OperationKeeper {
             return true;
         };
         let age = now.duration_since(looked.at).unsigned_abs();
-        age >= LOOK_ELSEWHERE
+        age >= REMOTE_POLL_INTERVAL
             || !Arc::ptr_eq(&looked.repository, repository)
             || looked.changes != repository.changes()
             || looked.operation.as_ref() != operation
@@ -210,7 +210,7 @@ impl OperationKeeper {
     }
 
     async fn verify(&self, name: &str) -> Result<Value, Failure> {
-        let Sound { name, verified, .. } = self.leader_access.sound(name).await?;
+        let IntactSnapshot { name, verified, .. } = self.leader_access.sound(name).await?;
         serde_json::to_value(found(&name, verified, None)).map_err(failed)
     }
 
@@ -218,18 +218,18 @@ impl OperationKeeper {
         let sound = self.leader_access.sound(name).await?;
         let AtLeader { server, client, login } = self.leader_access.log_in().await?;
         let unlocked = sound.unlock().await?;
-        let Sound { ring, verified: Verified { header, .. }, .. } = sound;
+        let IntactSnapshot { ring, verified: Verified { header, .. }, .. } = sound;
         let cluster = &self.leader_access.cluster;
         let leader = Leader { cluster, server: &server, client, token: &login.token };
         put_in_place(leader, &ring, unlocked).await?;
         // The snapshot may predate a CA rotation.
-        let way_in = WayIn {
+        let admin_login = AdminLogin {
             socket: Client::unix(self.restore_tests.stage.paths.admin_socket()),
             record: RootRecord::new(self.restore_tests.stage.paths.root_tokens()),
             client_authorities: self.restore_tests.stage.access.client_authorities.clone(),
         };
         let keys = restore_test::candidates(&ring, header.rekey);
-        let token = way_in.log_in_soon(client, &keys).await?;
+        let token = admin_login.log_in_soon(client, &keys).await?;
         client.with_token(&token).revoke_self().await.ok();
         if header.rekey != ring.current().header.rekey {
             self.reinstate(&ring, header.rekey, now).await?;
@@ -252,7 +252,7 @@ impl OperationKeeper {
                     let kind = failure.kind();
                     return Err(Failure::new(kind, ControllerError::SharesNotKept(failure)));
                 }
-                Err(_) => sleep(LOOK).await,
+                Err(_) => sleep(POLL_INTERVAL).await,
             }
         };
         let ports = self.ports(client, &login.token);

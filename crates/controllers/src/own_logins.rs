@@ -10,7 +10,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use jiff::Timestamp;
 use vaultyard_durable::{PRIVATE, replace};
-use vaultyard_model::port::keeper::{Keeper, Round, Waiting};
+use vaultyard_model::port::reconciler::{ReconcileOutcome, Reconciler, Waiting};
 use vaultyard_render::kubernetes::Names;
 use vaultyard_render::kubernetes::server_pod::TOKEN_FOLDER;
 use vaultyard_target_kubernetes::{Api, ApiError};
@@ -18,7 +18,7 @@ use vaultyard_target_kubernetes::{Api, ApiError};
 use super::reviewer::{LIFETIME, Span};
 
 /// How often the token's age is checked.
-const LOOK: Duration = Duration::from_secs(10);
+const POLL_INTERVAL: Duration = Duration::from_secs(10);
 /// The files that accompany the token.
 const BESIDE: [&str; 2] = ["ca.crt", "namespace"];
 
@@ -41,8 +41,8 @@ enum GiveError {
 }
 
 #[async_trait]
-impl Keeper for OwnLogins {
-    async fn round(&mut self, now: Timestamp) -> Round {
+impl Reconciler for OwnLogins {
+    async fn reconcile(&mut self, now: Timestamp) -> ReconcileOutcome {
         let waiting = match self.given {
             Some(given) if given.is_young(now) => None,
             _ => self.renew(now).await.err().map(|error| Waiting {
@@ -50,7 +50,7 @@ impl Keeper for OwnLogins {
                 stuck: false,
             }),
         };
-        Round { did: None, waiting, next: LOOK }
+        ReconcileOutcome { did: None, waiting, next: POLL_INTERVAL }
     }
 }
 

@@ -11,9 +11,9 @@ use vaultyard_model::{Cluster, ServerName};
 use vaultyard_render::kubernetes::pull_secrets;
 use vaultyard_render::kubernetes::server_configuration::PLUGINS_FOLDER;
 use vaultyard_runtime::failure::Failure;
-use vaultyard_runtime::keepers::plugins::{Site, Situation};
 use vaultyard_runtime::plugins::{self, Logins};
 use vaultyard_runtime::progress::Progress;
+use vaultyard_runtime::reconcilers::plugins::{Site, Situation};
 use vaultyard_vault::Client;
 
 use crate::leader_access::LeaderAccess;

@@ -10,7 +10,7 @@ use vaultyard_render::kubernetes::Names;
 use vaultyard_render::kubernetes::server_configuration::{paths, server_configuration};
 use vaultyard_runtime::document::{self, Document};
 use vaultyard_runtime::failure::{Failure, bad_input};
-use vaultyard_runtime::keepers::access;
+use vaultyard_runtime::reconcilers::access;
 use vaultyard_runtime::system;
 
 use crate::error::ControllerError;

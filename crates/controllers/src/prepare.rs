@@ -11,7 +11,7 @@ use super::pod::ServerPod;
 use super::{plugins, rollback};
 
 /// The poll interval for the files.
-const LOOK: Duration = Duration::from_millis(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// Writes the files, unless this pod already has them; a running server is reloaded instead. Kubelet retries on
 /// failure.
@@ -30,6 +30,6 @@ pub async fn run() -> Result<(), Failure> {
 pub async fn prepared() {
     let configuration = Paths::default().configuration();
     while !configuration.exists() {
-        sleep(LOOK).await;
+        sleep(POLL_INTERVAL).await;
     }
 }

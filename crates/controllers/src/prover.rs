@@ -28,7 +28,7 @@ use zeroize::Zeroizing;
 use crate::error::ControllerError;
 
 /// How often to check whether a temporary server is requested.
-const LOOK: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// How often to check whether it is still requested.
 const SOON: Duration = Duration::from_millis(100);
 /// The maximum lifetime of a temporary server. It holds a copy of all data, and its requester may have exited.
@@ -67,7 +67,7 @@ impl Prover {
         self.clear();
         loop {
             while !self.is_wanted() {
-                sleep(LOOK).await;
+                sleep(POLL_INTERVAL).await;
             }
             self.run_one().await;
             self.clear();
@@ -87,7 +87,7 @@ impl Prover {
                 tokio::select! {
                     ended = child.wait() => {
                         let ended = ended.map_or_else(|error| error.to_string(), |it| it.to_string());
-                        self.tell(&format!("it exited ({ended}){}", self.last_words()));
+                        self.tell(&format!("it exited ({ended}){}", self.exit_reason()));
                     }
                     () = self.unwanted() => {}
                     () = sleep(LONGEST) => self.tell(&format!("it was stopped after {}", Short(LONGEST))),
@@ -140,7 +140,7 @@ impl Prover {
         told.unwrap_or_else(|error| warn!("cannot record the exit reason: {error}"));
     }
 
-    fn last_words(&self) -> String {
+    fn exit_reason(&self) -> String {
         let log = read(&self.paths.throw_away_folder().join(LOG));
         reason_of_end(&log).map(|reason| format!(": {reason}")).unwrap_or_default()
     }

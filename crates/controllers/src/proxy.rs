@@ -28,7 +28,7 @@ use super::{pod, probes, sites};
 use crate::error::ControllerError;
 
 /// The certificate poll interval. Kubelet takes about a minute to update a mounted Secret anyway.
-const LOOK_EVERY: Duration = Duration::from_secs(5);
+const POLL_INTERVAL: Duration = Duration::from_secs(5);
 /// The interval and the timeout for resolving the servers' shared DNS name at startup.
 const NAMES_EVERY: Duration = Duration::from_millis(250);
 const NAMES_LAST: Duration = Duration::from_secs(10);
@@ -77,7 +77,7 @@ pub async fn run() -> Result<(), Failure> {
         source: None,
     };
     let listener = vaultyard_proxy::listen(system::everywhere(API_PORT)).map_err(failed)?;
-    let door = probes::open().await?;
+    let probe_listener = probes::open().await?;
     let metrics = Metrics::register(counts);
     let ending = ending(&config);
     let by_host = Arc::new(ByHost::new(cluster.dns.host.clone(), served.shown.clone()));
@@ -99,7 +99,7 @@ pub async fn run() -> Result<(), Failure> {
     }
     let (registry, servers, handle) = (Arc::new(registry), sites.len(), running.handle.clone());
     let believing = trusted.clone();
-    let answers = probes::answer(door, move |path| {
+    let answers = probes::answer(probe_listener, move |path| {
         std::future::ready(match path.as_str() {
             TRUST => believing.lock().ok().map(|trusted| trusted.answer()),
             // A proxy without a leader is ready, because it can hold requests. A proxy that the unsealers do not know
@@ -128,7 +128,7 @@ pub async fn run() -> Result<(), Failure> {
 async fn answer_authorities(proxy: &Handle, file: PathBuf) {
     loop {
         proxy.prove(std::fs::read_to_string(&file).ok());
-        tokio::time::sleep(LOOK_EVERY).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
@@ -192,6 +192,6 @@ async fn follow(
             }
         }
         expiries.set("proxy", all[0].until);
-        tokio::time::sleep(LOOK_EVERY).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }

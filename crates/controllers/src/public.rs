@@ -17,23 +17,23 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 use vaultyard_api::Record;
 use vaultyard_api::object::{ClusterStatus, Field, VaultCluster};
-use vaultyard_api::report::KeepersTold;
-use vaultyard_engine::keeping::Running;
-use vaultyard_engine::reports::Heard;
+use vaultyard_api::report::ReconcilerReports;
+use vaultyard_engine::reconcile_loop::Running;
+use vaultyard_engine::reports::ReportReceiver;
 use vaultyard_model::Cluster;
 use vaultyard_model::cluster::{Acme, Challenge, Existing};
 use vaultyard_model::port::challenge::Challenges;
-use vaultyard_model::port::keeper::{Report, Waiting};
+use vaultyard_model::port::reconciler::{Report, Waiting};
 use vaultyard_model::port::zone::RecordName;
-use vaultyard_plan::keepers::{self, Row};
+use vaultyard_plan::reconcilers::{self, Row};
 use vaultyard_render::kubernetes::pod::PROVIDER_FOLDER;
-use vaultyard_runtime::acme::Standing;
+use vaultyard_runtime::acme::PersistentChallenge;
 use vaultyard_runtime::failure::{Failure, failed};
-use vaultyard_runtime::keepers::existing_certificate::ExistingCertificate;
-use vaultyard_runtime::keepers::names::{Before, Desired, Names};
-use vaultyard_runtime::keepers::public_certificate::{Found, PublicCertificate};
-use vaultyard_runtime::keepers::{After, never};
 use vaultyard_runtime::names::{self, Provider, naming};
+use vaultyard_runtime::reconcilers::existing_certificate::ExistingCertificate;
+use vaultyard_runtime::reconcilers::names::{Before, Desired, Names};
+use vaultyard_runtime::reconcilers::public_certificate::{CertificateMemory, PublicCertificate};
+use vaultyard_runtime::reconcilers::{After, never};
 use vaultyard_runtime::system::SystemClock;
 use vaultyard_target_kubernetes::Reference;
 use vaultyard_target_kubernetes::cluster::ClusterObject;
@@ -48,12 +48,12 @@ use by_proxies::ByProxies;
 use store::{ExistingSecret, KubernetesStore};
 
 /// The poll interval for the provider files, which kubelet updates within two minutes.
-const LOOK: Duration = Duration::from_secs(5);
+const POLL_INTERVAL: Duration = Duration::from_secs(5);
 /// The reconcilers that run here.
-const ROWS: [&Row; 2] = [&keepers::PUBLIC_CERTIFICATE, &keepers::NAMES];
+const ROWS: [&Row; 2] = [&reconcilers::PUBLIC_CERTIFICATE, &reconcilers::NAMES];
 
 /// The reconcilers for one document. They stop when this is dropped.
-pub(crate) struct PublicKeepers {
+pub(crate) struct PublicReconcilers {
     /// The thumbprint of the ACME account that the proxies answer challenges for, once known.
     pub(crate) account: watch::Receiver<Option<String>>,
     found: watch::Sender<Option<String>>,
@@ -75,7 +75,7 @@ struct Words {
     instance: String,
 }
 
-impl Default for PublicKeepers {
+impl Default for PublicReconcilers {
     fn default() -> Self {
         let (found, account) = watch::channel(None);
         let (approved, leaves) = Default::default();
@@ -83,7 +83,7 @@ impl Default for PublicKeepers {
     }
 }
 
-impl PublicKeepers {
+impl PublicReconcilers {
     /// Runs the reconcilers that this cluster requires.
     pub(crate) fn follow(
         &mut self,
@@ -100,7 +100,7 @@ impl PublicKeepers {
         }
         self.task = JoinSet::new();
         self.of = Some(cluster.clone());
-        context.keepers.send_replace(None);
+        context.reconcilers.send_replace(None);
         if ROWS.iter().any(|row| (row.wanted)(cluster)) {
             let cluster = cluster.with_provider_files_in(Path::new(PROVIDER_FOLDER));
             let words = Words {
@@ -136,7 +136,7 @@ async fn keep(context: Context, cluster: Cluster, words: Words) {
                     tell(&context, &told.collect());
                     let now: Vec<Record> = records.borrow().clone();
                     // The records are unknown until the zone has been read once.
-                    let is_of_names = |it: &&Heard| it.row.name == keepers::NAMES.name;
+                    let is_of_names = |it: &&ReportReceiver| it.row.name == reconcilers::NAMES.name;
                     let mut looking = running.heard.iter().filter(is_of_names);
                     let is_known = looking.all(|it| it.report.borrow().begun);
                     if is_known && written.as_ref() != Some(&now) {
@@ -155,7 +155,7 @@ async fn keep(context: Context, cluster: Cluster, words: Words) {
                 let waiting = Some(Waiting { reason, stuck: true });
                 let report = Report { waiting, begun: true, ..Report::default() };
                 tell(&context, &ROWS.iter().map(|row| (*row, report.clone())).collect());
-                tokio::time::sleep(LOOK).await;
+                tokio::time::sleep(POLL_INTERVAL).await;
             }
         }
     }
@@ -179,14 +179,14 @@ fn contents(cluster: &Cluster) -> Vec<Option<Zeroizing<Vec<u8>>>> {
 }
 
 /// Publishes the reports on the Lease, from which the cluster controller copies them into the status.
-fn tell(context: &Context, keepers: &KeepersTold) {
-    context.keepers.send_replace(serde_json::to_string(keepers).ok());
+fn tell(context: &Context, reconcilers: &ReconcilerReports) {
+    context.reconcilers.send_replace(serde_json::to_string(reconcilers).ok());
 }
 
 /// Waits until a report changes or the poll interval elapses.
-async fn wait(heard: &mut [Heard]) {
+async fn wait(heard: &mut [ReportReceiver]) {
     let news = heard.iter_mut().map(|heard| Box::pin(heard.report.changed()));
-    tokio::time::timeout(LOOK, select_all(news)).await.ok();
+    tokio::time::timeout(POLL_INTERVAL, select_all(news)).await.ok();
 }
 
 fn start(
@@ -205,13 +205,14 @@ fn start(
         let object = Reference::within(SECRET, context.names.namespace(), name.as_str());
         let (api, host) = (context.api.clone(), cluster.dns.host.clone());
         let secret = ExistingSecret { api, object, addresses: wanted.clone(), host: host.clone() };
-        let keeper = ExistingCertificate { host, of: Arc::new(secret), served: None };
-        certificate = Some(running.start(&keepers::PUBLIC_CERTIFICATE, None, keeper, never()));
+        let reconciler = ExistingCertificate { host, of: Arc::new(secret), served: None };
+        certificate =
+            Some(running.start(&reconcilers::PUBLIC_CERTIFICATE, None, reconciler, never()));
     }
     if let Some(acme) = cluster.acme() {
-        let ways = (provider.as_ref(), account);
-        let keeper = ordered(context, cluster, acme, ways, wanted.clone())?;
-        let report = running.start(&keepers::PUBLIC_CERTIFICATE, None, keeper, never());
+        let server_clients = (provider.as_ref(), account);
+        let reconciler = ordered(context, cluster, acme, server_clients, wanted.clone())?;
+        let report = running.start(&reconcilers::PUBLIC_CERTIFICATE, None, reconciler, never());
         // An HTTP-01 challenge needs the DNS record first.
         certificate = (acme.challenge != Challenge::Http01).then_some(report);
     }
@@ -227,7 +228,7 @@ fn start(
         (wanted, leaves),
         publish,
     ));
-    let keeper = Names {
+    let reconciler = Names {
         zone: provider.zone,
         servers: provider.servers,
         desired: desired.clone(),
@@ -241,7 +242,7 @@ fn start(
         told,
         before: Before::default(),
     };
-    running.start(&keepers::NAMES, None, keeper, desired);
+    running.start(&reconcilers::NAMES, None, reconciler, desired);
     Ok(running)
 }
 
@@ -251,10 +252,10 @@ fn ordered(
     cluster: &Cluster,
     acme: &Acme,
     (provider, account): (Option<&Provider>, watch::Sender<Option<String>>),
-    addresses: addresses::Known,
+    addresses: addresses::HostRecords,
 ) -> Result<PublicCertificate, Failure> {
     let challenges: Arc<dyn Challenges> = match (acme.challenge, provider) {
-        (Challenge::DnsPersist01, _) => Arc::new(Standing),
+        (Challenge::DnsPersist01, _) => Arc::new(PersistentChallenge),
         (Challenge::Dns01, Some(provider)) => Arc::new(provider.challenges()),
         (Challenge::Http01, _) => {
             let (root, host) = (trust::object(&context.names), context.names.service_host());
@@ -272,6 +273,6 @@ fn ordered(
         challenges,
         store: Arc::new(KubernetesStore::new(context, cluster, addresses)),
         after: After::NOTHING,
-        found: Found::default(),
+        found: CertificateMemory::default(),
     })
 }

@@ -2,7 +2,7 @@
 
 use vaultyard_model::ServerName;
 use vaultyard_model::observed::Observed;
-use vaultyard_plan::shortfall;
+use vaultyard_plan::health_issue;
 
 /// Returns why the pod is not ready, or `None` if its server is unsealed, caught up with the leader and a voter.
 /// `status` reports other problems.
@@ -12,6 +12,6 @@ pub fn lacks(
     wanted: &vaultyard_model::Version,
 ) -> Option<String> {
     let Some(seen) = seen else { return Some("it has not been checked yet".to_owned()) };
-    let mut lacks = shortfall::of(server, seen, wanted).into_iter();
-    lacks.find(shortfall::Shortfall::bars_service).map(|shortfall| shortfall.to_string())
+    let mut lacks = health_issue::of(server, seen, wanted).into_iter();
+    lacks.find(health_issue::HealthIssue::bars_service).map(|health_issue| health_issue.to_string())
 }

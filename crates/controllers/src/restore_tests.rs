@@ -5,19 +5,19 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use jiff::Timestamp;
 use tokio::time::Instant;
-use vaultyard_api::{Found, Restored};
+use vaultyard_api::{Restored, VerifiedSnapshot};
 use vaultyard_model::Version;
 use vaultyard_model::observed::ServerSeen;
 use vaultyard_model::port::clock::Clock;
 use vaultyard_runtime::failure::{Failure, cannot, failed, refused};
-use vaultyard_runtime::keepers::restore_schedule::Restoring;
+use vaultyard_runtime::reconcilers::restore_schedule::Restoring;
 use vaultyard_runtime::restore_test;
 use vaultyard_runtime::snapshots::found;
 use vaultyard_runtime::stops::Stops;
 use vaultyard_runtime::system::SystemClock;
 use vaultyard_snapshots::folder::Name;
 
-use super::leader_access::{AtLeader, LeaderAccess, Sound};
+use super::leader_access::{AtLeader, IntactSnapshot, LeaderAccess};
 use super::throw_away::{self, ThrowAwayServer};
 use crate::error::ControllerError;
 
@@ -29,13 +29,17 @@ pub(crate) struct RestoreTests {
 
 impl RestoreTests {
     /// Restores this snapshot and records that it passed.
-    pub(crate) async fn prove(&self, name: &str, now: Timestamp) -> Result<Found, Failure> {
+    pub(crate) async fn prove(
+        &self,
+        name: &str,
+        now: Timestamp,
+    ) -> Result<VerifiedSnapshot, Failure> {
         let sound = self.leader_access.sound(name).await?;
         let version = self.program_for(&sound.verified.header.version)?;
         let AtLeader { client, login, .. } = self.leader_access.log_in().await?;
         restore_test::refuse_reaching_out(client, &login.token).await?;
         let (bytes, unlocked) = (sound.bytes().await?, sound.unlock().await?);
-        let Sound { repository, name, ring, verified, .. } = sound;
+        let IntactSnapshot { repository, name, ring, verified, .. } = sound;
         let (began, keys) =
             (Instant::now(), restore_test::candidates(&ring, verified.header.rekey));
         let mounts = self.stage.restore(&keys, unlocked, bytes).await?;

@@ -16,8 +16,8 @@ use tracing::{info, warn};
 use vaultyard_keys::access::ServiceAccounts;
 use vaultyard_model::access::{Identity, SERVICE_ACCOUNT_MOUNT, ServiceIdentity};
 use vaultyard_model::observed::Observed;
-use vaultyard_model::port::keeper::Report;
-use vaultyard_model::port::keeper::{Keeper, Round, Waiting};
+use vaultyard_model::port::reconciler::Report;
+use vaultyard_model::port::reconciler::{ReconcileOutcome, Reconciler, Waiting};
 use vaultyard_model::port::server::CallError;
 use vaultyard_model::{Secret, ServerName};
 use vaultyard_render::kubernetes::Names;
@@ -40,14 +40,14 @@ const LOGIN: Duration = Duration::from_secs(5);
 const AGAIN: SignedDuration = SignedDuration::from_secs(5);
 
 /// How often to check whether this pod's server is the leader and whether anything is due.
-const LOOK: Duration = Duration::from_millis(250);
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 #[async_trait]
-impl Keeper for Reviewer {
-    async fn round(&mut self, now: Timestamp) -> Round {
+impl Reconciler for Reviewer {
+    async fn reconcile(&mut self, now: Timestamp) -> ReconcileOutcome {
         let waiting = self.keep(now).await.err();
         let waiting = waiting.map(|reason| Waiting { reason, stuck: false });
-        Round { did: None, waiting, next: LOOK }
+        ReconcileOutcome { did: None, waiting, next: POLL_INTERVAL }
     }
 }
 

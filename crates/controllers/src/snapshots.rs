@@ -11,9 +11,9 @@ use tokio::sync::watch;
 use tracing::{info, warn};
 use vaultyard_api::object::VaultCluster;
 use vaultyard_api::report::AskedSnapshot;
-use vaultyard_model::port::keeper::{Keeper, Round};
+use vaultyard_model::port::reconciler::{ReconcileOutcome, Reconciler};
 use vaultyard_runtime::failure::{Failure, failed};
-use vaultyard_runtime::keepers::snapshot_schedule::round_of;
+use vaultyard_runtime::reconcilers::snapshot_schedule::round_of;
 use vaultyard_runtime::snapshots::Moment;
 
 use super::leader_access::LeaderAccess;
@@ -35,7 +35,7 @@ pub(crate) fn bound_in(question: &str) -> Option<&str> {
 }
 
 /// The reconciler that takes requested snapshots.
-pub(crate) struct SnapshotKeeper {
+pub(crate) struct SnapshotReconciler {
     pub(crate) leader_access: Arc<LeaderAccess>,
     /// The `VaultCluster`, which holds the request.
     pub(crate) declared: watch::Receiver<Value>,
@@ -43,13 +43,13 @@ pub(crate) struct SnapshotKeeper {
 }
 
 #[async_trait]
-impl Keeper for SnapshotKeeper {
-    async fn round(&mut self, now: Timestamp) -> Round {
+impl Reconciler for SnapshotReconciler {
+    async fn reconcile(&mut self, now: Timestamp) -> ReconcileOutcome {
         round_of(self.advance(now).await, AGAIN)
     }
 }
 
-impl SnapshotKeeper {
+impl SnapshotReconciler {
     async fn advance(&self, now: Timestamp) -> Result<Option<&'static str>, Failure> {
         let asked =
             VaultCluster::new(&self.declared.borrow()).status().snapshot_asked.into_option();

@@ -20,7 +20,7 @@ use super::declared;
 use super::pod::ServerPod;
 
 /// How long to wait for the status at startup before falling back to the document's server count.
-const FIRST_LOOK: Duration = Duration::from_secs(2);
+const STARTUP_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Returns the current number of servers, or `None` if it was never recorded.
 pub fn of(object: &Value) -> Option<u8> {
@@ -134,7 +134,7 @@ impl Part {
     /// Reads the membership from the status, or from the document if the status is not available in time.
     pub(crate) async fn first(mut declared: watch::Receiver<Value>, pod: &ServerPod) -> Self {
         let known = declared.wait_for(|object| !object.is_null());
-        let known = timeout(FIRST_LOOK, known).await;
+        let known = timeout(STARTUP_TIMEOUT, known).await;
         let known = known.ok().and_then(Result::ok).map(|object| object.clone());
         Self::of(&known.unwrap_or_default(), pod)
     }

@@ -18,13 +18,13 @@ use vaultyard_keys::access::Settings;
 use vaultyard_keys::envelope::Keys;
 use vaultyard_keys::generate_root::record::RootRecord;
 use vaultyard_model::{Cluster, ServerName};
-use vaultyard_plan::shortfall::LEAST_FREE_BYTES;
+use vaultyard_plan::health_issue::LEAST_FREE_BYTES;
 use vaultyard_render::kubernetes::server_configuration::throw_away;
 use vaultyard_render::server_configuration::Paths as Places;
 use vaultyard_runtime::failure::{Failure, cannot, failed};
 use vaultyard_runtime::identities;
 use vaultyard_runtime::progress::Progress;
-use vaultyard_runtime::restore_test::{TemporaryServer, WayIn};
+use vaultyard_runtime::restore_test::{AdminLogin, TemporaryServer};
 use vaultyard_snapshots::file::Unlocked;
 use vaultyard_target_kubernetes::pod::{Paths, log};
 use vaultyard_vault::Client;
@@ -37,7 +37,7 @@ use crate::{plugins, prover};
 const COPIES: u64 = 4;
 /// How long the prover may take to clean up a server.
 const GONE: Duration = Duration::from_secs(30);
-const LOOK: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 const MODE: u32 = 0o600;
 /// The maximum length of an exit reason, in bytes.
 const LONGEST: u64 = 1024;
@@ -137,7 +137,7 @@ impl ThrowAwayServer {
                 Ok(None) => {}
                 Err(error) => return format!("cannot read the exit reason: {error}"),
             }
-            sleep(LOOK).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 
@@ -147,14 +147,14 @@ impl ThrowAwayServer {
             if began.elapsed() > GONE {
                 return Err(failed(ControllerError::ThrowAwayServerStays(GONE)));
             }
-            sleep(LOOK).await;
+            sleep(POLL_INTERVAL).await;
         }
         Ok(())
     }
 
     /// Returns a handle to the temporary server. Its root tokens are recorded in `record`.
     pub(crate) fn temporary<'a>(&self, asked: &'a Asked, record: PathBuf) -> TemporaryServer<'a> {
-        let way_in = WayIn {
+        let admin_login = AdminLogin {
             socket: Client::unix(self.admin_socket()),
             record: RootRecord::new(record),
             client_authorities: self.access.client_authorities.clone(),
@@ -162,7 +162,7 @@ impl ThrowAwayServer {
         let file = self.paths.throw_away_folder().join(prover::LOG);
         let (kind, last_error) =
             (self.cluster.key_kind(), Box::new(move || log::last_error(&file)));
-        TemporaryServer { client: &asked.administrator, way_in, kind, last_error }
+        TemporaryServer { client: &asked.administrator, admin_login, kind, last_error }
     }
 
     fn admin_socket(&self) -> PathBuf {

@@ -15,7 +15,7 @@ use vaultyard_target_kubernetes::pod::Paths;
 use super::probes::{self, HttpResponse};
 
 /// The poll interval for the trusted CAs. Kubelet takes about a minute to update a mounted Secret anyway.
-const LOOK: Duration = Duration::from_secs(5);
+const POLL_INTERVAL: Duration = Duration::from_secs(5);
 
 /// The state behind the `/trust` endpoint.
 pub(crate) struct Trusted {
@@ -72,7 +72,7 @@ pub(crate) async fn others(paths: Paths) {
     let read = || files.each_ref().map(|file| std::fs::read(file).ok());
     let first = read();
     loop {
-        tokio::time::sleep(LOOK).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
         let now = read();
         // Ignore a file that is briefly missing.
         if now != first && now.iter().all(Option::is_some) {

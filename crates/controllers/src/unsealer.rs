@@ -16,8 +16,8 @@ use tokio::task::JoinSet;
 use tokio::time::timeout;
 use tracing::{info, warn};
 use vaultyard_certificates::tls::{client_config, server_config};
-use vaultyard_engine::keeping::Running;
 use vaultyard_engine::prober::{self, Probed};
+use vaultyard_engine::reconcile_loop::Running;
 use vaultyard_engine::reports::Reports;
 use vaultyard_engine::watcher::{Looks, Watched, Watcher};
 use vaultyard_keys::access::Settings;
@@ -28,18 +28,20 @@ use vaultyard_model::access::Identity;
 use vaultyard_model::cluster::Snapshots;
 use vaultyard_model::layout::API_PORT;
 use vaultyard_model::port::clock::Clock;
-use vaultyard_model::port::custody::{KeyEncryption, KeyStore};
 use vaultyard_model::port::host::Host;
+use vaultyard_model::port::key_storage::{KeyEncryption, KeyStore};
 use vaultyard_model::port::server::Server;
 use vaultyard_model::{Cluster, ServerName};
 use vaultyard_plan::history::History;
-use vaultyard_plan::keepers;
+use vaultyard_plan::reconcilers;
 use vaultyard_runtime::failure::{Failure, cannot, failed};
 use vaultyard_runtime::identities;
-use vaultyard_runtime::keepers::access::Ways;
-use vaultyard_runtime::keepers::served_certificate::Loading;
-use vaultyard_runtime::keepers::{Ports, ServerPorts, never, start_per_cluster, start_per_server};
 use vaultyard_runtime::ownership::Stores;
+use vaultyard_runtime::reconcilers::access::ServerClients;
+use vaultyard_runtime::reconcilers::served_certificate::Loading;
+use vaultyard_runtime::reconcilers::{
+    Ports, ServerPorts, never, start_per_cluster, start_per_server,
+};
 use vaultyard_runtime::stops::Stops;
 use vaultyard_runtime::system::{self, SystemClock};
 use vaultyard_snapshots::repository::SnapshotRepository;
@@ -49,18 +51,18 @@ use vaultyard_target_kubernetes::pod::{Looker, Paths, PodHost, watch_server};
 use vaultyard_vault::Client;
 
 use super::configuring::PodConfiguration;
-use super::delivery::DeliveryKeeper;
+use super::delivery::DeliveryReconciler;
 use super::leader_access::LeaderAccess;
-use super::leaving::{self, DepartureKeeper};
+use super::leaving::{self, DepartureReconciler};
 use super::mounted::Mounted;
-use super::operating::OperationKeeper;
+use super::operating::OperationReconciler;
 use super::own_logins::OwnLogins;
 use super::plugins::PodSite;
 use super::pod::ServerPod;
 use super::prepare::{self, prepared};
 use super::restore_tests::RestoreTests;
 use super::reviewer::Reviewer;
-use super::snapshots::SnapshotKeeper;
+use super::snapshots::SnapshotReconciler;
 use super::standing::{self, Part, Role};
 use super::throw_away::{self, ThrowAwayServer};
 use super::trusted::{self, Trusted};
@@ -97,17 +99,17 @@ pub async fn run() -> Result<(), Failure> {
     let pod = Arc::new(pod.among(part.standing));
     let over = part.is_over(&pod, declared.clone());
     if part.role != Role::Member {
-        let door = probes::open().await?;
+        let listener = probes::open().await?;
         return tokio::select! {
-            failure = leaving::leave(&pod, part.role, door) => Err(failure),
+            failure = leaving::leave(&pod, part.role, listener) => Err(failure),
             () = over => Err(cannot("restart", "the unsealer")(system::begin_anew())),
             _ = stops.next() => Ok(()),
         };
     }
     let unsealer_api = Arc::new(UnsealerApi::new(pod.clone()));
-    let (door, inner_door) = (probes::open().await?, peer_api::open().await?);
+    let (listener, inner_listener) = (probes::open().await?, peer_api::open().await?);
     let answers = unsealer_api.clone();
-    loops.spawn(probes::answer(door, move |path| {
+    loops.spawn(probes::answer(listener, move |path| {
         let answers = answers.clone();
         async move { answers.answer(&path).await }
     }));
@@ -120,7 +122,7 @@ pub async fn run() -> Result<(), Failure> {
             let others = pod.cluster.wanted().into_iter().filter(|server| *server != pod.server);
             named::all(&target_ports.api, &pod.names, others).await;
         }
-        target_ports.start(declared, &unsealer_api, inner_door, &mut running, &mut loops)?;
+        target_ports.start(declared, &unsealer_api, inner_listener, &mut running, &mut loops)?;
         let ended = tokio::select! {
             Some(_) = running.tasks.join_next() => "a reconciler",
             Some(_) = loops.join_next() => "a background task",
@@ -237,7 +239,7 @@ impl PodPorts {
         self,
         declared: watch::Receiver<Value>,
         unsealer_api: &Arc<UnsealerApi>,
-        inner_door: TcpListener,
+        inner_listener: TcpListener,
         running: &mut Running,
         loops: &mut JoinSet<()>,
     ) -> Result<(), Failure> {
@@ -266,7 +268,7 @@ impl PodPorts {
         let (stores_in, stores) = watch::channel(stores);
         let (wanted_in, snapshots) = watch::channel(pod.cluster.snapshots.clone());
         loops.spawn(follow_schedule(wanted_in, (shelf_in, stores_in), api.clone()));
-        let ways = Ways {
+        let server_clients = ServerClients {
             vaultyard: client.clone(),
             administrator: administrator.clone(),
             socket: Client::unix(paths.admin_socket()),
@@ -301,7 +303,11 @@ impl PodPorts {
             encryption: self.encryption,
             stores,
             session: session.clone(),
-            ways: watch::channel(Arc::new(BTreeMap::from([(pod.server.clone(), ways)]))).1,
+            server_clients: watch::channel(Arc::new(BTreeMap::from([(
+                pod.server.clone(),
+                server_clients,
+            )])))
+            .1,
             settings,
             record: RootRecord::new(paths.root_tokens()),
             root_token: root_token_in,
@@ -337,34 +343,34 @@ impl PodPorts {
             pod.server.clone(),
             administrator,
             observed.clone(),
-            running.report(&keepers::ACCESS),
+            running.report(&reconcilers::ACCESS),
         )?;
-        running.start(&keepers::LOGINS, server, reviewer, never());
+        running.start(&reconcilers::LOGINS, server, reviewer, never());
         let own_logins = OwnLogins {
             api: api.clone(),
             names: pod.names.clone(),
             folder: paths.reviewer(),
             given: None,
         };
-        running.start(&keepers::OWN_LOGINS, server, own_logins, never());
+        running.start(&reconcilers::OWN_LOGINS, server, own_logins, never());
         let (answered_in, answered) = watch::channel(None);
-        let snapshots = SnapshotKeeper {
+        let snapshots = SnapshotReconciler {
             leader_access: leader_access.clone(),
             declared: declared.clone(),
             answered: answered_in,
         };
-        running.start(&keepers::ASKED_SNAPSHOTS, server, snapshots, declared.clone());
-        let departures = DepartureKeeper {
+        running.start(&reconcilers::ASKED_SNAPSHOTS, server, snapshots, declared.clone());
+        let departures = DepartureReconciler {
             server: pod.server.clone(),
             names: pod.names.clone(),
             declared: declared.clone(),
             observed: observed.clone(),
             operator: session.clone(),
         };
-        running.start(&keepers::DEPARTURES, server, departures, declared.clone());
+        running.start(&reconcilers::DEPARTURES, server, departures, declared.clone());
         let (operation_in, operation) = watch::channel(None);
         let (kept_in, kept_snapshots) = watch::channel(None);
-        let operations = OperationKeeper {
+        let operations = OperationReconciler {
             leader_access,
             declared: declared.clone(),
             told: operation_in,
@@ -373,8 +379,8 @@ impl PodPorts {
             kept: kept_in,
             looked: None,
         };
-        running.start(&keepers::OPERATIONS, server, operations, declared);
-        let delivery = DeliveryKeeper {
+        running.start(&reconcilers::OPERATIONS, server, operations, declared);
+        let delivery = DeliveryReconciler {
             server: pod.server.clone(),
             paths,
             host: host.clone(),
@@ -384,7 +390,7 @@ impl PodPorts {
             shows: logins.into_iter().chain([self.served]).collect(),
             served: served_in,
         };
-        running.start(&keepers::CERTIFICATES, server, delivery, never());
+        running.start(&reconcilers::CERTIFICATES, server, delivery, never());
         loops.spawn(host.clone().rotate_audit());
         let own_host: Arc<dyn Host> = Arc::new(host);
         let watched = |(name, client): (ServerName, Arc<Client>)| {
@@ -392,15 +398,15 @@ impl PodPorts {
             let host = (name == pod.server).then(|| own_host.clone());
             (name, Watched { api, host })
         };
-        let keeper_reports =
-            Reports { keepers: running.heard.clone(), root_token, served, proxy_leader: None };
+        let reconciler_reports =
+            Reports { reconcilers: running.heard.clone(), root_token, served, proxy_leader: None };
         let key_beside_data = ports.encryption.describe().key_beside_data;
         let (looks, looks_asked) = Looks::new();
         unsealer_api.begin(Begun {
             key_beside_data,
             observed: observed.clone(),
             looks,
-            keeper_reports: keeper_reports.clone(),
+            reconciler_reports: reconciler_reports.clone(),
             answered,
             operation,
             kept_snapshots,
@@ -409,7 +415,7 @@ impl PodPorts {
             trusted,
         });
         let answers = unsealer_api.clone();
-        loops.spawn(peer_api::answer(inner_door, inner_tls, move |caller, request| {
+        loops.spawn(peer_api::answer(inner_listener, inner_tls, move |caller, request| {
             let answers = answers.clone();
             async move { answers.answer_inner(&caller, &request).await }
         }));
@@ -424,7 +430,7 @@ impl PodPorts {
             url: sites::url(&pod.names),
             sites,
             servers: clients.into_iter().map(watched).collect(),
-            keeper_reports,
+            reconciler_reports,
             key_beside_data,
             overdue: watch::channel(false).1,
             probed,

@@ -19,16 +19,16 @@ use vaultyard_keys::last_unsealed::UnsealLog;
 use vaultyard_model::access::Identity;
 use vaultyard_model::observed::Observed;
 use vaultyard_model::port::clock::Clock;
-use vaultyard_plan::keepers;
+use vaultyard_plan::reconcilers;
 use vaultyard_plan::shutdown::{HandOver, hand_over};
 use vaultyard_runtime::system::SystemClock;
 use vaultyard_runtime::{identities, metrics};
 use vaultyard_target_kubernetes::kind::POD;
 use vaultyard_target_kubernetes::{Api, Reference};
 
+use super::blocking_error::BlockingError;
 use super::draining::Draining;
 use super::gauges::{self, Expiries};
-use super::hindrance::Hindrance;
 use super::holding::{HELD, HOLD, QUESTION};
 use super::pod::ServerPod;
 use super::probes::{self, HttpResponse};
@@ -47,13 +47,13 @@ const PAUSE: Duration = Duration::from_millis(500);
 /// How long a report waits for a fresh observation. This is less than the caller's timeout.
 const REPORTED: Duration = Duration::from_millis(250);
 /// The poll interval while waiting for a server that can take over.
-const LOOK_AGAIN: Duration = Duration::from_millis(100);
+const RECHECK_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The handlers of one unsealer, available from process start.
 pub(crate) struct UnsealerApi {
     pod: Arc<ServerPod>,
     /// Why the unsealer has not started yet.
-    hindrance: Hindrance,
+    blocking_error: BlockingError,
     begun: OnceLock<Begun>,
     draining: Draining,
 }
@@ -65,7 +65,7 @@ pub(crate) struct Begun {
     /// Requests a fresh observation.
     pub(crate) looks: Looks,
     /// The reports of the reconcilers.
-    pub(crate) keeper_reports: Reports,
+    pub(crate) reconciler_reports: Reports,
     /// The last requested snapshot.
     pub(crate) answered: watch::Receiver<Option<AskedSnapshot>>,
     /// The progress of this unsealer's last operation, and the snapshots on its volume.
@@ -84,13 +84,13 @@ pub(crate) struct Begun {
 impl UnsealerApi {
     /// Creates the handlers of an unsealer that has not started yet.
     pub(crate) fn new(pod: Arc<ServerPod>) -> Self {
-        let hindrance = Hindrance::default();
-        Self { pod, hindrance, begun: OnceLock::new(), draining: Draining::default() }
+        let blocking_error = BlockingError::default();
+        Self { pod, blocking_error, begun: OnceLock::new(), draining: Draining::default() }
     }
 
     /// Reports, and logs once, why the unsealer cannot start.
     pub(crate) fn cannot_begin(&self, why: &str) {
-        self.hindrance.set(Some(why.to_owned()));
+        self.blocking_error.set(Some(why.to_owned()));
     }
 
     /// Marks the unsealer as started and begins serving its state.
@@ -114,8 +114,8 @@ impl UnsealerApi {
     fn trust(&self) -> HttpResponse {
         let late = |why: &str| probes::text(StatusCode::SERVICE_UNAVAILABLE, why);
         let Some(begun) = self.begun.get() else { return late("it has not started yet") };
-        let keepers = begun.keeper_reports.keepers.iter();
-        let mut access = keepers.filter(|heard| heard.row.name == keepers::ACCESS.name);
+        let reconcilers = begun.reconciler_reports.reconcilers.iter();
+        let mut access = reconcilers.filter(|heard| heard.row.name == reconcilers::ACCESS.name);
         match access.find_map(|heard| heard.report.borrow().lacks()) {
             Some(waiting) => late(&waiting.reason),
             None => begun.trusted.answer(),
@@ -205,7 +205,7 @@ impl UnsealerApi {
                 HandOver::To(_) | HandOver::Alone => return true,
                 HandOver::NotYet(lacks) => why = lacks,
             }
-            sleep(LOOK_AGAIN).await;
+            sleep(RECHECK_INTERVAL).await;
         }
         warn!("cannot hand over leadership before the pod terminates: {why}");
         false
@@ -213,7 +213,7 @@ impl UnsealerApi {
 
     fn lacks(&self) -> Option<String> {
         let Some(begun) = self.begun.get() else {
-            let why = self.hindrance.get();
+            let why = self.blocking_error.get();
             return Some(why.unwrap_or_else(|| "it has not started yet".to_owned()));
         };
         let wanted = &self.pod.cluster.servers.version;
@@ -230,7 +230,7 @@ impl UnsealerApi {
         gauges::room(&mut registry, own.and_then(|seen| seen.free_bytes));
         let expiries = Expiries::register(&mut registry);
         if let Some(begun) = self.begun.get()
-            && let Some(served) = begun.keeper_reports.served.borrow().get(server)
+            && let Some(served) = begun.reconciler_reports.served.borrow().get(server)
         {
             expiries.set(server.as_str(), served.not_after);
         }
@@ -258,18 +258,18 @@ impl UnsealerApi {
     }
 
     fn told(&self, begun: &Begun) -> Option<Report> {
-        let Begun { observed, keeper_reports, .. } = begun;
+        let Begun { observed, reconciler_reports, .. } = begun;
         let server = &self.pod.server;
-        let served = keeper_reports.served.borrow();
+        let served = reconciler_reports.served.borrow();
         Some(Report::from(Sources {
             server,
             observed: observed.borrow().as_ref()?,
-            keepers: &keeper_reports.keepers(),
+            reconcilers: &reconciler_reports.reconcilers(),
             snapshot: begun.answered.borrow().clone(),
             operation: begun.operation.borrow().clone(),
             kept_snapshots: begun.kept_snapshots.borrow().clone(),
             served: served.get(server),
-            root_token: keeper_reports.root_token.borrow().clone(),
+            root_token: reconciler_reports.root_token.borrow().clone(),
             key_beside_data: begun.key_beside_data,
         }))
     }

@@ -1,14 +1,14 @@
 //! Builds the ports of a prepared cluster and starts the loops on them.
 //!
-//! The listeners, the server processes with their supervisors, and the cluster-wide keepers (reconcilers) live as long
+//! The listeners, the server processes with their supervisors, and the cluster-wide reconcilers (reconcilers) live as long
 //! as the process. Everything else belongs to the current set of servers, and is restarted when one is added or
 //! removed. Clients and the other servers are not affected by that.
 
 pub mod channels;
-mod cluster_keepers;
+mod cluster_reconcilers;
 mod ending;
 mod listeners;
-mod server_keepers;
+mod server_reconcilers;
 mod target_ports;
 
 use std::collections::BTreeMap;
@@ -20,8 +20,8 @@ use tokio::sync::{mpsc, watch};
 use tokio::task::{JoinError, JoinSet};
 use tokio::time::{Instant, timeout};
 use vaultyard_certificates::tls::Swappable;
-use vaultyard_engine::keeping::Running;
 use vaultyard_engine::prober::{self, Probed};
+use vaultyard_engine::reconcile_loop::Running;
 use vaultyard_engine::reports::Reports;
 use vaultyard_engine::supervisor::{Supervised, supervise};
 use vaultyard_engine::watcher::{Asked, Looks, Watched, Watcher};
@@ -35,12 +35,12 @@ use vaultyard_runtime::metrics::{self, Conditions};
 use vaultyard_runtime::proxy::RunningProxy;
 
 use self::channels::{Channels, Stand};
-use self::cluster_keepers::ClusterKeepers;
-pub use self::ending::{give_way, stop};
+use self::cluster_reconcilers::ClusterReconcilers;
+pub use self::ending::{exec_new_binary, stop};
 use self::listeners::Listeners;
 use self::target_ports::TargetPorts;
 use super::change::Changer;
-use super::inheritance::Sockets;
+use super::handover::Sockets;
 use super::names;
 use super::prepare::{Prepared, standing_of};
 use crate::control;
@@ -66,9 +66,9 @@ pub struct Assembly {
     /// The running tasks.
     pub(crate) tasks: Tasks,
     /// Stops the per-server reconcilers after their current round.
-    stop_server_keepers: watch::Sender<bool>,
+    stop_server_reconcilers: watch::Sender<bool>,
     /// The cluster-wide reconcilers.
-    cluster_keepers: ClusterKeepers,
+    cluster_reconcilers: ClusterReconcilers,
     /// The start time, shared by all watchers of the cluster.
     began: Instant,
     /// The proxy, and the certificate that it serves.
@@ -82,9 +82,9 @@ pub struct Assembly {
 /// The tasks of a cluster. None of them exits until it is stopped.
 pub(crate) struct Tasks {
     /// The per-server reconcilers. Each stops after its current round.
-    server_keepers: JoinSet<()>,
+    server_reconcilers: JoinSet<()>,
     /// The cluster-wide reconcilers, which stop in the same way.
-    cluster_keepers: JoinSet<()>,
+    cluster_reconcilers: JoinSet<()>,
     /// The other loops for the current servers.
     loops: JoinSet<()>,
     /// The listeners, and the task that applies documents.
@@ -105,8 +105,8 @@ impl Tasks {
             })
         };
         tokio::select! {
-            Some(how) = self.server_keepers.join_next() => ended("a reconciler", how),
-            Some(how) = self.cluster_keepers.join_next() => ended("a reconciler", how),
+            Some(how) = self.server_reconcilers.join_next() => ended("a reconciler", how),
+            Some(how) = self.cluster_reconcilers.join_next() => ended("a reconciler", how),
             Some(how) = self.loops.join_next() => ended("a loop", how),
             Some(how) = self.lasting.join_next() => ended("a loop", how),
             how = Self::panicked(&mut self.supervisors) => ended("a supervisor", Err(how)),
@@ -126,8 +126,8 @@ impl Tasks {
 }
 
 /// Waits for these reconcilers to finish their current round.
-async fn end_of(keepers: &mut JoinSet<()>) {
-    let ended = timeout(LAST_ROUND, async { while keepers.join_next().await.is_some() {} });
+async fn end_of(reconcilers: &mut JoinSet<()>) {
+    let ended = timeout(LAST_ROUND, async { while reconcilers.join_next().await.is_some() {} });
     if ended.await.is_err() {
         tracing::warn!("a reconciler did not finish its round within {LAST_ROUND:?}");
     }
@@ -135,12 +135,12 @@ async fn end_of(keepers: &mut JoinSet<()>) {
 
 /// Starts everything. Fails on the first unavailable resource, before any server is started.
 pub async fn assemble(mut prepared: Prepared, control: UnixListener) -> Result<Assembly, Failure> {
-    let inheritance = std::mem::take(&mut prepared.inheritance);
+    let handover = std::mem::take(&mut prepared.handover);
     let target_ports = TargetPorts::lay(prepared).await?;
     target_ports
         .launcher
-        .inherit(inheritance.processes(target_ports.cluster(), target_ports.paths())?);
-    let sockets = Sockets::open(inheritance, target_ports.layout())?;
+        .inherit(handover.processes(target_ports.cluster(), target_ports.paths())?);
+    let sockets = Sockets::open(handover, target_ports.layout())?;
     let listeners = Listeners::open(&target_ports, &sockets).await?;
     let channels =
         Channels::new(target_ports.cluster().clone(), standing_of(target_ports.layout()));
@@ -176,10 +176,11 @@ pub async fn assemble(mut prepared: Prepared, control: UnixListener) -> Result<A
     start_servers(&target_ports, &mut servers, &mut supervisors);
     let (looks, asked) = Looks::new();
     let members = members(&target_ports, &servers, looks);
-    let mut cluster_keepers = ClusterKeepers::start(&target_ports, members, &channels, clients)?;
+    let mut cluster_reconcilers =
+        ClusterReconcilers::start(&target_ports, members, &channels, clients)?;
     let tasks = Tasks {
-        server_keepers: JoinSet::new(),
-        cluster_keepers: std::mem::take(&mut cluster_keepers.running.tasks),
+        server_reconcilers: JoinSet::new(),
+        cluster_reconcilers: std::mem::take(&mut cluster_reconcilers.running.tasks),
         loops: JoinSet::new(),
         lasting,
         supervisors,
@@ -192,8 +193,8 @@ pub async fn assemble(mut prepared: Prepared, control: UnixListener) -> Result<A
         servers,
         channels,
         tasks,
-        stop_server_keepers: watch::channel(false).0,
-        cluster_keepers,
+        stop_server_reconcilers: watch::channel(false).0,
+        cluster_reconcilers,
         began: Instant::now(),
         proxy: listeners.proxy,
         public: listeners.public,
@@ -272,8 +273,8 @@ impl Assembly {
         };
         let phase = self.channels.status.borrow().as_ref().map(|status| status.phase);
         let in_service = matches!(phase, Some(Phase::Ready | Phase::Degraded | Phase::Upgrading));
-        self.stop_server_keepers.send_replace(true);
-        end_of(&mut self.tasks.server_keepers).await;
+        self.stop_server_reconcilers.send_replace(true);
+        end_of(&mut self.tasks.server_reconcilers).await;
         self.tasks.loops.shutdown().await;
         // Discard observations of the previous set of servers.
         self.channels.observed.send_replace(None);
@@ -295,27 +296,35 @@ impl Assembly {
         start_servers(&self.target_ports, &mut self.servers, &mut self.tasks.supervisors);
         let (looks, asked) = Looks::new();
         let members = members(&self.target_ports, &self.servers, looks);
-        self.cluster_keepers.stand(&self.target_ports, members)?;
+        self.cluster_reconcilers.stand(&self.target_ports, members)?;
         self.start_loops(asked, History { in_service, ..History::default() })
     }
 
     /// Starts the loops for the current servers.
     fn start_loops(&mut self, asked: Asked, history: History) -> Result<(), Failure> {
-        let Self { target_ports, servers, channels, proxy, cluster_keepers, .. } = self;
+        let Self { target_ports, servers, channels, proxy, cluster_reconcilers, .. } = self;
         let observed = channels.observed.subscribe();
         let probed = watch::Sender::new(Probed::default());
         let mut running = Running::new(target_ports.clock.clone());
-        server_keepers::start_shared(target_ports, &cluster_keepers.ports, servers, &mut running)?;
-        let served = server_keepers::start_certificates(
+        server_reconcilers::start_shared(
+            target_ports,
+            &cluster_reconcilers.ports,
+            servers,
+            &mut running,
+        )?;
+        let served = server_reconcilers::start_certificates(
             target_ports,
             servers,
             self.public.clone(),
             &mut running,
         );
         let Running { tasks, stop, heard, .. } = running;
-        let keeper_reports = Reports {
-            keepers: heard.into_iter().chain(cluster_keepers.running.heard.clone()).collect(),
-            root_token: cluster_keepers.ports.root_token.subscribe(),
+        let reconciler_reports = Reports {
+            reconcilers: heard
+                .into_iter()
+                .chain(cluster_reconcilers.running.heard.clone())
+                .collect(),
+            root_token: cluster_reconcilers.ports.root_token.subscribe(),
             served,
             proxy_leader: Some(proxy.handle.leader()),
         };
@@ -330,8 +339,8 @@ impl Assembly {
             sites: target_ports.layout().sites(),
             servers: servers.iter().filter_map(watched).collect(),
             history,
-            keeper_reports,
-            key_beside_data: target_ports.custody.encryption.describe().key_beside_data,
+            reconciler_reports,
+            key_beside_data: target_ports.key_storage.encryption.describe().key_beside_data,
             overdue: channels.overdue.subscribe(),
             probed: probed.subscribe(),
             asked,
@@ -351,8 +360,8 @@ impl Assembly {
         loops.spawn(watcher.run());
         loops.spawn(prober::probe(target_ports.session.clone(), observed, probed));
         loops.spawn(names);
-        (self.tasks.server_keepers, self.tasks.loops) = (tasks, loops);
-        self.stop_server_keepers = stop;
+        (self.tasks.server_reconcilers, self.tasks.loops) = (tasks, loops);
+        self.stop_server_reconcilers = stop;
         Ok(())
     }
 }

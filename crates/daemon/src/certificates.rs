@@ -22,24 +22,24 @@ use vaultyard_model::cluster::PrivateCa;
 use vaultyard_model::observed::ProcessSeen;
 use vaultyard_model::port::clock::Random;
 use vaultyard_model::port::host::Host;
-use vaultyard_model::port::keeper::{Keeper, Round, Waiting};
+use vaultyard_model::port::reconciler::{ReconcileOutcome, Reconciler, Waiting};
 use vaultyard_model::status::CertificateStatus;
 use vaultyard_model::{Cluster, Layout, ServerName, chain};
 use vaultyard_runtime::failure::{Failure, bad_input};
 use vaultyard_runtime::identities;
-use vaultyard_runtime::keepers::served_certificate::{self, Loading, Shown};
+use vaultyard_runtime::reconcilers::served_certificate::{self, Loading, Shown};
 use vaultyard_runtime::system::SystemRandom;
 use vaultyard_target_local::server_files::{self, ServerFilesError};
 use vaultyard_target_local::{Paths, ServerFolder};
 
 /// The poll interval while healthy. A certificate's lifetime is at least 30 s.
-const CALM: Duration = Duration::from_secs(5);
+const IDLE_INTERVAL: Duration = Duration::from_secs(5);
 /// The poll interval while a certificate is not verified yet.
 const BUSY: Duration = Duration::from_millis(200);
 /// The poll interval while a server is down, which may last.
 const STOPPED: Duration = Duration::from_secs(1);
 /// The reconciler for all certificates of a local cluster.
-pub(crate) struct CertificateKeeper {
+pub(crate) struct CertificateReconciler {
     pub(crate) authority: Arc<Authority>,
     pub(crate) random: Arc<dyn Random>,
     pub(crate) servers: Vec<ServerCertificate>,
@@ -148,8 +148,8 @@ pub fn proxy_folder(paths: &Paths) -> PathBuf {
 }
 
 #[async_trait]
-impl Keeper for CertificateKeeper {
-    async fn round(&mut self, now: Timestamp) -> Round {
+impl Reconciler for CertificateReconciler {
+    async fn reconcile(&mut self, now: Timestamp) -> ReconcileOutcome {
         let mut unproven = None;
         for identity in Identity::ALL {
             unproven = unproven.or(self.keep_identity(identity, now).await.err());
@@ -159,16 +159,16 @@ impl Keeper for CertificateKeeper {
             unproven = unproven.or(self.keep_server(index, now).await.err());
         }
         let next = match unproven {
-            None => CALM,
+            None => IDLE_INTERVAL,
             Some(_) if self.servers.iter().all(ServerCertificate::runs) => BUSY,
             Some(_) => STOPPED,
         };
         let waiting = unproven.map(|reason| Waiting { reason, stuck: false });
-        Round { did: None, waiting, next }
+        ReconcileOutcome { did: None, waiting, next }
     }
 }
 
-impl CertificateKeeper {
+impl CertificateReconciler {
     async fn keep_identity(&mut self, identity: Identity, now: Timestamp) -> Result<(), String> {
         let (authority, random) = (self.authority.clone(), self.random.clone());
         let pki = self.pki.clone();

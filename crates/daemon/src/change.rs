@@ -8,15 +8,15 @@ use tokio::sync::{mpsc, oneshot, watch};
 use vaultyard_api::ChangedServers;
 use vaultyard_model::port::rollout::Stale;
 use vaultyard_model::{Cluster, Layout, ServerName, Version};
-use vaultyard_plan::change::{self, Fault};
-use vaultyard_plan::versions::{self, Passage};
+use vaultyard_plan::change::{self, Violation};
+use vaultyard_plan::versions::{self, UpgradePath};
 use vaultyard_runtime::failure::{Failure, bad_input, failed, refused};
 use vaultyard_target_local::release::Record;
 use vaultyard_target_local::{LocalLauncher, StateDirectory, addresses};
 
 use super::prepare::{self, Addresses};
 use super::program::{self, Program};
-use super::state::{self, Known};
+use super::state::{self, LocalState};
 use super::{document, plugins};
 use crate::error::DaemonError;
 
@@ -58,7 +58,7 @@ pub fn accepted(accepted: &Accepted) -> ChangedServers {
 /// The task that applies documents.
 pub(crate) struct Changer {
     /// The cluster and its current document.
-    pub(crate) known: Known,
+    pub(crate) known: LocalState,
     /// The directory of fetched binaries.
     pub(crate) binaries: PathBuf,
     /// The server launcher.
@@ -127,17 +127,17 @@ impl Changer {
 }
 
 /// Rejects all changes that a running cluster cannot apply, in one message. Otherwise classifies the version change.
-pub fn refuse(known: &Known, new: &Cluster) -> Result<Passage, Failure> {
+pub fn refuse(known: &LocalState, new: &Cluster) -> Result<UpgradePath, Failure> {
     let old = &known.document.cluster;
-    let passage = refuse_at_rest(&known.state, old, new, Vec::new())?;
+    let upgrade_path = refuse_at_rest(&known.state, old, new, Vec::new())?;
     if change::beyond_servers(old, new) {
         return Err(bad_input(DaemonError::BeyondServers));
     }
-    Ok(passage)
+    Ok(upgrade_path)
 }
 
 /// Returns whether this document can be applied only with `down` and `up`.
-pub fn takes_a_restart(known: &Known, new: &Cluster) -> bool {
+pub fn takes_a_restart(known: &LocalState, new: &Cluster) -> bool {
     let old = &known.document.cluster;
     change::beyond_servers(old, new) && refuse_at_rest(&known.state, old, new, Vec::new()).is_ok()
 }
@@ -147,20 +147,20 @@ pub(crate) fn refuse_at_rest(
     state: &StateDirectory,
     old: &Cluster,
     new: &Cluster,
-    faults: Vec<Fault>,
-) -> Result<Passage, Failure> {
+    faults: Vec<Violation>,
+) -> Result<UpgradePath, Failure> {
     refuse_documents(old, new, faults)?;
-    passage(state, old, new)
+    upgrade_path(state, old, new)
 }
 
 /// Rejects the differences between two documents that no cluster can apply, together with the other `faults`.
 pub(crate) fn refuse_documents(
     old: &Cluster,
     new: &Cluster,
-    mut faults: Vec<Fault>,
+    mut faults: Vec<Violation>,
 ) -> Result<(), Failure> {
     // Versions are checked against what the servers run, not against the old document.
-    faults.splice(0..0, change::refuse(old, new).into_iter().filter(|it| !it.is_refused_passage()));
+    faults.splice(0..0, change::refuse(old, new).into_iter().filter(|it| !it.is_refused_upgrade()));
     if !faults.is_empty() {
         let lines: Vec<String> = faults.iter().map(ToString::to_string).collect();
         return Err(bad_input(DaemonError::NotFollowed(lines.join("\n       "))));
@@ -169,27 +169,31 @@ pub(crate) fn refuse_documents(
 }
 
 /// Classifies the change from the versions that the servers were last started with to the new document's version.
-fn passage(state: &StateDirectory, old: &Cluster, new: &Cluster) -> Result<Passage, Failure> {
+fn upgrade_path(
+    state: &StateDirectory,
+    old: &Cluster,
+    new: &Cluster,
+) -> Result<UpgradePath, Failure> {
     let wanted = &new.servers.version;
     let running = running(state, old)?;
     if old.servers.version == *wanted && running.is_none() {
-        return Ok(Passage::BothWays);
+        return Ok(UpgradePath::BothWays);
     }
     let Some(running) = running else {
         return Err(bad_input(DaemonError::UnknownVersions(old.servers.version.clone())));
     };
     let change = state.version_change().map_err(bad_input)?;
     // The new version has not been leader yet, so the old one can still read all data.
-    let way_back =
+    let rollback_path =
         change.filter(|change| change.leads_back_to(wanted)).map(|change| change.towards);
-    let mut all = Passage::BothWays;
+    let mut all = UpgradePath::BothWays;
     for version in running.iter().filter(|version| *version != wanted) {
-        if Some(version) == way_back.as_ref() {
+        if Some(version) == rollback_path.as_ref() {
             continue;
         }
-        match versions::passage(new.servers.software, version, wanted) {
-            Ok(Passage::BothWays) => {}
-            Ok(Passage::OneWay) => all = Passage::OneWay,
+        match versions::upgrade_path(new.servers.software, version, wanted) {
+            Ok(UpgradePath::BothWays) => {}
+            Ok(UpgradePath::OneWay) => all = UpgradePath::OneWay,
             Err(why) => {
                 let wanted = wanted.clone();
                 return Err(refused(DaemonError::VersionRefused { wanted, refused: why }));

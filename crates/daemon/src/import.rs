@@ -35,7 +35,7 @@ pub async fn run(
 ) -> Result<Header, Failure> {
     let known = prepared.known();
     let (paths, cluster) = (known.state.paths(), &known.document.cluster);
-    let custody = keys::open(cluster, &known.state, Missing::Create).await?;
+    let key_storage = keys::open(cluster, &known.state, Missing::Create).await?;
     let folder = paths.recovery();
     let address = Some(Address::First(first(&known.layout)));
     let site = Site { address, ..Site::throw_away(&folder, paths.binaries())? };
@@ -43,7 +43,7 @@ pub async fn run(
         let temporary = temporary(&known, other, client, other.state.paths().root_tokens())?;
         temporary.restore(&[&keys], pieces_of_archive(archive), progress).await?;
         // `up` sets up auth methods with this token and then revokes it, like any initial root token.
-        let root = temporary.way_in.generate_root(client, &keys).await?;
+        let root = temporary.admin_login.generate_root(client, &keys).await?;
         let server = other.state.paths().server(&other.layout.servers[0].name);
         Ok((server, root.token))
     };
@@ -53,7 +53,8 @@ pub async fn run(
     keys.root_token = root;
     let server = paths.server(&known.layout.servers[0].name);
     server_files::take_data(&restored, &server).map_err(failed)?;
-    let kept = keep(&cluster.name, keys, &*custody.store, &*custody.encryption, &SystemRandom);
+    let kept =
+        keep(&cluster.name, keys, &*key_storage.store, &*key_storage.encryption, &SystemRandom);
     let header = kept.await.map_err(failed)?;
     std::fs::remove_dir_all(&folder).map_err(cannot("remove", &folder))?;
     Ok(header)

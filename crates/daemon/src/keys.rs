@@ -10,7 +10,7 @@ use vaultyard_keys::store::directory::DirectoryStore;
 use vaultyard_keys::stored::{self, KeyRing, LoadError};
 use vaultyard_keys::{copy, envelope, rekey};
 use vaultyard_model::cluster::Store;
-use vaultyard_model::port::custody::{KeyEncryption, KeyStore};
+use vaultyard_model::port::key_storage::{KeyEncryption, KeyStore};
 use vaultyard_model::{Cluster, ClusterName};
 use vaultyard_runtime::failure::{Failure, bad_input, cannot, failed};
 use vaultyard_runtime::faults;
@@ -20,13 +20,13 @@ use vaultyard_runtime::system::SystemRandom;
 use vaultyard_target_local::{Paths, StateDirectory};
 use vaultyard_vault::Authorised;
 
-use super::state::{self, Known};
+use super::state::{self, LocalState};
 use super::{document, ownership};
 use crate::error::DaemonError;
 
 /// The key store and the encryption of a cluster.
 #[derive(Clone)]
-pub struct Custody {
+pub struct KeyStorage {
     /// The store of the encrypted keys.
     pub store: Arc<dyn KeyStore>,
     /// The key encryption.
@@ -37,7 +37,7 @@ pub struct Custody {
     pub stores: Arc<Stores>,
 }
 
-impl Custody {
+impl KeyStorage {
     /// Loads and decrypts the cluster's current keys.
     pub async fn load(&self, cluster: &ClusterName) -> Result<envelope::Keys, Failure> {
         stored::load_settled(cluster, &*self.store, &*self.encryption).await.map_err(failed)
@@ -63,10 +63,10 @@ impl Custody {
 }
 
 /// Opens the cluster in the state directory, and its key storage.
-pub async fn of_state(state: Option<&Path>) -> Result<(Known, Custody), Failure> {
+pub async fn of_state(state: Option<&Path>) -> Result<(LocalState, KeyStorage), Failure> {
     let known = state::known(state)?;
-    let custody = open(&known.document.cluster, &known.state, Missing::Refuse).await?;
-    Ok((known, custody))
+    let key_storage = open(&known.document.cluster, &known.state, Missing::Refuse).await?;
+    Ok((known, key_storage))
 }
 
 /// Rejects a document whose encryption cannot decrypt the stored keys: servers would stay sealed.
@@ -79,10 +79,10 @@ pub(crate) async fn refuse_unopened(state: &StateDirectory, new: &Cluster) -> Re
     if !ownership::was_initialised(state) && !ownership::owns_keys(&old.cluster, state).await {
         return Ok(());
     }
-    let custody = open(new, state, Missing::Refuse).await?;
+    let key_storage = open(new, state, Missing::Refuse).await?;
     let copied = old.cluster.keys.store == new.keys.store
-        || is_copied(&old.cluster, state, &*custody.store).await?;
-    match stored::load(&new.name, &*custody.store, &*custody.encryption).await {
+        || is_copied(&old.cluster, state, &*key_storage.store).await?;
+    match stored::load(&new.name, &*key_storage.store, &*key_storage.encryption).await {
         Ok(_) => Ok(()),
         Err(LoadError::NoKeys { .. }) if copied => Ok(()),
         Err(error) => Err(bad_input(DaemonError::KeysDoNotOpen(error))),
@@ -108,7 +108,7 @@ async fn is_copied(
 }
 
 /// Opens the key store that the document in this file specifies.
-pub async fn store_of(known: &Known, file: &Path) -> Result<Arc<dyn KeyStore>, Failure> {
+pub async fn store_of(known: &LocalState, file: &Path) -> Result<Arc<dyn KeyStore>, Failure> {
     let document = document::from_file(file)?;
     known.state.refuse_other(&document.cluster.name).map_err(failed)?;
     if let Store::Directory { path } = &document.cluster.keys.store {
@@ -123,7 +123,7 @@ pub async fn open(
     cluster: &Cluster,
     state: &StateDirectory,
     missing: Missing,
-) -> Result<Custody, Failure> {
+) -> Result<KeyStorage, Failure> {
     let (paths, stores) = (state.paths(), ownership::stores(cluster, state)?);
     let encryption = match key_store::open(&cluster.keys, &StateFolder { paths, missing }).await {
         Ok((_, encryption)) => encryption,
@@ -134,7 +134,7 @@ pub async fn open(
         }
     };
     let log = UnsealLog::new(paths.last_unsealed());
-    Ok(Custody { store: stores.keys(), encryption, log, stores })
+    Ok(KeyStorage { store: stores.keys(), encryption, log, stores })
 }
 
 /// The key store and key-encryption key in the state directory.

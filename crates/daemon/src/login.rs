@@ -12,12 +12,12 @@ use vaultyard_model::ServerName;
 use vaultyard_model::access::Identity;
 use vaultyard_model::port::clock::Clock;
 use vaultyard_runtime::failure::{Failure, bad_input, failed};
-use vaultyard_runtime::restore_test::WayIn;
+use vaultyard_runtime::restore_test::AdminLogin;
 use vaultyard_runtime::system::{SystemClock, SystemRandom};
 use vaultyard_runtime::{identities, system};
 use vaultyard_vault::{Client, Login, Session};
 
-use super::state::Known;
+use super::state::LocalState;
 use crate::error::DaemonError;
 
 const DEADLINE: Duration = Duration::from_secs(10);
@@ -37,7 +37,7 @@ pub struct LoggedIn {
 
 /// Logs in as the administrator directly on the leader: the proxy terminates TLS, so it cannot pass a client
 /// certificate on.
-pub async fn log_in(known: &Known) -> Result<LoggedIn, Failure> {
+pub async fn log_in(known: &LocalState) -> Result<LoggedIn, Failure> {
     let (server, client) = leader(known).await?;
     let identity = Identity::Administrator;
     let login = client.log_in(identity.as_str(), DEADLINE).await.map_err(|error| {
@@ -50,8 +50,12 @@ pub async fn log_in(known: &Known) -> Result<LoggedIn, Failure> {
 }
 
 /// Returns access to a server with older data through its unix socket. Generated root tokens are recorded in `record`.
-pub fn way_in(known: &Known, socket: PathBuf, record: PathBuf) -> Result<WayIn, Failure> {
-    Ok(WayIn {
+pub fn admin_login(
+    known: &LocalState,
+    socket: PathBuf,
+    record: PathBuf,
+) -> Result<AdminLogin, Failure> {
+    Ok(AdminLogin {
         socket: Client::unix(socket),
         record: RootRecord::new(record),
         client_authorities: client_authorities(known)?,
@@ -59,7 +63,7 @@ pub fn way_in(known: &Known, socket: PathBuf, record: PathBuf) -> Result<WayIn, 
 }
 
 /// Returns the CAs of the client certificates, as PEM.
-pub(crate) fn client_authorities(known: &Known) -> Result<String, Failure> {
+pub(crate) fn client_authorities(known: &LocalState) -> Result<String, Failure> {
     let mut folder = Folder::new(known.state.paths().pki().join("ca"));
     let (name, now) = (&known.document.cluster.name, SystemClock.now());
     let authority = Authority::open(&mut folder, name, &SystemRandom, now).map_err(failed)?;
@@ -67,13 +71,13 @@ pub(crate) fn client_authorities(known: &Known) -> Result<String, Failure> {
 }
 
 /// Returns a client for each server that presents the administrator's certificate.
-pub fn clients(known: &Known) -> Result<BTreeMap<ServerName, Arc<Client>>, Failure> {
+pub fn clients(known: &LocalState) -> Result<BTreeMap<ServerName, Arc<Client>>, Failure> {
     clients_of(known, Identity::Administrator)
 }
 
 /// Returns a client for each server that presents this identity's certificate.
 pub(crate) fn clients_of(
-    known: &Known,
+    known: &LocalState,
     identity: Identity,
 ) -> Result<BTreeMap<ServerName, Arc<Client>>, Failure> {
     let pki = known.state.paths().pki();
@@ -85,7 +89,7 @@ pub(crate) fn clients_of(
 }
 
 /// Returns the leader and the administrator's client for it. Waits for an election.
-pub(crate) async fn leader(known: &Known) -> Result<(ServerName, Arc<Client>), Failure> {
+pub(crate) async fn leader(known: &LocalState) -> Result<(ServerName, Arc<Client>), Failure> {
     let clients = clients(known)?;
     let session = Session::new(clients.clone(), Identity::Administrator);
     let began = Instant::now();

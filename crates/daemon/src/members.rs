@@ -7,13 +7,13 @@ use vaultyard_engine::supervisor::Supervised;
 use vaultyard_engine::watcher::Looks;
 use vaultyard_model::ServerName;
 
-use crate::state::Known;
+use crate::state::LocalState;
 
 /// The current servers.
 #[derive(Clone)]
 pub(crate) struct Members {
     /// Their document and layout.
-    pub(crate) known: Arc<Known>,
+    pub(crate) known: Arc<LocalState>,
     /// Their processes.
     pub(crate) processes: BTreeMap<ServerName, Supervised>,
     /// Requests a fresh observation of all of them.

@@ -10,7 +10,7 @@ use vaultyard_keys::store::directory::DirectoryStore;
 use vaultyard_keys::stored;
 use vaultyard_model::Cluster;
 use vaultyard_model::cluster::{Encryption, Store};
-use vaultyard_model::port::custody::KeyStore;
+use vaultyard_model::port::key_storage::KeyStore;
 use vaultyard_model::port::volume::Record;
 use vaultyard_runtime::failure::{Failure, bad_input};
 use vaultyard_runtime::key_store;

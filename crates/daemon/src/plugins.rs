@@ -10,10 +10,10 @@ use vaultyard_durable as durable;
 use vaultyard_model::observed::Observed;
 use vaultyard_model::{Cluster, Layout, ServerName};
 use vaultyard_runtime::failure::{Failure, bad_input, cannot};
-use vaultyard_runtime::keepers::access::Ways;
-use vaultyard_runtime::keepers::plugins::{Site, Situation};
 use vaultyard_runtime::plugins::{self, Logins};
 use vaultyard_runtime::progress::Progress;
+use vaultyard_runtime::reconcilers::access::ServerClients;
+use vaultyard_runtime::reconcilers::plugins::{Site, Situation};
 use vaultyard_target_local::release::Record;
 use vaultyard_target_local::{LocalLauncher, Paths};
 use vaultyard_vault::Client;
@@ -67,7 +67,7 @@ pub(crate) struct LocalSite {
     pub(crate) launcher: Arc<LocalLauncher>,
     pub(crate) cluster: watch::Receiver<Cluster>,
     pub(crate) observed: watch::Receiver<Option<Observed>>,
-    pub(crate) ways: watch::Receiver<Arc<BTreeMap<ServerName, Ways>>>,
+    pub(crate) server_clients: watch::Receiver<Arc<BTreeMap<ServerName, ServerClients>>>,
 }
 
 impl Site for LocalSite {
@@ -80,6 +80,9 @@ impl Site for LocalSite {
     }
 
     fn administrator(&self, server: &ServerName) -> Option<Arc<Client>> {
-        self.ways.borrow().get(server).map(|ways| ways.administrator.clone())
+        self.server_clients
+            .borrow()
+            .get(server)
+            .map(|server_clients| server_clients.administrator.clone())
     }
 }

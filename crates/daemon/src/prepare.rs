@@ -25,9 +25,9 @@ use vaultyard_target_local::process::leftover::{end_plugins, leftovers};
 use vaultyard_target_local::state::StateError;
 use vaultyard_target_local::{Paths, Spawner, StateDirectory};
 
-use super::inheritance::Inheritance;
+use super::handover::HandoverState;
 use super::program::{self, Program};
-use super::state::{self, Known};
+use super::state::{self, LocalState};
 use super::{certificates, change as local_change, document, keys, plugins, seal, settings};
 use crate::address::Address;
 use crate::control;
@@ -63,7 +63,7 @@ pub struct Prepared {
     /// The certificate of the administrator's login.
     pub(crate) administrator: Leaf,
     /// The servers and sockets inherited from a previous binary.
-    pub(crate) inheritance: Inheritance,
+    pub(crate) handover: HandoverState,
     /// The server spawner.
     pub(crate) spawner: Spawner,
 }
@@ -75,8 +75,8 @@ impl Prepared {
     }
 
     /// Returns the view that read-only commands use.
-    pub fn known(&self) -> Known {
-        Known {
+    pub fn known(&self) -> LocalState {
+        LocalState {
             state: self.state.clone(),
             document: self.document.clone(),
             layout: self.layout.clone(),
@@ -93,7 +93,7 @@ pub struct Site<'a> {
     /// The directory of fetched binaries.
     pub binaries: PathBuf,
     /// The servers and sockets inherited from a previous binary.
-    pub inheritance: Inheritance,
+    pub handover: HandoverState,
     /// The server spawner.
     pub spawner: Spawner,
 }
@@ -105,7 +105,7 @@ impl<'a> Site<'a> {
             folder,
             address: Some(Address::Auto),
             binaries,
-            inheritance: Inheritance::default(),
+            handover: HandoverState::default(),
             spawner: system::spawner().map_err(cannot("start", "a thread"))?,
         })
     }
@@ -119,7 +119,7 @@ pub async fn prepare(
     progress: &Progress,
 ) -> Result<(Prepared, UnixListener), Failure> {
     let (clock, random) = (SystemClock, SystemRandom);
-    let Site { folder, address, binaries, mut inheritance, spawner } = site;
+    let Site { folder, address, binaries, mut handover, spawner } = site;
     let cluster = &document.cluster;
     let (kept, standing) = match StateDirectory::open(folder) {
         Ok(state) => (state.first_address().map_err(bad_input)?, stood(&state, cluster)?),
@@ -134,7 +134,7 @@ pub async fn prepare(
     let found = program::look(cluster, &binaries).await?;
     // Inherited servers have already accepted their settings.
     if let Program::Here(program) = &found
-        && !inheritance.has_servers()
+        && !handover.has_servers()
     {
         settings::refuse_unreadable(cluster, program, folder).await?;
     }
@@ -149,8 +149,8 @@ pub async fn prepare(
     keys::refuse_unopened(&state, cluster).await?;
     let control = state.paths().control_socket();
     let control = control::server::bind(&control).map_err(cannot("listen on", &control))?;
-    inheritance.keep_to(cluster, &layout);
-    end_leftovers(state.paths(), &inheritance, progress).await?;
+    handover.keep_to(cluster, &layout);
+    end_leftovers(state.paths(), &handover, progress).await?;
     // Discard any earlier record of data loss.
     system::remove_folder(&state.paths().recovery())?;
     for server in state.fallen(standing) {
@@ -158,7 +158,7 @@ pub async fn prepare(
         progress.done(format!("deleted the remaining data of the removed server {server}"));
     }
     let addresses = if kept.is_some() { Addresses::Kept } else { Addresses::Open };
-    refuse_still_taken(&layout, &inheritance.addresses(cluster, &layout), addresses).await?;
+    refuse_still_taken(&layout, &handover.addresses(cluster, &layout), addresses).await?;
     let program = match found {
         Program::Here(path) => path,
         Program::Fetch => {
@@ -206,7 +206,7 @@ pub async fn prepare(
         proxy,
         own,
         administrator,
-        inheritance,
+        handover,
         spawner,
     };
     Ok((prepared, control))
@@ -319,7 +319,7 @@ fn not_taken(error: StateError) -> Failure {
 /// Kills the servers that outlived a killed Vaultyard, except the inherited ones.
 pub async fn end_leftovers(
     paths: &Paths,
-    go_on: &Inheritance,
+    go_on: &HandoverState,
     progress: &Progress,
 ) -> Result<(), Failure> {
     let all = leftovers(paths).map_err(cannot("look for servers in", "/proc"))?;

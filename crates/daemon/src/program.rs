@@ -7,7 +7,7 @@ use vaultyard_runtime::failure::{Failure, bad_input, failed};
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::system;
 use vaultyard_target_local::binaries::fetch::{self, Fetch, FetchError};
-use vaultyard_target_local::binaries::find::{Found, Wanted, find};
+use vaultyard_target_local::binaries::find::{SearchResult, Wanted, find};
 use vaultyard_target_local::binaries::known;
 
 use crate::error::DaemonError;
@@ -32,9 +32,11 @@ pub async fn look(cluster: &Cluster, binaries: &Path) -> Result<Program, Failure
         search_path: Some(&path),
     };
     match find(&wanted).await.map_err(bad_input)? {
-        Found::Program { path, .. } => Ok(Program::Here(path)),
-        Found::Nothing { .. } if is_known(servers.software, &servers.version) => Ok(Program::Fetch),
-        Found::Nothing { passed_over } => {
+        SearchResult::Program { path, .. } => Ok(Program::Here(path)),
+        SearchResult::Nothing { .. } if is_known(servers.software, &servers.version) => {
+            Ok(Program::Fetch)
+        }
+        SearchResult::Nothing { passed_over } => {
             let passed_over = passed_over.iter().map(|unfit| format!("\n       {unfit}"));
             Err(bad_input(DaemonError::NoProgram {
                 software: servers.software,

@@ -30,17 +30,17 @@ use vaultyard_snapshots::file::{Header, Unlocked};
 use vaultyard_target_local::server_files;
 use vaultyard_vault::Client;
 
-use super::keys::{self, Custody};
+use super::keys::{self, KeyStorage};
 use super::prepare::{Prepared, Site, first};
 use super::program::{self, Program};
-use super::state::Known;
+use super::state::LocalState;
 use super::throw_away::{temporary, with_server};
 use super::{change, login, plugins, settings, snapshots};
 use crate::address::Address;
 use crate::error::DaemonError;
 
 /// See [`loss::is_lost`].
-async fn is_lost(known: &Known, status: &api::Status) -> Result<bool, Failure> {
+async fn is_lost(known: &LocalState, status: &api::Status) -> Result<bool, Failure> {
     let mut servers = Vec::new();
     for (server, client) in &login::clients(known)? {
         let state = client.health().await.ok().map(|health| health.state);
@@ -51,7 +51,7 @@ async fn is_lost(known: &Known, status: &api::Status) -> Result<bool, Failure> {
 }
 
 /// Records data loss until the next `up`, since it cannot be detected once the servers are stopped.
-pub async fn note_loss(known: &Known, status: &api::Status) -> Result<bool, Failure> {
+pub async fn note_loss(known: &LocalState, status: &api::Status) -> Result<bool, Failure> {
     let lost = is_lost(known, status).await?;
     if lost {
         let folder = known.state.paths().recovery();
@@ -61,13 +61,13 @@ pub async fn note_loss(known: &Known, status: &api::Status) -> Result<bool, Fail
 }
 
 /// Returns whether data loss is recorded.
-pub fn loss_is_noted(known: &Known) -> bool {
+pub fn loss_is_noted(known: &LocalState) -> bool {
     known.state.paths().recovery().exists()
 }
 
 /// Restores a snapshot into the first server. The cluster must be stopped.
 pub async fn run(
-    (known, custody): (&Known, &Custody),
+    (known, key_storage): (&LocalState, &KeyStorage),
     ring: &KeyRing,
     (header, unlocked): (Header, Unlocked<BufReader<File>>),
     stops: &mut Stops,
@@ -83,9 +83,9 @@ pub async fn run(
     let work = async |prepared: &Prepared, client: &Client| {
         let temporary = temporary(known, prepared, client, paths.root_tokens())?;
         let opened = temporary.restore(&candidates, pieces(unlocked), progress).await?;
-        let token = temporary.way_in.log_in(client, opened).await?;
+        let token = temporary.admin_login.log_in(client, opened).await?;
         progress.done("logged in as the administrator");
-        let ports = custody.ports(&known.document.cluster, client.with_token(&token));
+        let ports = key_storage.ports(&known.document.cluster, client.with_token(&token));
         if header.rekey != ring.current().header.rekey {
             let kept = reinstate(&ports, ring, header.rekey, SystemClock.now()).await;
             kept.map_err(|error| failed(RuntimeError::SharesNotKept(error)))?;
@@ -107,7 +107,7 @@ pub async fn run(
 
 /// Checks everything that a rollback to the `old` document needs, while the cluster still serves.
 pub async fn check_rollback(
-    known: &Known,
+    known: &LocalState,
     restore: &Restore,
     old: &Cluster,
     progress: &Progress,
@@ -117,9 +117,9 @@ pub async fn check_rollback(
     let mut current = known.document.cluster.clone();
     current.servers.version = old.servers.version.clone();
     change::refuse_documents(&current, old, Vec::new())?;
-    let (_, custody) = keys::of_state(Some(known.state.paths().root())).await?;
+    let (_, key_storage) = keys::of_state(Some(known.state.paths().root())).await?;
     progress.waiting(format!("verifying the snapshot {}", restore.snapshot_name()));
-    snapshots::check(known, &custody, restore.snapshot_name()).await?;
+    snapshots::check(known, &key_storage, restore.snapshot_name()).await?;
     let (binaries, servers) = (known.state.paths().binaries(), &old.servers);
     let program = match program::look(old, &binaries).await? {
         Program::Here(program) => program,
@@ -132,7 +132,7 @@ pub async fn check_rollback(
 }
 
 /// Declares the `old` document once [`run`] has restored its data.
-pub fn declare_rollback(old: &Known, record: &VersionChange) -> Result<(), Failure> {
+pub fn declare_rollback(old: &LocalState, record: &VersionChange) -> Result<(), Failure> {
     // A server with a release record would start as the version that it ran last.
     for place in &old.layout.servers {
         let release = old.state.paths().server(&place.name).release();
@@ -143,10 +143,10 @@ pub fn declare_rollback(old: &Known, record: &VersionChange) -> Result<(), Failu
 }
 
 /// Returns the declared version, if it can follow the snapshot's version.
-fn declared_after(known: &Known, header: &Header) -> Result<Version, Failure> {
+fn declared_after(known: &LocalState, header: &Header) -> Result<Version, Failure> {
     let servers = &known.document.cluster.servers;
     let taken = Version::new(&header.version).map_err(bad_input)?;
-    match versions::passage(servers.software, &taken, &servers.version) {
+    match versions::upgrade_path(servers.software, &taken, &servers.version) {
         Ok(_) => Ok(servers.version.clone()),
         Err(why) => {
             let declared = servers.version.clone();

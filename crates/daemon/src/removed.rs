@@ -5,11 +5,11 @@ use vaultyard_plan::versions;
 use vaultyard_runtime::failure::{Failure, failed, refused};
 
 use super::login::log_in;
-use super::state::Known;
+use super::state::LocalState;
 use crate::error::DaemonError;
 
 /// Rejects a version change that would skip mounts. Lists the mounts as the administrator if any could be affected.
-pub async fn refuse(known: &Known, old: &Servers, new: &Servers) -> Result<(), Failure> {
+pub async fn refuse(known: &LocalState, old: &Servers, new: &Servers) -> Result<(), Failure> {
     if !versions::removes_any(new.software, &old.version, &new.version) {
         return Ok(());
     }

@@ -4,7 +4,7 @@ use std::fs::File;
 use std::io::BufReader;
 use std::time::Instant;
 
-use vaultyard_api::{Found, Restored};
+use vaultyard_api::{Restored, VerifiedSnapshot};
 use vaultyard_keys::envelope::Keys;
 use vaultyard_keys::stored::KeyRing;
 use vaultyard_model::Version;
@@ -13,7 +13,7 @@ use vaultyard_model::port::host::Signal;
 use vaultyard_runtime::failure::{Failure, bad_input, failed};
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::restore_test;
-use vaultyard_runtime::snapshots::{found, not_sound, sound};
+use vaultyard_runtime::snapshots::{found, not_intact, sound};
 use vaultyard_runtime::stops::Stops;
 use vaultyard_runtime::system::SystemClock;
 use vaultyard_runtime::temporary::TemporaryFolder;
@@ -23,25 +23,25 @@ use vaultyard_snapshots::repository::SnapshotRepository;
 use vaultyard_snapshots::verify::unlock;
 use vaultyard_vault::Client;
 
-use super::keys::Custody;
+use super::keys::KeyStorage;
 use super::login::{LoggedIn, log_in};
 use super::prepare::{Prepared, Site};
-use super::state::Known;
+use super::state::LocalState;
 use super::throw_away::{temporary, with_server};
 use crate::error::DaemonError;
 
 /// Verifies a snapshot, restores it into a temporary server with one of `keys`, and records the successful test.
 pub async fn prove<'a>(
-    (known, custody, repository): (&Known, &Custody, &SnapshotRepository),
+    (known, key_storage, repository): (&LocalState, &KeyStorage, &SnapshotRepository),
     ring: &'a KeyRing,
     name: &Name,
     keys: impl FnOnce(Option<u32>) -> Vec<&'a Keys>,
     (stops, progress): (&mut Stops, &Progress),
-) -> Result<Found, Failure> {
+) -> Result<VerifiedSnapshot, Failure> {
     let (cluster, generation) = (&known.document.cluster.name, &ring.current().header.generation);
-    let verified = sound(name, repository, cluster, ring, &*custody.encryption).await?;
-    let unlocked = unlock(repository, name, cluster, generation, &*custody.encryption).await;
-    let (unlocked, keys) = (unlocked.map_err(not_sound)?, keys(verified.header.rekey));
+    let verified = sound(name, repository, cluster, ring, &*key_storage.encryption).await?;
+    let unlocked = unlock(repository, name, cluster, generation, &*key_storage.encryption).await;
+    let (unlocked, keys) = (unlocked.map_err(not_intact)?, keys(verified.header.rekey));
     let restored = restore_into_another(known, &keys, unlocked, stops, progress).await?;
     repository.note_proven(name, SystemClock.now()).await.map_err(failed)?;
     Ok(found(name, verified, Some(restored)))
@@ -50,7 +50,7 @@ pub async fn prove<'a>(
 /// Restores a snapshot into a server of its version, with its own addresses and directory. Unseals it with one of the
 /// keys, logs in as the administrator, and removes the server.
 async fn restore_into_another(
-    known: &Known,
+    known: &LocalState,
     keys: &[&Keys],
     (header, unlocked): (Header, Unlocked<BufReader<File>>),
     stops: &mut Stops,
@@ -77,7 +77,7 @@ async fn restore_into_another(
 }
 
 /// See [`restore_test::refuse_reaching_out`].
-async fn refuse_reaching_out(known: &Known) -> Result<(), Failure> {
+async fn refuse_reaching_out(known: &LocalState) -> Result<(), Failure> {
     let LoggedIn { login, client, .. } = log_in(known)
         .await
         .map_err(|why| Failure::new(why.kind(), DaemonError::SecretEnginesUnknown(why)))?;

@@ -16,8 +16,8 @@ use vaultyard_model::cluster::Servers;
 use vaultyard_model::observed::{Observed, ProcessSeen, ServerSeen};
 use vaultyard_model::port::clock::Clock;
 use vaultyard_model::port::host::{Host, HostError, Signal};
-use vaultyard_model::port::keeper::Report;
-use vaultyard_model::port::rollout::{Rollout, Standing, VersionChange};
+use vaultyard_model::port::reconciler::Report;
+use vaultyard_model::port::rollout::{Rollout, RolloutPosition, VersionChange};
 use vaultyard_model::port::server::Operator;
 use vaultyard_model::{Cluster, ServerName, Version, chain};
 use vaultyard_plan::shutdown::{HandOver, hand_over};
@@ -28,15 +28,15 @@ use vaultyard_runtime::snapshots::Moment;
 use vaultyard_target_local::LocalLauncher;
 
 use super::assemble::channels::Stand;
-use super::keys::Custody;
+use super::keys::KeyStorage;
 use super::members::Members;
-use super::state::Known;
+use super::state::LocalState;
 use super::{removed, snapshots};
 
 /// The timeout for draining the proxy.
 const IN_FLIGHT: Duration = Duration::from_secs(10);
 /// The timeout for a fresh observation of all servers.
-const LOOK: Duration = Duration::from_secs(5);
+const POLL_INTERVAL: Duration = Duration::from_secs(5);
 /// The timeout for confirming that a stopped server stays out of raft.
 const STAYS_OUT: Duration = Duration::from_secs(60);
 /// The timeout for the per-server reconcilers to finish their round and be restarted.
@@ -59,7 +59,7 @@ pub(crate) struct LocalRollout {
     /// Holds requests.
     pub(crate) proxy: Handle,
     /// The key storage, and the report of the key check.
-    pub(crate) custody: (Custody, watch::Receiver<Report>),
+    pub(crate) key_storage: (KeyStorage, watch::Receiver<Report>),
     /// The latest observation.
     pub(crate) observed: watch::Receiver<Option<Observed>>,
     /// The declared cluster.
@@ -78,7 +78,7 @@ pub(crate) struct LocalRollout {
 
 #[async_trait]
 impl Rollout for LocalRollout {
-    async fn standing(&self) -> Result<Standing, HostError> {
+    async fn standing(&self) -> Result<RolloutPosition, HostError> {
         let failed = |error: &dyn Error| refused("read the servers' release records", chain(error));
         let generation = *self.generation.borrow();
         let (version, stale) = self.launcher.standing().map_err(|error| failed(&error))?;
@@ -94,8 +94,8 @@ impl Rollout for LocalRollout {
         let unfit = versions::unfit(software, last.as_ref(), running);
         let others = stale.values().filter(|(_, runs)| *runs != version).count();
         let begun = others < self.processes().len();
-        let lost = self.custody.1.borrow().waiting.clone();
-        Ok(Standing {
+        let lost = self.key_storage.1.borrow().waiting.clone();
+        Ok(RolloutPosition {
             generation,
             unfit,
             snapshot: change.is_some_and(|change| {
@@ -104,7 +104,7 @@ impl Rollout for LocalRollout {
             stale: stale.into_iter().map(|(server, (stale, _))| (server, stale)).collect(),
             servers: self.cluster.borrow().wanted(),
             version,
-            hindrance: lost.map(|lost| lost.reason).or(barred),
+            blocking_error: lost.map(|lost| lost.reason).or(barred),
         })
     }
 
@@ -125,9 +125,9 @@ impl Rollout for LocalRollout {
             let known = self.known();
             let directory = known.state.paths().snapshots();
             let store = &known.document.cluster.snapshots.store;
-            let repository = self.custody.0.stores.snapshots(directory, store);
+            let repository = self.key_storage.0.stores.snapshots(directory, store);
             let taking =
-                snapshots::take(&known, &self.custody.0, &repository, Moment::asked(taken));
+                snapshots::take(&known, &self.key_storage.0, &repository, Moment::asked(taken));
             let kept = self.step("take-snapshot", taking).await;
             let kept = kept.map_err(|failure| refused(WHAT, failure.message().to_owned()))?;
             info!(snapshot = %kept.name, "took the snapshot for the version change");
@@ -150,7 +150,7 @@ impl Rollout for LocalRollout {
         let processes = self.processes();
         let process = processes.get(server).ok_or_else(|| not_now("there is no such server"))?;
         if leads {
-            self.keep_way_back(version).await?;
+            self.keep_rollback_path(version).await?;
         }
         // Exclude the old leader from the proxy, so that requests wait for the new one.
         let _excluded = if leads { self.proxy.exclude(server) } else { None };
@@ -249,7 +249,7 @@ impl Rollout for LocalRollout {
 
 impl LocalRollout {
     /// Returns the cluster's files and addresses.
-    fn known(&self) -> Arc<Known> {
+    fn known(&self) -> Arc<LocalState> {
         self.members.borrow().known.clone()
     }
 
@@ -277,7 +277,7 @@ impl LocalRollout {
     /// Returns a fresh observation.
     async fn fresh(&self) -> Option<Observed> {
         let looks = self.members.borrow().looks.clone();
-        timeout(LOOK, looks.fresh()).await.ok().flatten()
+        timeout(POLL_INTERVAL, looks.fresh()).await.ok().flatten()
     }
 
     /// Returns whether this server may be the leader: only another known leader rules that out. `None` if there is no
@@ -312,10 +312,10 @@ impl LocalRollout {
 
     /// Verifies the pre-upgrade snapshot, which is the only rollback once the new version is leader. If it was
     /// truncated, swapped or deleted, takes another while the old version is still the leader.
-    async fn keep_way_back(&self, version: &Version) -> Result<(), HostError> {
+    async fn keep_rollback_path(&self, version: &Version) -> Result<(), HostError> {
         let change = self.change_towards(version)?.filter(|change| !change.led);
         let Some(snapshot) = change.and_then(|change| change.snapshot) else { return Ok(()) };
-        match snapshots::check(&self.known(), &self.custody.0, &snapshot).await {
+        match snapshots::check(&self.known(), &self.key_storage.0, &snapshot).await {
             Ok(()) => Ok(()),
             Err(failure) => {
                 warn!(%snapshot, why = failure.message(), "the rollback snapshot is unusable; taking another");

@@ -8,10 +8,10 @@ use vaultyard_runtime::identities;
 use vaultyard_runtime::system::{SystemClock, SystemRandom};
 
 use crate::certificates;
-use crate::state::Known;
+use crate::state::LocalState;
 
 /// Runs the step. The caller holds the lock of the state directory.
-pub fn advance(known: &Known, asked: &Asked) -> Result<(), Failure> {
+pub fn advance(known: &LocalState, asked: &Asked) -> Result<(), Failure> {
     let (cluster, now) = (&known.document.cluster, SystemClock.now());
     let given = match asked.step {
         Step::Begin => identities::given_authority(cluster, now)?,

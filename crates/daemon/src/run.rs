@@ -7,7 +7,7 @@ use vaultyard_api as api;
 use vaultyard_model::observed::Observed;
 use vaultyard_model::status::{Phase, Status};
 use vaultyard_runtime::failure::{Failure, Kind, failed};
-use vaultyard_runtime::milestones::Told;
+use vaultyard_runtime::milestones::MilestoneTracker;
 use vaultyard_runtime::progress::Progress;
 
 use super::assemble::Assembly;
@@ -47,7 +47,7 @@ pub async fn until_ready(
     stop: impl Future<Output = ()>,
 ) -> Result<Outcome, Failure> {
     let mut status = assembly.channels.status.subscribe();
-    let mut told = Told::default();
+    let mut told = MilestoneTracker::default();
     let ready = async {
         loop {
             let now = status.borrow_and_update().clone();

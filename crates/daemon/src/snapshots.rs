@@ -10,9 +10,9 @@ use tokio::task::spawn_blocking;
 use vaultyard_keys::record::Generation;
 use vaultyard_model::observed::Observed;
 use vaultyard_runtime::failure::{Failure, failed};
-use vaultyard_runtime::keepers::restore_schedule::Restoring;
-use vaultyard_runtime::keepers::snapshot_schedule::Taking;
 use vaultyard_runtime::progress::Progress;
+use vaultyard_runtime::reconcilers::restore_schedule::Restoring;
+use vaultyard_runtime::reconcilers::snapshot_schedule::Taking;
 use vaultyard_runtime::restore_test::candidates;
 use vaultyard_runtime::snapshots::{self, Leader, Moment, named};
 use vaultyard_runtime::stops::Stops;
@@ -20,15 +20,15 @@ use vaultyard_snapshots::folder::Name;
 use vaultyard_snapshots::repository::SnapshotRepository;
 use vaultyard_snapshots::take::Taken;
 
-use super::keys::Custody;
+use super::keys::KeyStorage;
 use super::login::{self, LoggedIn};
 use super::members::Members;
 use super::ownership;
 use super::restore_test::prove;
-use super::state::Known;
+use super::state::LocalState;
 
 /// Returns the cluster's snapshot repository.
-pub fn repository(known: &Known) -> Result<SnapshotRepository, Failure> {
+pub fn repository(known: &LocalState) -> Result<SnapshotRepository, Failure> {
     let cluster = &known.document.cluster;
     let stores = ownership::stores(cluster, &known.state)?;
     Ok(stores.snapshots(known.state.paths().snapshots(), &cluster.snapshots.store))
@@ -36,27 +36,32 @@ pub fn repository(known: &Known) -> Result<SnapshotRepository, Failure> {
 
 /// Takes a snapshot from the leader with an administrator's token, which is then revoked.
 pub async fn take(
-    known: &Known,
-    custody: &Custody,
+    known: &LocalState,
+    key_storage: &KeyStorage,
     repository: &SnapshotRepository,
     moment: Moment,
 ) -> Result<Taken, Failure> {
     snapshots::refuse_a_bucket(&known.document.cluster)?;
     let cluster = &known.document.cluster.name;
     // Load the keys first: a snapshot is useless without them.
-    let ring = custody.load_all(cluster).await?;
+    let ring = key_storage.load_all(cluster).await?;
     let LoggedIn { login, server, client } = login::log_in(known).await?;
     let leader = Leader { cluster, server: &server, client: &client, token: &login.token };
     let keys = ring.current().header.clone();
-    snapshots::take(leader, keys, &*custody.encryption, repository, moment).await
+    snapshots::take(leader, keys, &*key_storage.encryption, repository, moment).await
 }
 
 /// Checks that the cluster could be restored from this snapshot.
-pub async fn check(known: &Known, custody: &Custody, name: &str) -> Result<(), Failure> {
+pub async fn check(
+    known: &LocalState,
+    key_storage: &KeyStorage,
+    name: &str,
+) -> Result<(), Failure> {
     let (name, cluster) = (named(name)?, &known.document.cluster.name);
-    let ring = custody.load_all(cluster).await?;
+    let ring = key_storage.load_all(cluster).await?;
     let sound =
-        snapshots::sound(&name, &repository(known)?, cluster, &ring, &*custody.encryption).await;
+        snapshots::sound(&name, &repository(known)?, cluster, &ring, &*key_storage.encryption)
+            .await;
     sound.map(drop)
 }
 
@@ -64,7 +69,7 @@ pub async fn check(known: &Known, custody: &Custody, name: &str) -> Result<(), F
 #[derive(Clone)]
 pub(crate) struct Scheduled {
     pub(crate) repository: Arc<SnapshotRepository>,
-    pub(crate) custody: Custody,
+    pub(crate) key_storage: KeyStorage,
     pub(crate) members: watch::Receiver<Members>,
     pub(crate) observed: watch::Receiver<Option<Observed>>,
 }
@@ -81,12 +86,13 @@ impl Taking for Scheduled {
 
     async fn generation(&self) -> Result<Generation, Failure> {
         let known = self.known();
-        let ring = self.custody.load_all(&known.document.cluster.name).await?;
+        let ring = self.key_storage.load_all(&known.document.cluster.name).await?;
         Ok(ring.current().header.generation.clone())
     }
 
     async fn take_scheduled(&self, now: Timestamp) -> Result<Taken, Failure> {
-        take(&self.known(), &self.custody, &self.repository, Moment { now, scheduled: true }).await
+        take(&self.known(), &self.key_storage, &self.repository, Moment { now, scheduled: true })
+            .await
     }
 }
 
@@ -105,15 +111,15 @@ impl Restoring for Scheduled {
 }
 
 impl Scheduled {
-    fn known(&self) -> Arc<Known> {
+    fn known(&self) -> Arc<LocalState> {
         self.members.borrow().known.clone()
     }
 
     async fn restore_here(&self, name: &Name, mut stopped: Stops) -> Result<(), Failure> {
         let known = self.known();
-        let ring = self.custody.load_all(&known.document.cluster.name).await?;
+        let ring = self.key_storage.load_all(&known.document.cluster.name).await?;
         let keys = |rekey| candidates(&ring, rekey);
-        let (of, quiet) = ((&*known, &self.custody, &*self.repository), Progress::quiet());
+        let (of, quiet) = ((&*known, &self.key_storage, &*self.repository), Progress::quiet());
         prove(of, &ring, name, keys, (&mut stopped, &quiet)).await.map(drop)
     }
 }

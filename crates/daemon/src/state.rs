@@ -47,7 +47,7 @@ pub async fn take(
 
 /// An existing local cluster, as described by its state directory.
 #[derive(Clone)]
-pub struct Known {
+pub struct LocalState {
     /// Its files.
     pub state: StateDirectory,
     /// The last applied document.
@@ -57,7 +57,7 @@ pub struct Known {
 }
 
 /// Reads the state of the last `up` without changing anything.
-pub fn known(state: Option<&Path>) -> Result<Known, Failure> {
+pub fn known(state: Option<&Path>) -> Result<LocalState, Failure> {
     let state = StateDirectory::open(&folder(state)?).map_err(bad_input)?;
     let never = || bad_input(DaemonError::NeverUp(state.paths().root().to_owned()));
     let text = state.document().map_err(bad_input)?.ok_or_else(never)?;
@@ -65,7 +65,7 @@ pub fn known(state: Option<&Path>) -> Result<Known, Failure> {
     let first = state.first_address().map_err(bad_input)?.ok_or_else(never)?;
     let standing = standing(&state, &document.cluster)?;
     let layout = Layout::of_servers(&document.cluster, standing, first).map_err(bad_input)?;
-    Ok(Known { state, document, layout })
+    Ok(LocalState { state, document, layout })
 }
 
 /// Returns the recorded number of servers, or else the number in `kept`, the document of the last `up`.

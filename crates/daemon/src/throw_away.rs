@@ -10,7 +10,7 @@ use vaultyard_model::access::Identity;
 use vaultyard_model::cluster::Replicas;
 use vaultyard_model::observed::ProcessSeen;
 use vaultyard_model::port::host::{Host, Signal};
-use vaultyard_plan::shortfall::ExitText;
+use vaultyard_plan::health_issue::ExitText;
 use vaultyard_runtime::document::Document;
 use vaultyard_runtime::failure::{Failure, Kind, bad_input, failed};
 use vaultyard_runtime::identities;
@@ -23,13 +23,13 @@ use vaultyard_vault::Client;
 
 use super::login;
 use super::prepare::{Prepared, Site, prepare};
-use super::state::Known;
+use super::state::LocalState;
 use crate::error::DaemonError;
 
 /// Starts a server with the cluster's settings and this version at `site`, runs `work`, and then always stops the
 /// server with `end`.
 pub(crate) async fn with_server<T>(
-    (known, version): (&Known, Version),
+    (known, version): (&LocalState, Version),
     site: Site<'_>,
     end: Signal,
     (stops, progress): (&mut Stops, &Progress),
@@ -71,7 +71,7 @@ pub(crate) async fn with_server<T>(
 }
 
 /// Returns the cluster's document with a single server of this version.
-fn alone(known: &Known, version: Version) -> Document {
+fn alone(known: &LocalState, version: Version) -> Document {
     let mut document = known.document.clone();
     let servers = &mut document.cluster.servers;
     if servers.version != version {
@@ -84,21 +84,21 @@ fn alone(known: &Known, version: Version) -> Document {
 
 /// Wraps the server behind `client`. Its root tokens are recorded in `record`.
 pub(crate) fn temporary<'a>(
-    known: &Known,
+    known: &LocalState,
     prepared: &Prepared,
     client: &'a Client,
     record: PathBuf,
 ) -> Result<TemporaryServer<'a>, Failure> {
     let place = &prepared.layout.servers[0];
     let socket = prepared.state.paths().server(&place.name).admin_socket();
-    let way_in = login::way_in(known, socket, record)?;
+    let admin_login = login::admin_login(known, socket, record)?;
     let folder = prepared.state.paths().server(&place.name);
     let last_error = Box::new(move || process::last_error(&folder));
-    Ok(TemporaryServer { client, way_in, kind: prepared.cluster().key_kind(), last_error })
+    Ok(TemporaryServer { client, admin_login, kind: prepared.cluster().key_kind(), last_error })
 }
 
 /// Returns a client that trusts the temporary server and presents the cluster administrator's certificate.
-fn client(known: &Known, prepared: &Prepared) -> Result<Arc<Client>, Failure> {
+fn client(known: &LocalState, prepared: &Prepared) -> Result<Arc<Client>, Failure> {
     let folder = identities::folder(&known.state.paths().pki(), Identity::Administrator);
     let administrator = Leaf::load(&folder).map_err(bad_input)?;
     let tls = identities::tls(prepared.authority.root_pem(), &administrator)?;

@@ -20,7 +20,7 @@ use std::collections::HashMap;
 use jiff::Timestamp;
 use ssh_key::public::KeyData;
 
-pub use fault::{Fault, LineFault};
+pub use fault::{LineError, LineFault};
 use line::Line;
 use patterns::Patterns;
 
@@ -61,11 +61,11 @@ pub enum ApproversError {
     },
     /// One or more lines are invalid.
     #[error("the approvers file is invalid at {}", list(.0))]
-    Lines(Vec<Fault>),
+    Lines(Vec<LineError>),
 }
 
-fn list(faults: &[Fault]) -> String {
-    faults.iter().map(Fault::to_string).collect::<Vec<_>>().join("\n       and ")
+fn list(faults: &[LineError]) -> String {
+    faults.iter().map(LineError::to_string).collect::<Vec<_>>().join("\n       and ")
 }
 
 impl Approvers {
@@ -85,7 +85,7 @@ impl Approvers {
             }
             match line::read(content) {
                 Ok(read) => keys.push(Approver::new(line, read)),
-                Err(found) => faults.extend(found.into_iter().map(|what| Fault { line, what })),
+                Err(found) => faults.extend(found.into_iter().map(|what| LineError { line, what })),
             }
         }
         if !faults.is_empty() {

@@ -33,7 +33,7 @@ use vaultyard_model::ClusterName;
 use vaultyard_model::pipeline::{Environment, Pipeline, Promotion};
 
 use crate::canonical::Digest;
-use crate::log::{Cause, Interrupted, Standing, Step};
+use crate::log::{Cause, EnvironmentState, Interrupted, Step};
 use crate::window::may_change;
 
 pub use why::Why;
@@ -42,7 +42,7 @@ pub use why::Why;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Situation {
     /// The state derived from its log.
-    pub standing: Standing,
+    pub standing: EnvironmentState,
     /// Whether the desired release has the approvals that the active policy requires here, or else what is missing.
     pub approvals: Result<(), String>,
     /// When an operator last promoted the desired release here. A promotion before a failure does not count after it.
@@ -53,7 +53,7 @@ impl Default for Situation {
     /// Returns an environment with no history and no approvals.
     fn default() -> Self {
         let approvals = Err("they have not been checked".to_owned());
-        Self { standing: Standing::default(), approvals, promoted: None }
+        Self { standing: EnvironmentState::default(), approvals, promoted: None }
     }
 }
 
@@ -87,14 +87,14 @@ pub enum Next {
 
 /// Returns the next step for each environment, in pipeline order. An unknown one counts as [`Situation::default`].
 #[must_use]
-pub fn course(
+pub fn next_steps(
     pipeline: &Pipeline,
     wanted: &Digest,
     situations: &BTreeMap<ClusterName, Situation>,
     now: Timestamp,
 ) -> Vec<Stage> {
     let unknown = Situation::default();
-    let course = Course { pipeline, wanted, situations, unknown: &unknown, now };
+    let course = StepPlanner { pipeline, wanted, situations, unknown: &unknown, now };
     pipeline.environments.iter().map(|environment| course.stage(environment)).collect()
 }
 
@@ -116,7 +116,7 @@ pub fn has_arrived(pipeline: &Pipeline, stages: &[Stage]) -> bool {
     })
 }
 
-struct Course<'a> {
+struct StepPlanner<'a> {
     pipeline: &'a Pipeline,
     wanted: &'a Digest,
     situations: &'a BTreeMap<ClusterName, Situation>,
@@ -124,7 +124,7 @@ struct Course<'a> {
     now: Timestamp,
 }
 
-impl Course<'_> {
+impl StepPlanner<'_> {
     fn situation(&self, name: &ClusterName) -> &Situation {
         self.situations.get(name).unwrap_or(self.unknown)
     }

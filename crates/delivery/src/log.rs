@@ -4,8 +4,8 @@
 //! Truncation is detectable if the last line's digest is recorded elsewhere ([`Log::holds`]).
 
 mod entry;
+mod environment_state;
 mod signature;
-mod standing;
 
 use jiff::{SignedDuration, Timestamp};
 use serde::Deserialize;
@@ -14,8 +14,8 @@ use vaultyard_model::ClusterName;
 use crate::canonical::{self, Digest};
 
 pub use entry::{Approved, Entry, Event, FORMAT};
+pub use environment_state::{Cause, EnvironmentState, Interrupted, Refusal, Step};
 pub use signature::{NotSigned, Untrusted};
-pub use standing::{Cause, Interrupted, Refusal, Standing, Step};
 
 /// How far the clock may go back between two lines. NTP corrections are far smaller.
 pub const TOLERANCE: SignedDuration = SignedDuration::from_mins(5);
@@ -205,8 +205,8 @@ impl Log {
 
     /// Returns the environment state derived from the entries.
     #[must_use]
-    pub fn standing(&self) -> Standing {
-        Standing::after(&self.entries)
+    pub fn standing(&self) -> EnvironmentState {
+        EnvironmentState::after(&self.entries)
     }
 
     fn following(&self) -> u64 {

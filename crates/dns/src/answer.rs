@@ -6,7 +6,7 @@ use hickory_proto::op::{
 use hickory_proto::rr::{DNSClass, Record, RecordType};
 use hickory_proto::serialize::binary::{BinDecodable, BinDecoder, BinEncoder};
 
-use crate::zone::{Found, Zone};
+use crate::zone::{LookupResult, Zone};
 
 /// The largest UDP payload that is sent or advertised. It avoids fragmentation on common networks.
 const MAX_DATAGRAM: u16 = 1_232;
@@ -131,19 +131,19 @@ impl<'a> Reply<'a> {
         }
     }
 
-    fn fill(&mut self, found: Found<'a>) {
-        self.metadata.authoritative = !matches!(found, Found::NotOurs);
+    fn fill(&mut self, found: LookupResult<'a>) {
+        self.metadata.authoritative = !matches!(found, LookupResult::NotOurs);
         match found {
-            Found::Set(set) => {
+            LookupResult::Set(set) => {
                 self.answers = &set.answers;
                 self.additionals = &set.additionals;
             }
-            Found::NoData(soa) => self.authorities = soa,
-            Found::NoName(soa) => {
+            LookupResult::NoData(soa) => self.authorities = soa,
+            LookupResult::NoName(soa) => {
                 self.metadata.response_code = ResponseCode::NXDomain;
                 self.authorities = soa;
             }
-            Found::NotOurs => self.metadata.response_code = ResponseCode::Refused,
+            LookupResult::NotOurs => self.metadata.response_code = ResponseCode::Refused,
         }
     }
 

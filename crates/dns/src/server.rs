@@ -23,9 +23,9 @@ use crate::zone::Zone;
 /// The maximum number of open TCP connections. Further clients wait.
 const MAX_CONNECTIONS: usize = 256;
 /// The timeout for reading the next request or writing a response.
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 /// The timeout while more than half of the connection slots are in use, to evict idle clients.
-const PATIENCE_WHEN_BUSY: Duration = Duration::from_millis(500);
+const TIMEOUT_WHEN_BUSY: Duration = Duration::from_millis(500);
 /// More tasks than this do not read from one socket any faster.
 const MAX_UDP_TASKS: usize = 4;
 /// The delay after a socket error, so that a persistent error does not cause a busy loop.
@@ -208,7 +208,7 @@ impl Connection {
         let mut stream = BufReader::with_capacity(REQUEST_BYTES, stream);
         let (mut request, mut reply, mut frame) = (Vec::new(), Vec::new(), Vec::new());
         loop {
-            timeout(self.patience(), read_message(&mut stream, &mut request)).await??;
+            timeout(self.time_limit(), read_message(&mut stream, &mut request)).await??;
             let zone = Arc::clone(&self.zone.borrow());
             if !answer(&zone, &request, Transport::Tcp, &mut reply) {
                 return Ok(());
@@ -217,15 +217,15 @@ impl Connection {
             frame.clear();
             frame.extend_from_slice(&length.to_be_bytes());
             frame.extend_from_slice(&reply);
-            timeout(self.patience(), stream.write_all(&frame)).await??;
+            timeout(self.time_limit(), stream.write_all(&frame)).await??;
         }
     }
 
-    fn patience(&self) -> Duration {
+    fn time_limit(&self) -> Duration {
         if self.room.available_permits() < MAX_CONNECTIONS / 2 {
-            PATIENCE_WHEN_BUSY
+            TIMEOUT_WHEN_BUSY
         } else {
-            PATIENCE
+            TIMEOUT
         }
     }
 }

@@ -43,7 +43,7 @@ pub(crate) struct Set {
 
 /// The result of a lookup.
 #[derive(Debug)]
-pub(crate) enum Found<'a> {
+pub(crate) enum LookupResult<'a> {
     /// These records.
     Set(&'a Set),
     /// The name has no records of this type. The SOA sets the negative caching TTL.
@@ -93,15 +93,15 @@ impl Zone {
 
     /// Looks up a name and type. An ANY query gets one set (RFC 8482, section 4.1), which shows that the name exists
     /// without enabling amplification attacks.
-    pub(crate) fn find(&self, name: &Name, kind: RecordType) -> Found<'_> {
+    pub(crate) fn find(&self, name: &Name, kind: RecordType) -> LookupResult<'_> {
         if !self.records.origin.zone_of(name) {
-            return Found::NotOurs;
+            return LookupResult::NotOurs;
         }
         let Some(node) = self.nodes.get(name) else {
-            return Found::NoName(&self.denial);
+            return LookupResult::NoName(&self.denial);
         };
         let wanted = |set: &&Set| kind == RecordType::ANY || set.kind == kind;
-        node.sets.iter().find(wanted).map_or(Found::NoData(&self.denial), Found::Set)
+        node.sets.iter().find(wanted).map_or(LookupResult::NoData(&self.denial), LookupResult::Set)
     }
 }
 
@@ -182,10 +182,10 @@ mod tests {
     /// `set`, `no data`, `no name` or `not ours`.
     fn found(zone: &Zone, name: &str, kind: RecordType) -> &'static str {
         match zone.find(&Name::from_ascii(name).unwrap(), kind) {
-            Found::Set(_) => "set",
-            Found::NoData(_) => "no data",
-            Found::NoName(_) => "no name",
-            Found::NotOurs => "not ours",
+            LookupResult::Set(_) => "set",
+            LookupResult::NoData(_) => "no data",
+            LookupResult::NoName(_) => "no name",
+            LookupResult::NotOurs => "not ours",
         }
     }
 
@@ -241,7 +241,7 @@ mod tests {
         let host = vaultyard_model::DnsName::new("active.vault.test").unwrap();
         let zone = Zone::new(Records::new(&Facts { host, ..facts() }).unwrap(), 1);
         let name = Name::from_ascii("active.vault.test.").unwrap();
-        let Found::Set(set) = zone.find(&name, RecordType::A) else { panic!("no set") };
+        let LookupResult::Set(set) = zone.find(&name, RecordType::A) else { panic!("no set") };
         assert_eq!(set.answers.iter().map(|record| record.ttl).collect::<Vec<_>>(), [1, 1]);
     }
 }

@@ -145,8 +145,8 @@ async fn a_server_that_lags_is_waited_for_and_named() {
     let zone = Arc::new(zone_of(&bind, None));
     let servers = servers(&zone, &[&bind, &lagging]);
     let name = RecordName::new("ns.example.test").unwrap();
-    let patience = Duration::from_millis(300);
-    let agreed = servers.agree(&name, RecordKind::A, patience, |values| values.len() == 1).await;
+    let time_limit = Duration::from_millis(300);
+    let agreed = servers.agree(&name, RecordKind::A, time_limit, |values| values.len() == 1).await;
     assert_eq!(agreed, Ok(()));
     let set = RecordSet {
         name: RecordName::new("new.example.test").unwrap(),
@@ -157,7 +157,7 @@ async fn a_server_that_lags_is_waited_for_and_named() {
     let change = ZoneChange { remove: Vec::new(), add: vec![set.clone()] };
     zone_of(&bind, Some(key_of(&bind))).change(&change).await.unwrap();
     let lacking =
-        servers.agree(&set.name, set.kind, patience, |values| *values == set.values).await;
+        servers.agree(&set.name, set.kind, time_limit, |values| *values == set.values).await;
     assert_eq!(lacking.unwrap_err().server, lagging.address.into());
     let silent = Address::from(std::net::SocketAddr::new(HERE, 9));
     let answers = NameServers { listed: vec![silent], ..servers }.ask(&name, RecordKind::A).await;

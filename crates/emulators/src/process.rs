@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use tokio::net::TcpStream;
 
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 const PAUSE: Duration = Duration::from_millis(20);
 
 /// A child process that is killed on drop.
@@ -19,7 +19,7 @@ impl Process {
     pub(crate) async fn start(mut command: Command, address: SocketAddr) -> Self {
         let child = command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
         let process = Self(child);
-        let until = Instant::now() + PATIENCE;
+        let until = Instant::now() + TIMEOUT;
         while let Err(error) = TcpStream::connect(address).await {
             assert!(Instant::now() < until, "{command:?} does not answer at {address}: {error}");
             tokio::time::sleep(PAUSE).await;

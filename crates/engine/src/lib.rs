@@ -6,7 +6,7 @@
 //! | file | loop |
 //! |---|---|
 //! | [`supervisor`] | start one server's process, and restart it when it exits |
-//! | [`keeping`] | run the rounds of one [`Keeper`](vaultyard_model::port::keeper::Keeper) |
+//! | [`keeping`] | run the rounds of one [`Reconciler`](vaultyard_model::port::reconciler::Reconciler) |
 //! | [`rollout`] | update the servers to match the document, one at a time |
 //! | [`prober`] | read through the leader with a token, and fetch the raft configuration |
 //! | [`watcher`] | observe all servers, restart those that only appear healthy, publish the status |
@@ -14,8 +14,8 @@
 //! | [`shutdown`] | stop all servers in order |
 
 pub mod departure;
-pub mod keeping;
 pub mod prober;
+pub mod reconcile_loop;
 pub mod reports;
 pub mod rollout;
 pub mod shutdown;

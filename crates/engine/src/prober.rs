@@ -10,7 +10,7 @@ use vaultyard_model::observed::{Observed, Peer, Probe, ServerSeen, State};
 use vaultyard_model::port::server::{CallError, Operator};
 
 /// The probe interval while healthy.
-const CALM: Duration = Duration::from_secs(1);
+const IDLE_INTERVAL: Duration = Duration::from_secs(1);
 /// The probe interval while servers are not yet voters, or nothing is known.
 const BUSY: Duration = Duration::from_millis(100);
 /// The interval between writes while the leader has not reached a server.
@@ -75,7 +75,7 @@ pub async fn probe(
             && next.peers.as_ref().is_some_and(|peers| peers.iter().all(|peer| peer.voter));
         probed.send_replace(next);
         tokio::select! {
-            () = tokio::time::sleep(if settled { CALM } else { BUSY }) => {}
+            () = tokio::time::sleep(if settled { IDLE_INTERVAL } else { BUSY }) => {}
             () = differs(&mut observed, leader.as_ref(), waits) => {}
         }
     }

@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 
 use tokio::sync::watch;
 use vaultyard_model::ServerName;
-use vaultyard_model::port::keeper::Report;
+use vaultyard_model::port::reconciler::Report;
 use vaultyard_model::status::{CertificateStatus, ControllerStatus};
-use vaultyard_plan::keepers::{self, Row};
+use vaultyard_plan::reconcilers::{self, Row};
 
 /// The reports of one reconciler.
 #[derive(Clone)]
-pub struct Heard {
+pub struct ReportReceiver {
     /// The reconciler.
     pub row: &'static Row,
     /// Its server, if one runs per server.
@@ -23,7 +23,7 @@ pub struct Heard {
 #[derive(Clone)]
 pub struct Reports {
     /// The reconcilers' reports.
-    pub keepers: Vec<Heard>,
+    pub reconcilers: Vec<ReportReceiver>,
     /// The proxy's view of the leader; `None` if no proxy runs in this process.
     pub proxy_leader: Option<watch::Receiver<Option<ServerName>>>,
     /// A description of the live root token, if any.
@@ -34,9 +34,9 @@ pub struct Reports {
 
 impl Reports {
     /// Returns the reconcilers' current reports.
-    pub fn keepers(&self) -> keepers::Reports {
-        let mut all = keepers::Reports::default();
-        for Heard { row, server, report } in &self.keepers {
+    pub fn reconcilers(&self) -> reconcilers::Reports {
+        let mut all = reconcilers::Reports::default();
+        for ReportReceiver { row, server, report } in &self.reconcilers {
             all.add(row, server.clone(), report.borrow().clone());
         }
         all

@@ -12,15 +12,15 @@ use vaultyard_model::ServerName;
 use vaultyard_model::duration::Short;
 use vaultyard_model::observed::{Observed, ServerSeen, State};
 use vaultyard_model::port::host::HostError;
-use vaultyard_model::port::keeper::{Keeper, Round, Waiting};
-use vaultyard_model::port::rollout::{Rollout, Standing};
+use vaultyard_model::port::reconciler::{ReconcileOutcome, Reconciler, Waiting};
+use vaultyard_model::port::rollout::{Rollout, RolloutPosition};
 use vaultyard_plan::rollout::{self, Next, Wanted};
 
 /// How long a rollout may be held after it has replaced a server. After that the change is presumed faulty, and the
 /// rollout freezes until an operator resumes it.
-const PATIENCE: Duration = Duration::from_secs(300);
+const TIMEOUT: Duration = Duration::from_secs(300);
 /// The poll interval while idle.
-const CALM: Duration = Duration::from_secs(1);
+const IDLE_INTERVAL: Duration = Duration::from_secs(1);
 /// The poll interval while the rollout is held.
 const BUSY: Duration = Duration::from_millis(25);
 /// The retry delay.
@@ -41,7 +41,7 @@ pub struct Roller {
     /// The initial state, until the first round.
     begins: Begins,
     /// The rollout in progress.
-    way: Option<Way>,
+    way: Option<ActiveRollout>,
     /// The last error.
     failed: Option<String>,
 }
@@ -57,8 +57,8 @@ enum Begins {
 }
 
 /// A rollout in progress.
-struct Way {
-    towards: Standing,
+struct ActiveRollout {
+    towards: RolloutPosition,
     /// When the current hold started.
     held: Option<Duration>,
     /// Why it is frozen.
@@ -85,7 +85,7 @@ impl Roller {
         Self { begins: Begins::Frozen(why), ..self }
     }
 
-    async fn advance(&mut self) -> Result<Round, HostError> {
+    async fn advance(&mut self) -> Result<ReconcileOutcome, HostError> {
         let standing = self.port.standing().await?;
         let seen = self.look();
         for server in seen.iter().flat_map(|seen| well(seen, &standing)) {
@@ -93,14 +93,17 @@ impl Roller {
         }
         match std::mem::replace(&mut self.begins, Begins::Anew) {
             Begins::Anew => {}
-            Begins::Within => self.way = Some(Way::towards(standing.clone())),
+            Begins::Within => self.way = Some(ActiveRollout::towards(standing.clone())),
             Begins::Frozen(why) => {
-                self.way = Some(Way { frozen: Some(why), ..Way::towards(standing.clone()) });
+                self.way = Some(ActiveRollout {
+                    frozen: Some(why),
+                    ..ActiveRollout::towards(standing.clone())
+                });
             }
         }
         let left = Left::of(&standing, seen.as_ref());
         if left.is_nothing() && self.way.is_none() {
-            return Ok(Round { did: None, waiting: None, next: CALM });
+            return Ok(ReconcileOutcome { did: None, waiting: None, next: IDLE_INTERVAL });
         }
         // A new `apply` or a newly stale server starts a new rollout.
         self.way.take_if(|way| way.is_other(&standing));
@@ -115,18 +118,18 @@ impl Roller {
             snapshot: standing.snapshot,
             unfit: &standing.unfit,
             leaderless: self.leaderless(&seen, &standing),
-            hindrance: standing.hindrance.as_deref(),
+            blocking_error: standing.blocking_error.as_deref(),
         };
         if let Some(frozen) = frozen {
             if left.is_nothing() && rollout::settled(&seen, &standing.version).is_ok() {
                 info!("the cause of the frozen rollout is resolved");
                 self.way = None;
-                return Ok(Round { did: None, waiting: None, next: CALM });
+                return Ok(ReconcileOutcome { did: None, waiting: None, next: IDLE_INTERVAL });
             }
             if let Some(server) = rollout::heir(&seen, wanted) {
                 info!(%server, "replacing the server despite the frozen rollout: no other can become leader");
                 let replaced = self.port.replace(server, false, &standing.version).await;
-                self.look_anew();
+                self.observe_again();
                 replaced?;
             }
             return Ok(stays_frozen(frozen));
@@ -141,7 +144,7 @@ impl Roller {
                 Ok(()) => {
                     info!(version = %standing.version, "every server matches the document");
                     self.way = None;
-                    Ok(Round { did: None, waiting: None, next: CALM })
+                    Ok(ReconcileOutcome { did: None, waiting: None, next: IDLE_INTERVAL })
                 }
                 Err(held) => Ok(self.held(&standing, left, &held.to_string(), &seen)),
             },
@@ -173,21 +176,25 @@ impl Roller {
     }
 
     /// Records an attempt to change a server. Observations that finished during it are stale.
-    fn changed(&mut self, towards: Standing, how: Result<(), HostError>) -> Result<(), HostError> {
-        self.look_anew();
+    fn changed(
+        &mut self,
+        towards: RolloutPosition,
+        how: Result<(), HostError>,
+    ) -> Result<(), HostError> {
+        self.observe_again();
         how?;
-        self.way = Some(Way::towards(towards));
+        self.way = Some(ActiveRollout::towards(towards));
         Ok(())
     }
 
     /// Skips observations that started before now.
-    fn look_anew(&mut self) {
+    fn observe_again(&mut self) {
         self.look();
         (self.blind, self.led) = (LOOKS, None);
     }
 
     /// Returns how long there has been no capable leader.
-    fn leaderless(&mut self, seen: &Observed, standing: &Standing) -> Duration {
+    fn leaderless(&mut self, seen: &Observed, standing: &RolloutPosition) -> Duration {
         let is_led = seen.leader().is_some_and(|leader| !standing.unfit.contains(leader));
         let since = self.led.filter(|_| !is_led).unwrap_or(seen.uptime);
         self.led = Some(since);
@@ -203,10 +210,16 @@ impl Roller {
     }
 
     /// Waits for a hold to clear. The wait times out once any instance has replaced a server.
-    fn held(&mut self, standing: &Standing, left: Left, why: &str, seen: &Observed) -> Round {
+    fn held(
+        &mut self,
+        standing: &RolloutPosition,
+        left: Left,
+        why: &str,
+        seen: &Observed,
+    ) -> ReconcileOutcome {
         let begun = !standing.stale.is_empty() && standing.stale.len() < seen.servers.len();
         if self.way.is_none() && begun {
-            self.way = Some(Way::towards(standing.clone()));
+            self.way = Some(ActiveRollout::towards(standing.clone()));
         }
         match self.way.as_mut().and_then(|way| way.hold(why, seen.uptime)) {
             Some(frozen) => stays_frozen(frozen),
@@ -225,13 +238,13 @@ impl Roller {
     }
 }
 
-impl Way {
-    fn towards(towards: Standing) -> Self {
+impl ActiveRollout {
+    fn towards(towards: RolloutPosition) -> Self {
         Self { towards, held: None, frozen: None }
     }
 
     /// Returns whether `standing` describes a different rollout.
-    fn is_other(&self, standing: &Standing) -> bool {
+    fn is_other(&self, standing: &RolloutPosition) -> bool {
         let known = |server| self.towards.stale.contains_key(server);
         self.towards.generation != standing.generation || !standing.stale.keys().all(known)
     }
@@ -239,8 +252,8 @@ impl Way {
     /// Records a hold. Freezes the rollout and returns the reason if the hold has timed out.
     fn hold(&mut self, reason: &str, now: Duration) -> Option<String> {
         let since = *self.held.get_or_insert(now);
-        if now.saturating_sub(since) >= PATIENCE {
-            let lasted = Short(PATIENCE);
+        if now.saturating_sub(since) >= TIMEOUT {
+            let lasted = Short(TIMEOUT);
             let frozen = format!(
                 "the rollout is frozen and changes no more servers: after {lasted}, {reason}; \
                  run `vaultyard apply` to resume it"
@@ -253,8 +266,8 @@ impl Way {
 }
 
 #[async_trait]
-impl Keeper for Roller {
-    async fn round(&mut self, _: Timestamp) -> Round {
+impl Reconciler for Roller {
+    async fn reconcile(&mut self, _: Timestamp) -> ReconcileOutcome {
         let failed = match self.advance().await {
             Ok(round) => {
                 self.failed = None;
@@ -271,14 +284,14 @@ impl Keeper for Roller {
             Some(why) => Waiting { reason: why, stuck: true },
             None => Waiting { reason: failed, stuck: false },
         };
-        Round { did: None, waiting: Some(waiting), next: AGAIN }
+        ReconcileOutcome { did: None, waiting: Some(waiting), next: AGAIN }
     }
 }
 
 /// Returns the unsealed servers that match the document.
 fn well<'a>(
     seen: &'a Observed,
-    standing: &'a Standing,
+    standing: &'a RolloutPosition,
 ) -> impl Iterator<Item = &'a ServerName> + 'a {
     let unsealed = |seen: &ServerSeen| seen.state().is_some_and(State::is_unsealed);
     let well =
@@ -286,8 +299,12 @@ fn well<'a>(
     well.filter(|server| !standing.stale.contains_key(*server))
 }
 
-fn stays_frozen(why: String) -> Round {
-    Round { did: None, waiting: Some(Waiting { reason: why, stuck: true }), next: CALM }
+fn stays_frozen(why: String) -> ReconcileOutcome {
+    ReconcileOutcome {
+        did: None,
+        waiting: Some(Waiting { reason: why, stuck: true }),
+        next: IDLE_INTERVAL,
+    }
 }
 
 /// The numbers of servers that remain to be changed.
@@ -302,7 +319,7 @@ struct Left {
 }
 
 impl Left {
-    fn of(standing: &Standing, seen: Option<&Observed>) -> Self {
+    fn of(standing: &RolloutPosition, seen: Option<&Observed>) -> Self {
         let stale = standing.stale.len();
         // The current servers are unknown until they are observed.
         let Some(seen) = seen else { return Self { stale, missing: 0, unwanted: 0 } };
@@ -336,12 +353,16 @@ impl Left {
         Waiting { reason: format!("{left}; {what}"), stuck: false }
     }
 
-    fn waits(self, what: &str) -> Round {
-        Round { did: None, waiting: Some(self.on_the_way(what)), next: BUSY }
+    fn waits(self, what: &str) -> ReconcileOutcome {
+        ReconcileOutcome { did: None, waiting: Some(self.on_the_way(what)), next: BUSY }
     }
 
-    fn did(self, step: &'static str, what: &str) -> Round {
-        Round { did: Some(step), waiting: Some(self.on_the_way(what)), next: Duration::ZERO }
+    fn did(self, step: &'static str, what: &str) -> ReconcileOutcome {
+        ReconcileOutcome {
+            did: Some(step),
+            waiting: Some(self.on_the_way(what)),
+            next: Duration::ZERO,
+        }
     }
 }
 

@@ -14,8 +14,8 @@ use vaultyard_model::port::clock::Clock;
 use vaultyard_model::port::host::{Host, HostError, Signal};
 use vaultyard_model::port::launcher::{Launcher, Running, SignalKind};
 use vaultyard_model::usage::Usage;
+use vaultyard_plan::health_issue::ExitText;
 use vaultyard_plan::restart;
-use vaultyard_plan::shortfall::ExitText;
 
 /// The grace period before SIGKILL. A server sleeps for up to 10 s after stepping down, and a hung one never exits.
 const GRACE: Duration = Duration::from_secs(30);

@@ -1,6 +1,6 @@
 //! Observes all servers, restarts those that only appear healthy, and publishes the status.
 
-mod looks;
+mod observations;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -18,21 +18,21 @@ use vaultyard_model::port::server::Server;
 use vaultyard_model::status::{Phase, Status};
 use vaultyard_model::{Cluster, ServerName};
 use vaultyard_plan::history::History;
-use vaultyard_plan::life::{self, Ailment};
 use vaultyard_plan::reached::Reached;
 use vaultyard_plan::status;
+use vaultyard_plan::watchdog::{self, Ailment};
 
 use crate::prober::Probed;
 use crate::reports::Reports;
 
-pub use looks::{Asked, Looks};
-use looks::{answers, glance, look};
+pub use observations::{Asked, Looks};
+use observations::{answers, glance, look};
 
 /// The poll interval while healthy, which keeps DNS and status current within a second. Each unsealer polls all
 /// servers, so nine servers answer 81 polls per interval.
-const CALM: Duration = Duration::from_secs(1);
+const IDLE_INTERVAL: Duration = Duration::from_secs(1);
 /// The interval between quick health checks of local servers during that pause.
-const GLANCE: Duration = Duration::from_millis(250);
+const QUICK_POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// The longest poll interval while unhealthy.
 const TROUBLED: Duration = Duration::from_millis(250);
 /// The poll interval while something is changing. It backs off when nothing changes, because each poll costs an
@@ -56,7 +56,7 @@ pub struct Watcher {
     /// The initial history.
     pub history: History,
     /// The other loops' reports.
-    pub keeper_reports: Reports,
+    pub reconciler_reports: Reports,
     /// Whether a copy of the disk contains both the keys and their key-encryption key.
     pub key_beside_data: bool,
     /// Whether the wait for the first `Ready` has timed out.
@@ -98,7 +98,7 @@ impl Watcher {
             let cluster = self.cluster.borrow().clone();
             history = history.after(&seen, usize::from(cluster.servers.replicas.quorum()));
             let busy_mending = mending.as_ref().is_some_and(|task| !task.is_finished());
-            let remedy = life::remedy(&seen, &history, cluster.servers.patience());
+            let remedy = watchdog::remedy(&seen, &history, cluster.servers.time_limit());
             if let Some(remedy) = remedy.filter(|_| !busy_mending) {
                 history = history.after_remedy(&remedy, seen.uptime);
                 mending = self.mend(remedy);
@@ -155,11 +155,11 @@ impl Watcher {
     }
 
     /// Restarts one process in a separate task, since that can take the whole grace period.
-    fn mend(&self, remedy: life::Remedy) -> Option<JoinHandle<()>> {
+    fn mend(&self, remedy: watchdog::Remedy) -> Option<JoinHandle<()>> {
         let Watched { api, host } = self.servers.get(&remedy.server)?;
         let (api, host) = (api.clone(), host.clone()?);
         Some(tokio::spawn(async move {
-            let life::Remedy { server, pid, signal, why } = remedy;
+            let watchdog::Remedy { server, pid, signal, why } = remedy;
             if matches!(why, Ailment::Silent(_)) && answers(api.as_ref()).await {
                 tracing::warn!(%server, "the server responds, but slowly: the machine may be overloaded");
                 return;
@@ -171,7 +171,8 @@ impl Watcher {
     }
 
     fn compose(&self, cluster: &Cluster, seen: &Observed, history: &History) -> Status {
-        let taken = self.keeper_reports.proxy_leader.as_ref().map(|leader| leader.borrow().clone());
+        let taken =
+            self.reconciler_reports.proxy_leader.as_ref().map(|leader| leader.borrow().clone());
         let errs = |taken: Option<ServerName>| status::proxy_errs(seen.leader(), taken.as_ref());
         status::compose(status::Input {
             cluster,
@@ -181,13 +182,13 @@ impl Watcher {
             seen,
             history,
             stopped: false,
-            hindrance: None,
-            keepers: &self.keeper_reports.keepers(),
-            root_token: self.keeper_reports.root_token.borrow().as_deref(),
-            certificates: &self.keeper_reports.served.borrow(),
+            blocking_error: None,
+            reconcilers: &self.reconciler_reports.reconcilers(),
+            root_token: self.reconciler_reports.root_token.borrow().as_deref(),
+            certificates: &self.reconciler_reports.served.borrow(),
             key_beside_data: self.key_beside_data,
             unreachable: taken.and_then(errs).as_deref(),
-            proxy: self.keeper_reports.proxy(),
+            proxy: self.reconciler_reports.proxy(),
         })
     }
 }
@@ -195,7 +196,7 @@ impl Watcher {
 /// Waits until a local server differs from `seen`.
 async fn changes(servers: &BTreeMap<ServerName, Watched>, seen: &Observed) {
     loop {
-        sleep(GLANCE).await;
+        sleep(QUICK_POLL_INTERVAL).await;
         let glances = servers.iter().filter_map(|(name, watched)| {
             let seen = seen.servers.get(name)?;
             Some(glance(watched, seen))
@@ -208,7 +209,7 @@ async fn changes(servers: &BTreeMap<ServerName, Watched>, seen: &Observed) {
 
 /// Returns the delay until the next round.
 fn pace(settled: bool, unchanged: Duration) -> Duration {
-    if settled { CALM } else { (unchanged / LOOKS).clamp(BUSY, TROUBLED) }
+    if settled { IDLE_INTERVAL } else { (unchanged / LOOKS).clamp(BUSY, TROUBLED) }
 }
 
 /// Returns each server's process id and state, for detecting changes.
@@ -226,7 +227,7 @@ mod tests {
     use vaultyard_testkit::fixed::FixedClock;
     use vaultyard_testkit::sample;
 
-    use super::looks::tests::Says;
+    use super::observations::tests::Says;
     use super::*;
 
     fn fixed<T>(value: T) -> watch::Receiver<T> {
@@ -243,8 +244,8 @@ mod tests {
             sites: Vec::new(),
             servers: BTreeMap::from([(name, Watched { api, host: None })]),
             history: History::default(),
-            keeper_reports: Reports {
-                keepers: Vec::new(),
+            reconciler_reports: Reports {
+                reconcilers: Vec::new(),
                 proxy_leader: None,
                 root_token: fixed(None),
                 served: fixed(BTreeMap::new()),
@@ -283,6 +284,6 @@ mod tests {
         let paces = [0, 500, 1_000, 2_000, 5_000, 60_000]
             .map(|unchanged| pace(false, Duration::from_millis(unchanged)).as_millis());
         assert_eq!(paces, [25, 25, 50, 100, 250, 250]);
-        assert_eq!(pace(true, Duration::ZERO), CALM);
+        assert_eq!(pace(true, Duration::ZERO), IDLE_INTERVAL);
     }
 }

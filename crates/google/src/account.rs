@@ -7,7 +7,7 @@ use google_cloud_auth::errors::CredentialsError;
 use http::header::AUTHORIZATION;
 use http::{Extensions, HeaderMap};
 use tokio::time::timeout;
-use vaultyard_model::port::custody::CustodyError;
+use vaultyard_model::port::key_storage::KeyStorageError;
 use vaultyard_model::{Secret, chain};
 
 /// The broadest scope. IAM roles, not scopes, limit access.
@@ -56,24 +56,24 @@ impl Account {
     /// Returns an access token, for services that accept it as a password.
     ///
     /// # Errors
-    /// [`CustodyError`] if no token is available.
-    pub async fn token(&self) -> Result<Secret, CustodyError> {
+    /// [`KeyStorageError`] if no token is available.
+    pub async fn token(&self) -> Result<Secret, KeyStorageError> {
         let headers = self.headers().await?;
         let said = headers.get(AUTHORIZATION).and_then(|it| it.as_bytes().strip_prefix(b"Bearer "));
-        let none = || CustodyError::Fatal("Google's auth library returned no token".to_owned());
+        let none = || KeyStorageError::Fatal("Google's auth library returned no token".to_owned());
         said.map(|token| Secret::new(token.to_vec())).ok_or_else(none)
     }
 
     /// Returns the authentication headers for a request.
-    pub(crate) async fn headers(&self) -> Result<HeaderMap, CustodyError> {
+    pub(crate) async fn headers(&self) -> Result<HeaderMap, KeyStorageError> {
         let Some(credentials) = &self.0 else { return Ok(HeaderMap::new()) };
         match timeout(DEADLINE, credentials.headers(Extensions::new())).await {
             Ok(Ok(CacheableResource::New { data, .. })) => Ok(data),
-            Ok(Ok(CacheableResource::NotModified)) => {
-                Err(CustodyError::Retryable("Google's auth library returned no token".to_owned()))
-            }
+            Ok(Ok(CacheableResource::NotModified)) => Err(KeyStorageError::Retryable(
+                "Google's auth library returned no token".to_owned(),
+            )),
             Ok(Err(error)) => Err(no_token(&error)),
-            Err(_) => Err(CustodyError::Retryable(format!(
+            Err(_) => Err(KeyStorageError::Retryable(format!(
                 "cannot get a Google Cloud token: timed out after {} s",
                 DEADLINE.as_secs()
             ))),
@@ -82,7 +82,7 @@ impl Account {
 }
 
 /// Converts a credentials error. Reports only the root cause, because the library repeats itself along the chain.
-fn no_token(error: &CredentialsError) -> CustodyError {
+fn no_token(error: &CredentialsError) -> KeyStorageError {
     let mut cause: &dyn std::error::Error = error;
     while let Some(source) = cause.source() {
         cause = source;
@@ -91,5 +91,9 @@ fn no_token(error: &CredentialsError) -> CustodyError {
         "cannot get a Google Cloud token: {cause}; without a metadata server, set \
          GOOGLE_APPLICATION_CREDENTIALS to a credentials file"
     );
-    if error.is_transient() { CustodyError::Retryable(text) } else { CustodyError::Fatal(text) }
+    if error.is_transient() {
+        KeyStorageError::Retryable(text)
+    } else {
+        KeyStorageError::Fatal(text)
+    }
 }

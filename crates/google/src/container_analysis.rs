@@ -4,7 +4,7 @@
 use http::Method;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use vaultyard_model::cluster::Web;
-use vaultyard_model::port::custody::CustodyError;
+use vaultyard_model::port::key_storage::KeyStorageError;
 
 use crate::service::{Call, Service};
 use crate::{Account, NoClient};
@@ -32,12 +32,12 @@ impl ContainerAnalysis {
     /// `image` is `HOST/PROJECT/...@sha256:DIGEST`.
     ///
     /// # Errors
-    /// [`CustodyError`], including when the project has not enabled the service.
+    /// [`KeyStorageError`], including when the project has not enabled the service.
     pub async fn vulnerabilities(
         &self,
         image: &str,
         page: Option<&str>,
-    ) -> Result<Vec<u8>, CustodyError> {
+    ) -> Result<Vec<u8>, KeyStorageError> {
         let act = format!("list the vulnerabilities of {image}");
         let filter = format!("kind=\"VULNERABILITY\" AND resourceUrl=\"https://{image}\"");
         let mut path = format!(

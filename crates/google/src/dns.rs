@@ -12,7 +12,7 @@ use http::Method;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::{Deserialize, Serialize};
 use vaultyard_model::cluster::{Visibility, Web};
-use vaultyard_model::port::custody::CustodyError;
+use vaultyard_model::port::key_storage::KeyStorageError;
 use vaultyard_model::port::zone::{
     DnsZone, RecordKind, RecordName, RecordSet, ZoneChange, ZoneError, text,
 };
@@ -139,10 +139,10 @@ fn encoded(text: &str) -> String {
     utf8_percent_encode(text, NON_ALPHANUMERIC).to_string()
 }
 
-fn error(error: CustodyError) -> ZoneError {
+fn error(error: KeyStorageError) -> ZoneError {
     match error {
-        CustodyError::Retryable(why) => ZoneError::Retryable(why),
-        CustodyError::Fatal(why) => ZoneError::Fatal(why),
+        KeyStorageError::Retryable(why) => ZoneError::Retryable(why),
+        KeyStorageError::Fatal(why) => ZoneError::Fatal(why),
     }
 }
 

@@ -7,7 +7,7 @@ use http::Method;
 use serde::{Deserialize, Serialize};
 use vaultyard_model::Secret;
 use vaultyard_model::cluster::{GoogleKey, Web};
-use vaultyard_model::port::custody::{Custody, CustodyError, KeyEncryption, WrappedKey};
+use vaultyard_model::port::key_storage::{KeyEncryption, KeyStorage, KeyStorageError, WrappedKey};
 use zeroize::Zeroizing;
 
 use crate::checksum::Crc32c;
@@ -79,10 +79,10 @@ impl GoogleKms {
         verb: &str,
         act: &str,
         request: &impl Serialize,
-    ) -> Result<GoogleResponse, CustodyError> {
+    ) -> Result<GoogleResponse, KeyStorageError> {
         let mut bytes = Zeroizing::new(Vec::with_capacity(ROOM));
         serde_json::to_writer(&mut *bytes, request).map_err(|_| {
-            CustodyError::Fatal(format!("{NAME} cannot {act}: cannot build the request"))
+            KeyStorageError::Fatal(format!("{NAME} cannot {act}: cannot build the request"))
         })?;
         let path = format!("/v1/{}:{verb}", self.key);
         let body = Body { kind: "application/json", bytes };
@@ -101,7 +101,7 @@ impl GoogleKms {
         &self,
         ciphertext: &[u8],
         context: &[u8],
-    ) -> Result<Secret, CustodyError> {
+    ) -> Result<Secret, KeyStorageError> {
         let act = format!("decrypt with {}", self.key);
         let request = Decrypt {
             ciphertext: &STANDARD.encode(ciphertext),
@@ -124,11 +124,11 @@ impl GoogleKms {
 
 #[async_trait]
 impl KeyEncryption for GoogleKms {
-    fn describe(&self) -> Custody {
-        Custody { location: format!("{NAME} {}", self.key), key_beside_data: false }
+    fn describe(&self) -> KeyStorage {
+        KeyStorage { location: format!("{NAME} {}", self.key), key_beside_data: false }
     }
 
-    async fn wrap_key(&self, key: &Secret, context: &[u8]) -> Result<WrappedKey, CustodyError> {
+    async fn wrap_key(&self, key: &Secret, context: &[u8]) -> Result<WrappedKey, KeyStorageError> {
         let act = format!("encrypt with {}", self.key);
         let plain = Zeroizing::new(STANDARD.encode(key.expose()));
         let request = Encrypt {
@@ -153,9 +153,13 @@ impl KeyEncryption for GoogleKms {
         Ok(WrappedKey { key_id: encrypted.name, bytes })
     }
 
-    async fn unwrap_key(&self, key: &WrappedKey, context: &[u8]) -> Result<Secret, CustodyError> {
+    async fn unwrap_key(
+        &self,
+        key: &WrappedKey,
+        context: &[u8],
+    ) -> Result<Secret, KeyStorageError> {
         if !is_version_of(&self.key, &key.key_id) {
-            return Err(CustodyError::Fatal(format!(
+            return Err(KeyStorageError::Fatal(format!(
                 "it was encrypted with {}, but spec.keys.encryption.googleKms.key specifies {}; restore \
                  the previous setting",
                 key.key_id, self.key

@@ -8,7 +8,7 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use vaultyard_model::chain;
 use vaultyard_model::cluster::Web;
-use vaultyard_model::port::custody::CustodyError;
+use vaultyard_model::port::key_storage::KeyStorageError;
 use zeroize::Zeroizing;
 
 use crate::Account;
@@ -98,12 +98,12 @@ impl Service {
         method: Method,
         path: &str,
         body: Option<Body>,
-    ) -> Result<GoogleResponse, CustodyError> {
+    ) -> Result<GoogleResponse, KeyStorageError> {
         self.call(Call { act, method, path, headers: &[], body, piece: 0 }).await
     }
 
     /// Sends a request and reads the response.
-    pub(crate) async fn call(&self, call: Call<'_>) -> Result<GoogleResponse, CustodyError> {
+    pub(crate) async fn call(&self, call: Call<'_>) -> Result<GoogleResponse, KeyStorageError> {
         let Call { act, method, path, headers, body, piece } = call;
         let sent = body.as_ref().map_or(0, |body| body.bytes.len());
         let is_small = sent.max(piece) <= LARGEST_ANSWER;
@@ -120,7 +120,7 @@ impl Service {
         }
         let failed = |error: reqwest::Error| {
             let error = error.without_url();
-            CustodyError::Retryable(format!("{} cannot {act}: {}", self.name, chain(&error)))
+            KeyStorageError::Retryable(format!("{} cannot {act}: {}", self.name, chain(&error)))
         };
         let mut response = request.send().await.map_err(failed)?;
         let mut bytes = Zeroizing::new(Vec::with_capacity(ROOM));
@@ -135,33 +135,38 @@ impl Service {
     }
 
     /// Converts a failed response into an error. `needs` states what the call requires.
-    pub(crate) fn refused(&self, act: &str, answer: &GoogleResponse, needs: &str) -> CustodyError {
+    pub(crate) fn refused(
+        &self,
+        act: &str,
+        answer: &GoogleResponse,
+        needs: &str,
+    ) -> KeyStorageError {
         let said = match serde_json::from_slice::<Refusal>(&answer.body) {
             Ok(Refusal { error: Reason { message } }) if !message.is_empty() => message,
             _ => "no reason given".to_owned(),
         };
         let text = format!("{} cannot {act}: HTTP {}: {said}", self.name, answer.status);
         match answer.status {
-            408 | 429 | 500.. => CustodyError::Retryable(text),
-            _ => CustodyError::Fatal(format!("{text}; {needs}")),
+            408 | 429 | 500.. => KeyStorageError::Retryable(text),
+            _ => KeyStorageError::Fatal(format!("{text}; {needs}")),
         }
     }
 
     /// Returns the error for a response that the real service would not send.
-    pub(crate) fn odd(&self, act: &str, why: &str) -> CustodyError {
+    pub(crate) fn odd(&self, act: &str, why: &str) -> KeyStorageError {
         let Self { name, base, .. } = self;
-        CustodyError::Fatal(format!(
+        KeyStorageError::Fatal(format!(
             "{name} cannot {act}: {why}; check that {base} is the right endpoint"
         ))
     }
 
     /// Returns the error for data that was corrupted in transit.
-    pub(crate) fn damaged(&self, act: &str) -> CustodyError {
+    pub(crate) fn damaged(&self, act: &str) -> KeyStorageError {
         let text = format!(
             "{} cannot {act}: checksum mismatch, the data was corrupted in transit",
             self.name
         );
-        CustodyError::Retryable(text)
+        KeyStorageError::Retryable(text)
     }
 
     /// Parses the response as JSON.
@@ -169,7 +174,7 @@ impl Service {
         &self,
         act: &str,
         answer: &GoogleResponse,
-    ) -> Result<T, CustodyError> {
+    ) -> Result<T, KeyStorageError> {
         // A parse error can quote the input, which may be a secret, so report only the position.
         serde_json::from_slice(&answer.body).map_err(|wrong| {
             let (line, column) = (wrong.line(), wrong.column());

@@ -9,7 +9,7 @@ use http::Method;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Deserialize;
 use vaultyard_model::cluster::{Bucket, Prefix, Web};
-use vaultyard_model::port::custody::{Create, CustodyError, KeyStore, Object, ObjectName};
+use vaultyard_model::port::key_storage::{Create, KeyStorageError, KeyStore, Object, ObjectName};
 use zeroize::Zeroizing;
 
 use crate::checksum::Crc32c;
@@ -83,7 +83,7 @@ impl GoogleStorage {
     }
 
     /// Reads an object by its full name, ignoring the prefix.
-    pub(crate) async fn read_place(&self, place: &str) -> Result<Option<Object>, CustodyError> {
+    pub(crate) async fn read_place(&self, place: &str) -> Result<Option<Object>, KeyStorageError> {
         let act = format!("read gs://{}/{place}", self.bucket);
         let path = self.object_path(place) + "?alt=media";
         let answer = self.service.ask(&act, Method::GET, &path, None).await?;
@@ -94,7 +94,7 @@ impl GoogleStorage {
         }
     }
 
-    fn object(&self, act: &str, answer: &GoogleResponse) -> Result<Object, CustodyError> {
+    fn object(&self, act: &str, answer: &GoogleResponse) -> Result<Object, KeyStorageError> {
         let header = |name| answer.headers.get(name).and_then(|value| value.to_str().ok());
         let generation = header("x-goog-generation").and_then(|text| text.parse().ok());
         let version =
@@ -110,7 +110,7 @@ impl GoogleStorage {
 
     /// Confirms that an object does not exist. A missing or inaccessible bucket also returns 404 for a read, and must
     /// never be mistaken for an absent object.
-    async fn absent(&self, place: &str) -> Result<(), CustodyError> {
+    async fn absent(&self, place: &str) -> Result<(), KeyStorageError> {
         let act = format!("list gs://{}/{place}", self.bucket);
         let path = format!(
             "/storage/v1/b/{}/o?maxResults=1&prefix={}",
@@ -123,7 +123,7 @@ impl GoogleStorage {
                 let listed: Listed = self.service.json(&act, &answer)?;
                 if listed.items.iter().any(|item| item.name == place) {
                     let text = format!("gs://{}/{place} was just created", self.bucket);
-                    return Err(CustodyError::Retryable(text));
+                    return Err(KeyStorageError::Retryable(text));
                 }
                 Ok(())
             }
@@ -131,13 +131,13 @@ impl GoogleStorage {
         }
     }
 
-    fn cannot_list(&self, act: &str, answer: &GoogleResponse) -> CustodyError {
+    fn cannot_list(&self, act: &str, answer: &GoogleResponse) -> KeyStorageError {
         let gone = "the bucket does not exist, and a missing bucket is not treated as empty";
         self.service.refused(act, answer, if answer.status == 404 { gone } else { NEEDS })
     }
 
     /// Deletes an object if it exists.
-    async fn delete_place(&self, place: &str) -> Result<(), CustodyError> {
+    async fn delete_place(&self, place: &str) -> Result<(), KeyStorageError> {
         let act = format!("delete gs://{}/{place}", self.bucket);
         let path = self.object_path(place);
         let answer = self.service.ask(&act, Method::DELETE, &path, None).await?;
@@ -154,10 +154,10 @@ impl GoogleStorage {
         act: &str,
         answer: &GoogleResponse,
         sent: Crc32c,
-    ) -> Result<u64, CustodyError> {
+    ) -> Result<u64, KeyStorageError> {
         let described: Described = self.service.json(act, answer)?;
         if Crc32c::from_base64(&described.crc32c) != Some(sent) {
-            return Err(CustodyError::Fatal(format!(
+            return Err(KeyStorageError::Fatal(format!(
                 "{NAME} accepted the request to {act}, but stored different bytes than were sent; \
                  Vaultyard never overwrites objects, so inspect this one and delete it"
             )));
@@ -174,7 +174,7 @@ impl GoogleStorage {
         place: &str,
         act: &str,
         answer: &GoogleResponse,
-    ) -> Result<(), CustodyError> {
+    ) -> Result<(), KeyStorageError> {
         let refused = Err(self.service.refused(act, answer, NEEDS));
         if answer.status != 403 {
             return refused;
@@ -186,8 +186,10 @@ impl GoogleStorage {
     }
 
     /// Returns the retryable error for two concurrent creates of one object.
-    fn conflict(act: &str) -> CustodyError {
-        CustodyError::Retryable(format!("{NAME} cannot {act}: conflict with a concurrent request"))
+    fn conflict(act: &str) -> KeyStorageError {
+        KeyStorageError::Retryable(format!(
+            "{NAME} cannot {act}: conflict with a concurrent request"
+        ))
     }
 }
 
@@ -197,7 +199,7 @@ impl KeyStore for GoogleStorage {
         format!("bucket gs://{}/{}", self.bucket, self.prefix)
     }
 
-    async fn create(&self, name: &ObjectName, bytes: &[u8]) -> Result<Create, CustodyError> {
+    async fn create(&self, name: &ObjectName, bytes: &[u8]) -> Result<Create, KeyStorageError> {
         let place = self.place(name);
         let act = format!("create gs://{}/{place}", self.bucket);
         let path = self.creation_path("media", &place);
@@ -212,11 +214,11 @@ impl KeyStore for GoogleStorage {
         self.created(&act, &answer, Crc32c::of(bytes)).map(Create::Created)
     }
 
-    async fn read(&self, name: &ObjectName) -> Result<Option<Object>, CustodyError> {
+    async fn read(&self, name: &ObjectName) -> Result<Option<Object>, KeyStorageError> {
         self.read_place(&self.place(name)).await
     }
 
-    async fn discard_probe(&self, probe: &str) -> Result<(), CustodyError> {
+    async fn discard_probe(&self, probe: &str) -> Result<(), KeyStorageError> {
         self.delete_place(&self.place(ObjectName::Probe(probe.to_owned()))).await
     }
 }

@@ -5,7 +5,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde::Deserialize;
 use vaultyard_model::Secret;
-use vaultyard_model::port::custody::CustodyError;
+use vaultyard_model::port::key_storage::KeyStorageError;
 
 use crate::hidden::Hidden;
 use crate::{GoogleKms, GoogleStorage};
@@ -34,7 +34,7 @@ pub struct LeftKeys {
 pub enum TakeoverError {
     /// Cloud Storage or Cloud KMS failed.
     #[error(transparent)]
-    Custody(#[from] CustodyError),
+    KeyStorage(#[from] KeyStorageError),
     /// One of the two objects is missing.
     #[error("the bucket contains {there} but not {missing}; restore the missing object first")]
     Half {

@@ -13,7 +13,7 @@ mod group;
 mod import;
 mod matching;
 mod merge;
-mod opinion;
+mod missing_severity;
 mod osv;
 mod range;
 mod reach;

@@ -14,10 +14,10 @@ use vaultyard_registry::digest::Digest;
 
 pub mod fix;
 mod image;
+mod messages;
 mod report;
 mod table;
 mod vulnerability;
-mod words;
 
 #[cfg(test)]
 pub(crate) mod sample;
@@ -134,12 +134,12 @@ pub struct Passed {
     /// The vulnerability.
     pub finding: Finding,
     /// The reason.
-    pub why: Excuse,
+    pub why: Exemption,
 }
 
 /// The reason why a vulnerability does not block an image.
 #[derive(Debug, Clone, PartialEq)]
-pub enum Excuse {
+pub enum Exemption {
     /// The binary contains none of the functions that the advisory lists.
     NotInProgram,
     /// A VEX statement declares that it does not affect the image.

@@ -1,6 +1,5 @@
 //! Lists the packages in an image.
 
-mod alone;
 mod apk;
 mod archive;
 mod build_info;
@@ -8,7 +7,7 @@ mod compression;
 mod crates;
 mod dpkg;
 mod file;
-mod found;
+mod file_findings;
 mod function_file;
 mod function_names;
 mod functions;
@@ -22,14 +21,15 @@ mod refused;
 mod rpm;
 mod rpm_old;
 mod sqlite;
+mod standalone;
 #[cfg(test)]
 mod tests;
 mod window;
 
-pub use alone::read_program;
 pub use functions::NoFunctions;
 pub use layer::{Layer, each_file, read_layer};
 pub use refused::LayerError;
+pub use standalone::read_program;
 
 use vaultyard_registry::digest::Digest;
 

@@ -105,17 +105,17 @@ struct Document {
     id: String,
     author: String,
     timestamp: Option<Timestamp>,
-    statements: Vec<Written>,
+    statements: Vec<RawStatement>,
 }
 
 /// A statement in the document, with only the fields in use.
 #[derive(Deserialize)]
-struct Written {
+struct RawStatement {
     vulnerability: Vulnerability,
     timestamp: Option<Timestamp>,
     last_updated: Option<Timestamp>,
     #[serde(default)]
-    products: Vec<product::Written>,
+    products: Vec<product::RawProduct>,
     status: Status,
     justification: Option<Justification>,
     impact_statement: Option<String>,

@@ -80,7 +80,7 @@ pub struct Leader<'a> {
 
 /// The outcome of one round.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Round {
+pub struct AccessOutcome {
     /// The step that was done.
     pub did: Option<Step>,
     /// Why setup is blocked.
@@ -104,7 +104,7 @@ pub struct Memory {
     pub established: Option<Timestamp>,
 }
 
-/// Sets up access to one cluster. One task owns it and calls [`round`](Self::round) until
+/// Sets up access to one cluster. One task owns it and calls [`reconcile`](Self::reconcile) until
 /// `established`.
 pub struct Access {
     settings: Settings,
@@ -126,7 +126,7 @@ impl Access {
     }
 
     /// Observes the active server, decides, and executes at most one step.
-    pub async fn round(&mut self, leader: Leader<'_>, now: Timestamp) -> Round {
+    pub async fn reconcile(&mut self, leader: Leader<'_>, now: Timestamp) -> AccessOutcome {
         let mut seen = AccessFacts {
             memory: self.memory.clone(),
             keys: self.keys.header.generation.clone(),
@@ -168,11 +168,11 @@ impl Access {
         policy::fingerprint(&self.settings.client_authorities)
     }
 
-    fn ended(&self, did: Option<Step>, held: Option<Reason>, next: Duration) -> Round {
-        Round { did, held, established: self.memory.established, next }
+    fn ended(&self, did: Option<Step>, held: Option<Reason>, next: Duration) -> AccessOutcome {
+        AccessOutcome { did, held, established: self.memory.established, next }
     }
 
-    async fn perform(&mut self, step: Step, leader: Leader<'_>, now: Timestamp) -> Round {
+    async fn perform(&mut self, step: Step, leader: Leader<'_>, now: Timestamp) -> AccessOutcome {
         let [before, after] = points("access", step.name());
         self.faults.reached(&before);
         let keys = self.keys.clone();

@@ -4,7 +4,7 @@
 //! early finds either the current keys or none.
 
 use vaultyard_model::port::clock::Random;
-use vaultyard_model::port::custody::{CustodyError, KeyStore, ObjectName};
+use vaultyard_model::port::key_storage::{KeyStorageError, KeyStore, ObjectName};
 
 use crate::{probe, stored};
 
@@ -20,12 +20,12 @@ pub struct Copied {
 /// Copies missing objects and reads them back. Never overwrites or deletes, so the call can be repeated.
 ///
 /// # Errors
-/// [`CustodyError`] of either store. `Fatal` if the destination has different content under the same name.
+/// [`KeyStorageError`] of either store. `Fatal` if the destination has different content under the same name.
 pub async fn copy(
     from: &dyn KeyStore,
     to: &dyn KeyStore,
     random: &dyn Random,
-) -> Result<Copied, CustodyError> {
+) -> Result<Copied, KeyStorageError> {
     // Find every conflict first: a newer object next to another cluster's keys would hide them.
     let (mut copied, mut absent) = (Copied::default(), Vec::new());
     for name in names(from).await? {
@@ -41,7 +41,7 @@ pub async fn copy(
         to.create(&name, &object.bytes).await?;
         if !holds(to, &name, &object.bytes).await? {
             let place = to.describe();
-            return Err(CustodyError::Fatal(format!(
+            return Err(KeyStorageError::Fatal(format!(
                 "{place} accepted {name} but does not return it"
             )));
         }
@@ -56,7 +56,7 @@ pub async fn copy(
 pub async fn missing(
     from: &dyn KeyStore,
     to: &dyn KeyStore,
-) -> Result<Option<ObjectName>, CustodyError> {
+) -> Result<Option<ObjectName>, KeyStorageError> {
     for name in names(from).await? {
         if let Some(object) = from.read(&name).await?
             && !holds(to, &name, &object.bytes).await?
@@ -68,7 +68,7 @@ pub async fn missing(
 }
 
 /// Returns the names of the objects that the store may hold, newest first.
-async fn names(store: &dyn KeyStore) -> Result<Vec<ObjectName>, CustodyError> {
+async fn names(store: &dyn KeyStore) -> Result<Vec<ObjectName>, KeyStorageError> {
     let stored = stored::look(store).await?;
     let rekeys = (1..stored.next_rekey()).rev();
     let rekeys = rekeys.flat_map(|number| [ObjectName::Rekey(number), ObjectName::Rekeyed(number)]);
@@ -83,11 +83,11 @@ async fn holds(
     store: &dyn KeyStore,
     name: &ObjectName,
     bytes: &[u8],
-) -> Result<bool, CustodyError> {
+) -> Result<bool, KeyStorageError> {
     match store.read(name).await? {
         None => Ok(false),
         Some(object) if object.bytes == bytes => Ok(true),
-        Some(_) => Err(CustodyError::Fatal(format!(
+        Some(_) => Err(KeyStorageError::Fatal(format!(
             "{} has a different {name}: it holds the keys of another cluster, or of another initialisation or rekey of this one",
             store.describe()
         ))),

@@ -8,7 +8,7 @@ use aws_lc_rs::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKe
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use vaultyard_model::port::clock::Random;
-use vaultyard_model::port::custody::{CustodyError, KeyEncryption, WrappedKey};
+use vaultyard_model::port::key_storage::{KeyEncryption, KeyStorageError, WrappedKey};
 use vaultyard_model::port::server::KeyKind;
 use vaultyard_model::{ClusterName, Secret, Software};
 use vaultyard_vault::{Exposed, Hidden};
@@ -162,7 +162,7 @@ struct PlainIn {
 pub enum SealError {
     /// The key-encryption key could not be used.
     #[error("cannot encrypt the data key: {0}")]
-    Custody(#[from] CustodyError),
+    KeyStorage(#[from] KeyStorageError),
     /// The operating system's random number generator failed.
     #[error("cannot generate random bytes: {0}")]
     Random(String),
@@ -224,13 +224,13 @@ pub enum OpenError {
     OtherRekey,
     /// The key-encryption key could not be used.
     #[error("its data key cannot be decrypted: {0}")]
-    Custody(#[from] CustodyError),
+    KeyStorage(#[from] KeyStorageError),
 }
 
 impl OpenError {
     /// Returns whether a retry may succeed.
     pub fn is_retryable(&self) -> bool {
-        matches!(self, Self::Custody(error) if error.is_retryable())
+        matches!(self, Self::KeyStorage(error) if error.is_retryable())
     }
 }
 

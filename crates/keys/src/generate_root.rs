@@ -34,7 +34,7 @@ const PAUSES: [Duration; 5] = [
 
 /// Two clients of one server.
 #[derive(Clone, Copy)]
-pub struct Ways<'a> {
+pub struct RootTokenClients<'a> {
     /// Connects to the Unix socket, to generate root tokens.
     pub socket: &'a Client,
     /// Connects over TLS, for all other requests.
@@ -113,7 +113,7 @@ fn failed(doing: &'static str) -> impl Fn(CallError) -> GenerateRootError {
 /// # Errors
 /// [`GenerateRootError`]. Any token that may still be valid stays on record.
 pub async fn generate_root(
-    Ways { socket, tls }: Ways<'_>,
+    RootTokenClients { socket, tls }: RootTokenClients<'_>,
     keys: &Keys,
     record: &RootRecord,
     now: Timestamp,

@@ -49,8 +49,8 @@ use std::time::Duration;
 use jiff::{SignedDuration, Timestamp};
 use tracing::{info, warn};
 use vaultyard_model::port::clock::Random;
-use vaultyard_model::port::custody::{KeyEncryption, KeyStore};
 use vaultyard_model::port::host::Host;
+use vaultyard_model::port::key_storage::{KeyEncryption, KeyStore};
 use vaultyard_model::port::server::{Operator, Server};
 use vaultyard_model::port::volume::Volume;
 use vaultyard_model::usage::Meter;
@@ -80,7 +80,7 @@ const JOIN_LASTS: SignedDuration = SignedDuration::from_secs(30);
 const JOIN_AGAIN: SignedDuration = SignedDuration::from_secs(5);
 /// How often to check that an unsealed server is still a raft member, and how long the leader must report that it is
 /// not before it is replaced.
-const MEMBER_LOOK: SignedDuration = SignedDuration::from_secs(10);
+const MEMBER_POLL_INTERVAL: SignedDuration = SignedDuration::from_secs(10);
 const OUTSIDE_LASTS: SignedDuration = SignedDuration::from_secs(10);
 /// How long a server must report itself as removed before it is replaced.
 const REMOVED_LASTS: SignedDuration = SignedDuration::from_secs(30);
@@ -132,7 +132,7 @@ pub struct Ports {
 
 /// The outcome of one round.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Round {
+pub struct UnsealOutcome {
     /// The step that was done.
     pub did: Option<Step>,
     /// Why nothing was done, or why the step failed; `None` when all is well.
@@ -155,7 +155,7 @@ struct HeldAnswer {
     envelope: Option<Vec<u8>>,
 }
 
-/// The unsealer of one server. One task owns it and calls [`round`](Self::round) in a loop.
+/// The unsealer of one server. One task owns it and calls [`reconcile`](Self::reconcile) in a loop.
 pub struct Unsealer {
     subject: Subject,
     ports: Ports,
@@ -178,15 +178,17 @@ impl Unsealer {
     ///
     /// Not cancel-safe: if the future is dropped during initialisation, the response is lost and the server must be
     /// wiped.
-    pub async fn round(&mut self, now: Timestamp) -> Round {
+    pub async fn reconcile(&mut self, now: Timestamp) -> UnsealOutcome {
         let own = self.observe_own(now).await;
         let decision = self.decide(own, now).await;
         let round = match decision {
             Decision::Do(step) => self.perform(step, now).await,
             Decision::Hold(reason) => {
-                Round { did: None, next: self.pace(&reason, now), held: Some(reason) }
+                UnsealOutcome { did: None, next: self.pace(&reason, now), held: Some(reason) }
             }
-            Decision::Rest | Decision::Look(_) => Round { did: None, held: None, next: pace::REST },
+            Decision::Rest | Decision::Look(_) => {
+                UnsealOutcome { did: None, held: None, next: pace::REST }
+            }
         };
         self.tell(&round);
         round
@@ -236,7 +238,7 @@ impl Unsealer {
         decide(seen)
     }
 
-    async fn perform(&mut self, step: Step, now: Timestamp) -> Round {
+    async fn perform(&mut self, step: Step, now: Timestamp) -> UnsealOutcome {
         let [before, after] = points("keys", step.name());
         self.ports.faults.reached(&before);
         let done = self.execute(&step, now).await;
@@ -245,20 +247,20 @@ impl Unsealer {
             Ok(()) => {
                 self.failures = 0;
                 info!(server = %self.subject.server, step = step.name(), "done");
-                Round { did: Some(step), held: None, next: Duration::ZERO }
+                UnsealOutcome { did: Some(step), held: None, next: Duration::ZERO }
             }
             Err(trouble) => {
                 self.failures += 1;
                 let what =
                     Trouble { text: format!("{}: {}", step.name(), trouble.text), ..trouble };
                 let next = pace::after_failures(self.failures, what.passes);
-                Round { did: None, held: Some(Reason::from(&what)), next }
+                UnsealOutcome { did: None, held: Some(Reason::from(&what)), next }
             }
         }
     }
 
     /// Logs the reason for being blocked when it changes.
-    fn tell(&mut self, round: &Round) {
+    fn tell(&mut self, round: &UnsealOutcome) {
         if round.held != self.last {
             match &round.held {
                 Some(reason @ Reason::Stuck(_)) => warn!(server = %self.subject.server, "{reason}"),

@@ -6,7 +6,7 @@
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
-use vaultyard_model::port::custody::{CustodyError, KeyStore, ObjectName};
+use vaultyard_model::port::key_storage::{KeyStorageError, KeyStore, ObjectName};
 
 use crate::record::{self, FORMAT};
 
@@ -79,13 +79,13 @@ impl Ownership {
 /// Reads who owns the store.
 ///
 /// # Errors
-/// [`CustodyError`] of the store; `Fatal` for a record that cannot be parsed.
-pub async fn look(store: &dyn KeyStore) -> Result<Ownership, CustodyError> {
+/// [`KeyStorageError`] of the store; `Fatal` for a record that cannot be parsed.
+pub async fn look(store: &dyn KeyStore) -> Result<Ownership, KeyStorageError> {
     let mut found = Ownership { owner: None, next: 1 };
     while let Some(object) = store.read(&ObjectName::Owner(found.next)).await? {
         let Record { event, instance, .. } = record::read(&object.bytes).map_err(|wrong| {
             let name = ObjectName::Owner(found.next);
-            CustodyError::Fatal(format!("{name} in {} {wrong}", store.describe()))
+            KeyStorageError::Fatal(format!("{name} in {} {wrong}", store.describe()))
         })?;
         found.owner = (event != Event::Released).then_some((instance, event));
         found.next += 1;
@@ -97,12 +97,12 @@ pub async fn look(store: &dyn KeyStore) -> Result<Ownership, CustodyError> {
 /// that is not ours, a release to a store that is ours. Returns who owns the store afterwards.
 ///
 /// # Errors
-/// [`CustodyError`] of the store. The call can be repeated.
+/// [`KeyStorageError`] of the store. The call can be repeated.
 pub async fn record(
     store: &dyn KeyStore,
     us: &Instance,
     event: Event,
-) -> Result<Ownership, CustodyError> {
+) -> Result<Ownership, KeyStorageError> {
     for _ in 0..TRIES {
         let found = look(store).await?;
         let applies = match event {
@@ -115,11 +115,11 @@ pub async fn record(
             return Ok(found);
         }
         let bytes = record::write(&Record { format: FORMAT, event, instance: us.clone() });
-        let bytes = bytes.map_err(|error| CustodyError::Fatal(error.to_string()))?;
+        let bytes = bytes.map_err(|error| KeyStorageError::Fatal(error.to_string()))?;
         store.create(&ObjectName::Owner(found.next), &bytes).await?;
     }
     let place = store.describe();
-    Err(CustodyError::Fatal(format!(
+    Err(KeyStorageError::Fatal(format!(
         "{place} accepts the record of its owner but does not return it"
     )))
 }

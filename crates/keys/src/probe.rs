@@ -2,7 +2,9 @@
 
 use vaultyard_model::Secret;
 use vaultyard_model::port::clock::Random;
-use vaultyard_model::port::custody::{Create, CustodyError, KeyEncryption, KeyStore, ObjectName};
+use vaultyard_model::port::key_storage::{
+    Create, KeyEncryption, KeyStorageError, KeyStore, ObjectName,
+};
 
 use crate::text::hex;
 
@@ -11,11 +13,11 @@ const CONTEXT: &[u8] = b"vaultyard probe";
 /// Encrypts a random key and decrypts it again.
 ///
 /// # Errors
-/// [`CustodyError`]. `Fatal` if the decrypted key differs.
+/// [`KeyStorageError`]. `Fatal` if the decrypted key differs.
 pub async fn encryption(
     encryption: &dyn KeyEncryption,
     random: &dyn Random,
-) -> Result<(), CustodyError> {
+) -> Result<(), KeyStorageError> {
     let key = Secret::new(bytes(random)?.to_vec());
     let wrapped = encryption.wrap_key(&key, CONTEXT).await?;
     let unwrapped = encryption.unwrap_key(&wrapped, CONTEXT).await?;
@@ -23,18 +25,19 @@ pub async fn encryption(
         return Ok(());
     }
     let place = encryption.describe().location;
-    Err(CustodyError::Fatal(format!("{place} does not decrypt what it has encrypted")))
+    Err(KeyStorageError::Fatal(format!("{place} does not decrypt what it has encrypted")))
 }
 
 /// Creates a random object, reads it, checks that it cannot be overwritten, and deletes it.
 ///
 /// # Errors
-/// [`CustodyError`]. `Fatal` if the store loses or overwrites the object.
-pub async fn store(store: &dyn KeyStore, random: &dyn Random) -> Result<(), CustodyError> {
+/// [`KeyStorageError`]. `Fatal` if the store loses or overwrites the object.
+pub async fn store(store: &dyn KeyStore, random: &dyn Random) -> Result<(), KeyStorageError> {
     let (id, bytes) = (hex(&bytes(random)?[..16]), bytes(random)?);
     let name = ObjectName::Probe(id.clone());
-    let lies =
-        |what: &str| CustodyError::Fatal(format!("{} {what}; use another store", store.describe()));
+    let lies = |what: &str| {
+        KeyStorageError::Fatal(format!("{} {what}; use another store", store.describe()))
+    };
     if store.create(&name, &bytes).await? == Create::Exists {
         return Err(lies("reports that an object with a random name exists"));
     }
@@ -51,8 +54,8 @@ pub async fn store(store: &dyn KeyStore, random: &dyn Random) -> Result<(), Cust
     store.discard_probe(&id).await
 }
 
-fn bytes(random: &dyn Random) -> Result<[u8; 32], CustodyError> {
+fn bytes(random: &dyn Random) -> Result<[u8; 32], KeyStorageError> {
     let mut bytes = [0; 32];
-    random.fill(&mut bytes).map_err(CustodyError::Retryable)?;
+    random.fill(&mut bytes).map_err(KeyStorageError::Retryable)?;
     Ok(bytes)
 }

@@ -24,7 +24,9 @@ use jiff::Timestamp;
 use tracing::info;
 use vaultyard_model::access::{OWN_MOUNT, REKEY_FIELD, REKEY_PATH};
 use vaultyard_model::port::clock::Random;
-use vaultyard_model::port::custody::{Create, CustodyError, KeyEncryption, KeyStore, ObjectName};
+use vaultyard_model::port::key_storage::{
+    Create, KeyEncryption, KeyStorageError, KeyStore, ObjectName,
+};
 use vaultyard_model::port::server::{CallError, KeyKind};
 use vaultyard_model::{ClusterName, Secret};
 use vaultyard_vault::{Authorised, NewShares, Rotation, RotationProgress};
@@ -75,7 +77,7 @@ pub enum RekeyError {
     Load(#[from] LoadError),
     /// The store or the encryption backend failed.
     #[error("{0}; the keys are unchanged")]
-    Custody(#[from] CustodyError),
+    KeyStorage(#[from] KeyStorageError),
     /// The threshold is too low to protect the key, or exceeds the number of shares.
     #[error(
         "invalid threshold {threshold} for {shares} shares: it must be between 2 and the number of shares, unless both are 1"
@@ -155,7 +157,7 @@ pub async fn rekey(
     let (old, new) = ports.step("request", ports.request(&ring, split)).await?;
     let verification = new.verification;
     let kept = ports.keep(old, new.shares, (number, split), now).await;
-    let Kept { keys, object } = match kept {
+    let ReadBackKeys { keys, object } = match kept {
         Ok(kept) => kept,
         Err(error) => {
             // Shares that are not stored must never be activated. The server also discards them if it loses leadership.
@@ -187,7 +189,7 @@ pub async fn reinstate(
     let Header { shares, threshold, .. } = old.header;
     let split = Split { kind: ports.kind, shares, threshold };
     let same = old.shares.iter().map(Secret::duplicate).collect();
-    let Kept { keys, .. } = ports.keep(old, same, (number, split), now).await?;
+    let ReadBackKeys { keys, .. } = ports.keep(old, same, (number, split), now).await?;
     ports.record(number, &keys.header, now).await?;
     ports.mark(number).await?;
     Ok(keys.header)
@@ -219,7 +221,7 @@ fn split(kind: KeyKind, ring: &KeyRing, wanted: Wanted) -> Result<Split, RekeyEr
 }
 
 /// New keys as read back from the store.
-struct Kept {
+struct ReadBackKeys {
     keys: Keys,
     object: ObjectName,
 }
@@ -288,7 +290,7 @@ impl Ports<'_> {
         shares: Vec<Secret>,
         (number, split): (u32, Split),
         now: Timestamp,
-    ) -> Result<Kept, RekeyError> {
+    ) -> Result<ReadBackKeys, RekeyError> {
         let mut keys = Keys {
             header: old.header.after_rekey(number, split, now),
             shares,
@@ -307,7 +309,7 @@ impl Ports<'_> {
         };
         self.step("store-keys", create).await?;
         let keys = self.step("prove-keys", self.prove(&keys, &object)).await?;
-        Ok(Kept { keys, object })
+        Ok(ReadBackKeys { keys, object })
     }
 
     /// Reads the keys back from the store and compares them.

@@ -1,3 +1,3 @@
-//! Implementations of [`KeyStore`](vaultyard_model::port::custody::KeyStore).
+//! Implementations of [`KeyStore`](vaultyard_model::port::key_storage::KeyStore).
 
 pub mod directory;

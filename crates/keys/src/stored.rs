@@ -1,7 +1,9 @@
 //! Reads a cluster's keys from its store.
 
 use vaultyard_model::ClusterName;
-use vaultyard_model::port::custody::{CustodyError, KeyEncryption, KeyStore, Object, ObjectName};
+use vaultyard_model::port::key_storage::{
+    KeyEncryption, KeyStorageError, KeyStore, Object, ObjectName,
+};
 
 use crate::envelope::{self, Expected, Header, Keys, OpenError};
 use crate::record::{self, Generation, Intent};
@@ -34,8 +36,8 @@ const GAP: u32 = 2;
 /// Reads all attempts and rekeys in ascending order.
 ///
 /// # Errors
-/// [`CustodyError`] of the store.
-pub async fn look(store: &dyn KeyStore) -> Result<Stored, CustodyError> {
+/// [`KeyStorageError`] of the store.
+pub async fn look(store: &dyn KeyStore) -> Result<Stored, KeyStorageError> {
     let mut stored =
         Stored { attempts: 0, intents: Vec::new(), keys: None, rekeys: rekeys(store).await? };
     let mut attempt = 1;
@@ -55,7 +57,7 @@ pub async fn look(store: &dyn KeyStore) -> Result<Stored, CustodyError> {
     Ok(stored)
 }
 
-async fn rekeys(store: &dyn KeyStore) -> Result<Vec<Rekey>, CustodyError> {
+async fn rekeys(store: &dyn KeyStore) -> Result<Vec<Rekey>, KeyStorageError> {
     let mut found: Vec<Rekey> = Vec::new();
     let mut number = 1;
     while number <= found.last().map_or(0, |last| last.number) + GAP {
@@ -66,7 +68,7 @@ async fn rekeys(store: &dyn KeyStore) -> Result<Vec<Rekey>, CustodyError> {
             // Earlier keys are obsolete, so do not fall back to them.
             None if proven => {
                 let (lost, proof) = (ObjectName::Rekey(number), ObjectName::Rekeyed(number));
-                return Err(CustodyError::Fatal(format!(
+                return Err(KeyStorageError::Fatal(format!(
                     "{proof} exists but {lost} does not: the keys were lost; restore {lost} from a backup"
                 )));
             }
@@ -92,7 +94,7 @@ pub enum LoadError {
         /// The store.
         store: String,
         /// The cause.
-        error: CustodyError,
+        error: KeyStorageError,
     },
     /// It is unknown which keys are valid.
     #[error(
@@ -193,7 +195,7 @@ pub async fn load_again(
         .map_err(|error| LoadError::Open { store: place, object: name, error })
 }
 
-fn unreadable(store: &dyn KeyStore, error: CustodyError) -> LoadError {
+fn unreadable(store: &dyn KeyStore, error: KeyStorageError) -> LoadError {
     LoadError::Store { store: store.describe(), error }
 }
 

@@ -5,13 +5,15 @@
 
 use jiff::Timestamp;
 use vaultyard_model::port::clock::Random;
-use vaultyard_model::port::custody::{Create, CustodyError, KeyEncryption, KeyStore, ObjectName};
+use vaultyard_model::port::key_storage::{
+    Create, KeyEncryption, KeyStorageError, KeyStore, ObjectName,
+};
 use vaultyard_model::port::server::KeyKind;
 use vaultyard_model::{ClusterName, Secret, Software};
 
 use crate::envelope::{self, Expected, Header, Keys, OpenError, SealError, Split};
 use crate::record::{self, Generation, Intent, IntentId};
-use crate::verify::{self, Fault};
+use crate::verify::{self, KeyDefect};
 use crate::{probe, stored};
 
 /// The keys to import.
@@ -33,7 +35,7 @@ pub struct Left {
 pub enum TakeOverError {
     /// The shares are invalid.
     #[error("invalid key shares: {0}")]
-    Shares(Fault),
+    Shares(KeyDefect),
     /// There are too many shares.
     #[error("found {0} shares, but a cluster has at most 255")]
     TooMany(usize),
@@ -48,7 +50,7 @@ pub enum TakeOverError {
     },
     /// The store or the encryption backend failed.
     #[error(transparent)]
-    Custody(#[from] CustodyError),
+    KeyStorage(#[from] KeyStorageError),
     /// The keys cannot be encrypted.
     #[error(transparent)]
     Seal(#[from] SealError),
@@ -212,15 +214,15 @@ mod tests {
     async fn what_cannot_be_right_is_not_written() {
         let store = FakeStore::default();
         let below = taken(left(6), &store).await;
-        let fault = Fault::BelowThreshold { found: 5, threshold: 6 };
+        let fault = KeyDefect::BelowThreshold { found: 5, threshold: 6 };
         assert_eq!(below, Err(TakeOverError::Shares(fault)));
         let mut twice = left(3);
         twice.shares[4] = Secret::from(STANDARD.encode([1; 33]));
         let twice = taken(twice, &store).await;
-        assert_eq!(twice, Err(TakeOverError::Shares(Fault::Repeated(5))));
+        assert_eq!(twice, Err(TakeOverError::Shares(KeyDefect::Repeated(5))));
         store.lie(Some(Lie::Overwrites));
         let lies = taken(left(3), &store).await;
-        assert!(matches!(lies, Err(TakeOverError::Custody(_))), "{lies:?}");
+        assert!(matches!(lies, Err(TakeOverError::KeyStorage(_))), "{lies:?}");
         assert!(!store.names().contains(&ObjectName::Keys(1)));
     }
 }

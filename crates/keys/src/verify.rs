@@ -6,7 +6,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use jiff::Timestamp;
 use vaultyard_model::ClusterName;
-use vaultyard_model::port::custody::{Custody, KeyEncryption, KeyStore, ObjectName};
+use vaultyard_model::port::key_storage::{KeyEncryption, KeyStorage, KeyStore, ObjectName};
 use zeroize::Zeroizing;
 
 use crate::envelope::{Header, Keys};
@@ -22,16 +22,16 @@ pub struct Verified {
     /// The location of the keys.
     pub store: String,
     /// The key encryption backend.
-    pub custody: Custody,
+    pub key_storage: KeyStorage,
     /// The server that these keys last unsealed, and when. `None` if no unseal is on record.
     pub last_unsealed: Option<(String, Timestamp)>,
     /// The problems found, if any.
-    pub faults: Vec<Fault>,
+    pub faults: Vec<KeyDefect>,
 }
 
 /// A problem with keys that could be decrypted.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum Fault {
+pub enum KeyDefect {
     /// The number of shares differs from the header.
     #[error("found {found} shares, but the header specifies {expected}")]
     Count {
@@ -99,7 +99,7 @@ pub async fn verify(
     log: Option<&UnsealLog>,
 ) -> Result<Verified, LoadError> {
     let ring = stored::load_all(cluster, store, encryption).await?;
-    let unsettled = ring.is_unsettled().then_some(Fault::Unsettled);
+    let unsettled = ring.is_unsettled().then_some(KeyDefect::Unsettled);
     let keys = ring.into_current();
     let generation = keys.header.generation.clone();
     let object = ObjectName::Intent(generation.attempt);
@@ -114,35 +114,35 @@ pub async fn verify(
         Some((server, last))
             if log.is_some_and(|log| log.all_since(keys.header.created, last.rekey)) =>
         {
-            (None, Some(Fault::OtherShares { server, at: last.at }))
+            (None, Some(KeyDefect::OtherShares { server, at: last.at }))
         }
         _ => (None, None),
     };
     let mut faults = share_faults(&keys);
     faults.extend(unsettled.or(other));
     faults.extend(match intent {
-        None => Some(Fault::NoIntent(object)),
+        None => Some(KeyDefect::NoIntent(object)),
         Some(found) => {
-            intent_fault(&keys.header, &found.bytes).map(|why| Fault::Intent { object, why })
+            intent_fault(&keys.header, &found.bytes).map(|why| KeyDefect::Intent { object, why })
         }
     });
     Ok(Verified {
         last_unsealed: last,
         header: keys.header,
         store: store.describe(),
-        custody: encryption.describe(),
+        key_storage: encryption.describe(),
         faults,
     })
 }
 
-pub(crate) fn share_faults(keys: &Keys) -> Vec<Fault> {
+pub(crate) fn share_faults(keys: &Keys) -> Vec<KeyDefect> {
     let (found, header) = (keys.shares.len(), &keys.header);
     let mut faults = Vec::new();
     if found != usize::from(header.shares) {
-        faults.push(Fault::Count { found, expected: header.shares });
+        faults.push(KeyDefect::Count { found, expected: header.shares });
     }
     if found < usize::from(header.threshold) {
-        faults.push(Fault::BelowThreshold { found, threshold: header.threshold });
+        faults.push(KeyDefect::BelowThreshold { found, threshold: header.threshold });
     }
     let decode = |share: &vaultyard_model::Secret| {
         STANDARD.decode(share.expose()).map(Zeroizing::new).ok().filter(|b| b.len() >= SHORTEST)
@@ -152,9 +152,11 @@ pub(crate) fn share_faults(keys: &Keys) -> Vec<Fault> {
     let mut seen = BTreeSet::new();
     for (number, share) in (1..).zip(&shares) {
         match share {
-            None => faults.push(Fault::NotAShare(number)),
-            Some(bytes) if Some(bytes.len()) != length => faults.push(Fault::Length(number)),
-            Some(bytes) if !seen.insert(bytes.as_slice()) => faults.push(Fault::Repeated(number)),
+            None => faults.push(KeyDefect::NotAShare(number)),
+            Some(bytes) if Some(bytes.len()) != length => faults.push(KeyDefect::Length(number)),
+            Some(bytes) if !seen.insert(bytes.as_slice()) => {
+                faults.push(KeyDefect::Repeated(number))
+            }
             Some(_) => {}
         }
     }
@@ -176,7 +178,7 @@ fn intent_fault(header: &Header, bytes: &[u8]) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use vaultyard_model::port::custody::CustodyError;
+    use vaultyard_model::port::key_storage::KeyStorageError;
     use vaultyard_model::port::server::KeyKind;
     use vaultyard_model::{Secret, Software};
     use vaultyard_testkit::fake_encryption::FakeEncryption;
@@ -195,7 +197,7 @@ mod tests {
         Secret::from(STANDARD.encode([number; 33]))
     }
 
-    async fn check(change: impl FnOnce(&mut Vec<Secret>)) -> Vec<Fault> {
+    async fn check(change: impl FnOnce(&mut Vec<Secret>)) -> Vec<KeyDefect> {
         let random = SeededRandom::new(1);
         let (store, encryption) = (FakeStore::default(), FakeEncryption::default());
         let now = Timestamp::from_second(1_790_000_000).unwrap();
@@ -222,12 +224,12 @@ mod tests {
     #[tokio::test]
     async fn each_fault_of_a_share_is_named() {
         let missing = check(|shares| drop(shares.pop())).await;
-        assert_eq!(missing, [Fault::Count { found: 4, expected: 5 }]);
-        assert_eq!(check(|shares| shares[3] = share(1)).await, [Fault::Repeated(4)]);
+        assert_eq!(missing, [KeyDefect::Count { found: 4, expected: 5 }]);
+        assert_eq!(check(|shares| shares[3] = share(1)).await, [KeyDefect::Repeated(4)]);
         let short = check(|shares| shares[1] = Secret::from("AAAA".to_owned())).await;
-        assert_eq!(short, [Fault::NotAShare(2)]);
+        assert_eq!(short, [KeyDefect::NotAShare(2)]);
         let other = check(|shares| shares[4] = Secret::from(STANDARD.encode([9; 32]))).await;
-        assert_eq!(other, [Fault::Length(5)]);
+        assert_eq!(other, [KeyDefect::Length(5)]);
     }
 
     #[tokio::test]
@@ -237,7 +239,7 @@ mod tests {
         let log = UnsealLog::new(folder.path().join("last-unsealed.json"));
         let none = verify(&cluster(), &store, &encryption, Some(&log)).await;
         assert!(matches!(none, Err(LoadError::NoKeys { .. })));
-        store.fail(Some(CustodyError::Retryable("no connection".to_owned())));
+        store.fail(Some(KeyStorageError::Retryable("no connection".to_owned())));
         let unreadable = verify(&cluster(), &store, &encryption, Some(&log)).await;
         assert!(matches!(unreadable, Err(LoadError::Store { .. })));
     }

@@ -16,7 +16,7 @@ use cryptoki::types::AuthPin;
 use vaultyard_keys::encryption::pkcs11::{ModuleKey, Pkcs11Encryption};
 use vaultyard_model::Secret;
 use vaultyard_model::cluster::Label;
-use vaultyard_model::port::custody::{CustodyError, KeyEncryption};
+use vaultyard_model::port::key_storage::{KeyEncryption, KeyStorageError};
 use vaultyard_testkit::contract;
 use vaultyard_testkit::fixed::SeededRandom;
 
@@ -98,7 +98,7 @@ fn run(work: impl Future<Output = ()>) {
     tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap().block_on(work);
 }
 
-async fn wrap(encryption: &Pkcs11Encryption) -> Result<(), CustodyError> {
+async fn wrap(encryption: &Pkcs11Encryption) -> Result<(), KeyStorageError> {
     encryption.wrap_key(&Secret::new(vec![7; 32]), b"c").await.map(drop)
 }
 
@@ -148,7 +148,7 @@ fn a_refused_pin_is_not_shown_to_the_token_again() {
         pin_file(folder, "0000");
         let patient = encryption(folder, "vault", "unseal");
         run(async {
-            let Err(CustodyError::Fatal(text)) = wrap(&patient).await else { panic!() };
+            let Err(KeyStorageError::Fatal(text)) = wrap(&patient).await else { panic!() };
             assert!(text.contains("refuses the PIN") && !text.contains("0000"), "{text}");
             change_pin("0000");
             assert!(wrap(&patient).await.is_err(), "it would be right now, and is not tried");
@@ -169,7 +169,8 @@ fn a_token_or_key_that_is_not_there_is_said() {
             let absent = wrap(&encryption(folder, "no-such-token", "unseal")).await.unwrap_err();
             assert!(absent.is_retryable(), "a module can be plugged in: {absent}");
             for (key, said) in [("no-such-key", "has 0 AES keys"), ("twice", "has 2 AES keys")] {
-                let Err(CustodyError::Fatal(text)) = wrap(&encryption(folder, "vault", key)).await
+                let Err(KeyStorageError::Fatal(text)) =
+                    wrap(&encryption(folder, "vault", key)).await
                 else {
                     panic!("{key}")
                 };

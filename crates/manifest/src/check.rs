@@ -12,10 +12,10 @@ use crate::Target;
 use crate::finding::{Problem, shortened};
 use crate::format::Format;
 use crate::kind::DocumentKind;
-use crate::nearest::{did_you_mean, nearest};
 use crate::node::{Entry, Node, Scalar, Value, field, item};
 use crate::report::Report;
 use crate::shape::{Field, Integer, Kind, Object, Shape, Support, Text};
+use crate::spelling::{did_you_mean, nearest};
 
 /// Returns the document's valid values. Invalid fields are omitted so that their defaults apply, or replaced by their
 /// placeholder if required. Returns `None` if the document is unusable.

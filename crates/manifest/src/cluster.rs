@@ -23,7 +23,7 @@ use crate::finding::{Problem, quoted};
 use crate::format::Readable;
 use crate::node::Node;
 use crate::report::Report;
-use crate::scalar::{Misread, Written};
+use crate::scalar::{FormattedString, Misread};
 
 /// Converts the document. On failure, adds a finding unless one was already reported.
 pub(crate) fn settle(
@@ -57,7 +57,7 @@ fn cluster(document: &VaultCluster) -> Result<Cluster, Misread> {
     let spec = &document.spec;
     let name = document.metadata.name.value()?;
     let dns = dns::dns(&spec.dns, &name)?;
-    let namespace = document.metadata.namespace.as_ref().map(Written::value).transpose()?;
+    let namespace = document.metadata.namespace.as_ref().map(FormattedString::value).transpose()?;
     Ok(Cluster {
         namespace: namespace.unwrap_or_else(|| Namespace::of(&name)),
         servers: servers(&spec.servers)?,
@@ -87,14 +87,14 @@ fn servers(servers: &Servers) -> Result<cluster::Servers, Misread> {
     Ok(cluster::Servers {
         software,
         version: servers.version.value()?,
-        binary: servers.binary.as_ref().map(Written::value).transpose()?,
+        binary: servers.binary.as_ref().map(FormattedString::value).transpose()?,
         replicas: Replicas::new(u64::from(*replicas))
             .ok_or_else(|| Misread { text: replicas.to_string(), allowed: "1 to 9".to_owned() })?,
         zones: values::<Zone>(&servers.zones)?,
-        bucket: servers.bucket().map(Written::value).transpose()?,
+        bucket: servers.bucket().map(FormattedString::value).transpose()?,
         volume_bytes: servers.volume_size().value()?.0,
         performance_multiplier: servers.performance_multiplier(),
-        storage_class: servers.storage_class().map(Written::value).transpose()?,
+        storage_class: servers.storage_class().map(FormattedString::value).transpose()?,
         configuration: Value::Map(
             configuration.iter().map(|(key, json)| (key.clone(), value(json))).collect(),
         ),
@@ -123,7 +123,7 @@ pub(crate) fn stores(spec: &Spec, name: &ClusterName) -> Result<[cluster::Store;
 }
 
 fn snapshots(snapshots: &Snapshots, name: &ClusterName) -> Result<cluster::Snapshots, Misread> {
-    let interval = snapshots.interval.as_ref().map(Written::value).transpose()?;
+    let interval = snapshots.interval.as_ref().map(FormattedString::value).transpose()?;
     let restore_test = snapshots.restore_test.as_ref().map(|test| test.interval.value());
     let restore_test = restore_test.transpose()?;
     let SnapshotStore { google_storage, s3, .. } = &snapshots.store;
@@ -132,12 +132,12 @@ fn snapshots(snapshots: &Snapshots, name: &ClusterName) -> Result<cluster::Snaps
     Ok(cluster::Snapshots { interval, retain: snapshots.retain, restore_test, store })
 }
 
-fn values<T: Readable>(written: &[Written<T>]) -> Result<Vec<T>, Misread> {
-    written.iter().map(Written::value).collect()
+fn values<T: Readable>(written: &[FormattedString<T>]) -> Result<Vec<T>, Misread> {
+    written.iter().map(FormattedString::value).collect()
 }
 
-fn optional<T: Readable>(written: &Option<Written<T>>) -> Result<Option<T>, Misread> {
-    written.as_ref().map(Written::value).transpose()
+fn optional<T: Readable>(written: &Option<FormattedString<T>>) -> Result<Option<T>, Misread> {
+    written.as_ref().map(FormattedString::value).transpose()
 }
 
 /// Converts a server setting. Validation has already rejected numbers that are neither `i64` nor finite.

@@ -4,11 +4,11 @@ mod pipeline;
 mod verification;
 
 use crate::format::Readable;
-use crate::scalar::{Misread, Written};
+use crate::scalar::{FormattedString, Misread};
 
 pub(crate) use pipeline::pipeline;
 pub(crate) use verification::verification;
 
-fn optional<T: Readable>(written: &Option<Written<T>>) -> Result<Option<T>, Misread> {
-    written.as_ref().map(Written::value).transpose()
+fn optional<T: Readable>(written: &Option<FormattedString<T>>) -> Result<Option<T>, Misread> {
+    written.as_ref().map(FormattedString::value).transpose()
 }

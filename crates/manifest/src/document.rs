@@ -51,7 +51,7 @@ pub(crate) use seal::Seal;
 pub(crate) use servers::{Resources, Servers, Software};
 pub(crate) use snapshots::{SnapshotStore, Snapshots};
 
-use crate::scalar::Written;
+use crate::scalar::FormattedString;
 use crate::{API_VERSION, KIND};
 
 /// An OpenBao or HashiCorp Vault cluster that Vaultyard creates and keeps running. Only
@@ -80,11 +80,11 @@ pub(crate) struct Metadata {
     /// The name of the cluster. Servers, certificates and objects are named after it, so it
     /// cannot be changed later.
     #[schemars(extend("x-vaultyard-stand-in" = "vault"))]
-    pub(crate) name: Written<ClusterName>,
+    pub(crate) name: FormattedString<ClusterName>,
     /// The Kubernetes namespace of the servers and proxies. The controllers run in a second namespace with the suffix
     /// `-operations`. Default: the cluster's name. Ignored on one machine.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) namespace: Option<Written<Namespace>>,
+    pub(crate) namespace: Option<FormattedString<Namespace>>,
     /// Labels for your own use. Vaultyard ignores them.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) labels: BTreeMap<String, String>,

@@ -6,8 +6,8 @@ use serde_json::Value as Json;
 
 use crate::API_VERSION;
 use crate::kind::DocumentKind;
-use crate::nearest::did_you_mean;
 use crate::shape::{self, Kind, Object, Shape, Support};
+use crate::spelling::did_you_mean;
 
 /// The width of a line of text, in characters.
 const WIDTH: usize = 80;

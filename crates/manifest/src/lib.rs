@@ -26,7 +26,6 @@ mod explain;
 mod finding;
 mod format;
 mod kind;
-mod nearest;
 mod node;
 mod order;
 mod overlay;
@@ -37,6 +36,7 @@ mod scalar;
 mod schema;
 mod shape;
 mod source;
+mod spelling;
 mod stream;
 mod yaml;
 

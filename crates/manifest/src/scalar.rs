@@ -10,7 +10,7 @@ use crate::format::Readable;
 
 /// A string that is validated against the format of `T` before use.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Written<T> {
+pub(crate) struct FormattedString<T> {
     text: String,
     form: PhantomData<T>,
 }
@@ -22,7 +22,7 @@ pub(crate) struct Misread {
     pub(crate) allowed: String,
 }
 
-impl<T: Readable> Written<T> {
+impl<T: Readable> FormattedString<T> {
     /// Wraps the text without validation, for defaults.
     pub(crate) fn new(text: &str) -> Self {
         Self { text: text.to_owned(), form: PhantomData }
@@ -35,19 +35,19 @@ impl<T: Readable> Written<T> {
     }
 }
 
-impl<T> Serialize for Written<T> {
+impl<T> Serialize for FormattedString<T> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.serialize_str(&self.text)
     }
 }
 
-impl<'de, T: Readable> Deserialize<'de> for Written<T> {
+impl<'de, T: Readable> Deserialize<'de> for FormattedString<T> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         String::deserialize(deserializer).map(|text| Self { text, form: PhantomData })
     }
 }
 
-impl<T: Readable> JsonSchema for Written<T> {
+impl<T: Readable> JsonSchema for FormattedString<T> {
     fn inline_schema() -> bool {
         true
     }

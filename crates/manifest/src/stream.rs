@@ -3,9 +3,9 @@
 use crate::Target;
 use crate::finding::{At, Finding, Problem, quoted};
 use crate::kind::DocumentKind;
-use crate::nearest::nearest;
 use crate::node::{Node, Scalar};
 use crate::source::Source;
+use crate::spelling::nearest;
 
 /// Kinds that a later version will allow in the same file as a cluster.
 const LATER: [&str; 1] = ["VaultSettings"];

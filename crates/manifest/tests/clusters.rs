@@ -10,7 +10,7 @@ use vaultyard_manifest::{BUILT_IN, Cluster, OWNED_SETTINGS, Problem, Target, bui
 use vaultyard_model::cluster::{
     Bucket, Collector, Cpu, DnsPolicy, Encryption, FrontTls, GoogleLoadBalancer, GoogleName,
     Guarded, Issuer, Limits, Monitoring, Network, ObjectName, PrivateCa, Requests, Resources,
-    Store, Transit, TransitLogin, Way,
+    RouteKind, Store, Transit, TransitLogin,
 };
 use vaultyard_model::{ClusterName, Software, Value, Version};
 
@@ -66,7 +66,7 @@ fn what_stands_in_front_arrives() {
     let object = |name: &str| ObjectName::new(name).unwrap();
     let cluster = read(include_str!("good/ingress-gce.yaml"));
     let front = cluster.ingress.front.unwrap();
-    assert_eq!(front.way, Way::Ingress { class: object("gce") });
+    assert_eq!(front.way, RouteKind::Ingress { class: object("gce") });
     let names = ["vault-2026", "vault-2027"].map(|name| google(name).unwrap());
     assert_eq!(front.tls, FrontTls::PreShared(names.to_vec()));
     assert_eq!(front.annotations["networking.gke.io/suppress-firewall-xpn-error"], "true");
@@ -90,13 +90,13 @@ fn what_stands_in_front_arrives() {
 
     let front = read(include_str!("good/ingress-gateway.yaml")).ingress.front.unwrap();
     let (namespace, listener) = (Some(object("infra")), Some(object("https")));
-    assert_eq!(front.way, Way::SharedGateway { name: object("shared"), namespace, listener });
+    assert_eq!(front.way, RouteKind::SharedGateway { name: object("shared"), namespace, listener });
     assert_eq!(front.tls, FrontTls::OwnCertificate);
     assert_eq!(front.google, Some(plain()));
 
     let front = read(include_str!("good/kubernetes-ingress-passthrough.yaml")).ingress.front;
     let front = front.unwrap();
-    assert_eq!(front.way, Way::Gateway { class: object("istio") });
+    assert_eq!(front.way, RouteKind::Gateway { class: object("istio") });
     assert_eq!((front.tls, front.google), (FrontTls::Passthrough, None));
 }
 
@@ -118,7 +118,7 @@ fn a_class_of_google_needs_no_word_about_it() {
 fn servers_that_share_a_bucket_have_small_volumes_and_are_patient() {
     let servers = read(include_str!("good/storage-bucket.yaml")).servers;
     assert_eq!(servers.bucket, Bucket::new("vault-data"));
-    assert_eq!((servers.volume_bytes, servers.patience()), (1 << 30, 5));
+    assert_eq!((servers.volume_bytes, servers.time_limit()), (1 << 30, 5));
 }
 
 #[test]

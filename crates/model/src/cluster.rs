@@ -32,7 +32,7 @@ pub use images::{
 };
 pub use ingress::{
     Collector, Front, FrontTls, GOOGLE_GATEWAY_CLASSES, GOOGLE_INGRESS_CLASSES, GoogleLoadBalancer,
-    GoogleName, Ingress, Monitoring, ObjectName, Way,
+    GoogleName, Ingress, Monitoring, ObjectName, RouteKind,
 };
 pub use keys::{
     Encryption, KeyFile, Store, TRANSIT_AUDIENCE, TRANSIT_TOKEN, Transit, TransitLogin,
@@ -133,7 +133,7 @@ pub struct Servers {
 
 /// The failover time with bucket storage, relative to raft with a multiplier of 1. A dead leader's lock lasts 15 s, and
 /// the standbys poll it every 5 s.
-const LOCK_PATIENCE: u8 = 5;
+const LOCK_TIMEOUT: u8 = 5;
 
 /// The default of `default_max_request_duration` in OpenBao and Vault.
 const LONGEST_REQUEST: Duration = Duration::from_secs(90);
@@ -158,8 +158,8 @@ impl Servers {
     }
 
     /// Returns the failover time relative to raft with a multiplier of 1.
-    pub fn patience(&self) -> u8 {
-        if self.bucket.is_some() { LOCK_PATIENCE } else { self.performance_multiplier }
+    pub fn time_limit(&self) -> u8 {
+        if self.bucket.is_some() { LOCK_TIMEOUT } else { self.performance_multiplier }
     }
 }
 

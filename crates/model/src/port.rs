@@ -3,10 +3,10 @@
 
 pub mod challenge;
 pub mod clock;
-pub mod custody;
 pub mod host;
-pub mod keeper;
+pub mod key_storage;
 pub mod launcher;
+pub mod reconciler;
 pub mod rollout;
 pub mod server;
 pub mod snapshots;

@@ -11,7 +11,7 @@ use vaultyard_runtime::document::parse;
 use vaultyard_runtime::failure::{Failure, cannot};
 use vaultyard_runtime::progress::{Progress, Show};
 
-use crate::Way;
+use crate::DeliveryContext;
 use crate::documents::{document, namespace};
 
 /// How long a cluster may take to become ready.
@@ -20,7 +20,7 @@ const RESTART: &str = "the change affects more than the servers, so the cluster 
 
 /// An environment's cluster, and the request that applies a release to it.
 pub(crate) struct Cluster<'a> {
-    pub(crate) way: &'a Way<'a>,
+    pub(crate) context: &'a DeliveryContext<'a>,
     pub(crate) environment: &'a ClusterName,
     pub(crate) location: Location,
     pub(crate) admin: Box<dyn ClusterAdmin>,
@@ -29,7 +29,7 @@ pub(crate) struct Cluster<'a> {
     pub(crate) progress: Progress,
 }
 
-impl Way<'_> {
+impl DeliveryContext<'_> {
     /// Returns an environment's cluster, as this release declares it.
     pub(crate) fn cluster<'a>(
         &'a self,
@@ -57,7 +57,7 @@ impl Way<'_> {
         let progress =
             Progress::to(Prefixed { environment: environment.clone(), to: self.progress.clone() });
         Ok(Cluster {
-            way: self,
+            context: self,
             environment,
             admin: self.clusters.open(&location),
             location,
@@ -72,7 +72,7 @@ impl Cluster<'_> {
     pub(crate) async fn apply(&self) -> Result<(), Failure> {
         self.share_binaries()?;
         if self.admin.needs_restart(&self.request.document) && self.admin.status().await.is_ok() {
-            self.way.progress.done(format!("{}: {RESTART}", self.environment));
+            self.context.progress.done(format!("{}: {RESTART}", self.environment));
         }
         self.admin.up(&self.request, &self.progress).await
     }
@@ -97,7 +97,7 @@ impl Cluster<'_> {
     /// Links a local cluster to the shared directory of server binaries, so that each version is fetched once.
     fn share_binaries(&self) -> Result<(), Failure> {
         let Location::Local(Some(state)) = &self.location else { return Ok(()) };
-        let (shared, own) = (self.way.folder.binaries(), state.join("binaries"));
+        let (shared, own) = (self.context.folder.binaries(), state.join("binaries"));
         let share = || {
             durable::make_private_folder(&shared)?;
             durable::make_private_folder(state)?;

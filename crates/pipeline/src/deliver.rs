@@ -2,17 +2,18 @@
 
 use std::collections::BTreeMap;
 
-use vaultyard_delivery::course::{Situation, Stage, course, first_step, has_arrived};
+use vaultyard_delivery::course::{Situation, Stage, first_step, has_arrived, next_steps};
 use vaultyard_model::ClusterName;
 use vaultyard_model::pipeline::Pipeline;
 use vaultyard_runtime::failure::{Failure, bad_input};
 use vaultyard_runtime::images::gate::Inventories;
 
+use crate::context::name;
 use crate::rehearsal::clear_away;
 use crate::steps::take;
-use crate::way::name;
 use crate::{
-    PipelineError, Plan, Subject, Way, metrics, notify, plan, verdicts, vulnerabilities, way_back,
+    DeliveryContext, PipelineError, Plan, Subject, failed_release, metrics, notify, plan, verdicts,
+    vulnerabilities,
 };
 
 /// The outcome of a delivery.
@@ -31,70 +32,77 @@ pub struct Ending {
 ///
 /// # Errors
 /// As [`deliver`].
-pub async fn deliver_written(way: &Way<'_>) -> Result<Ending, Failure> {
-    let (_lock, mut inventories) = (way.folder.lock()?, Inventories::default());
+pub async fn deliver_written(context: &DeliveryContext<'_>) -> Result<Ending, Failure> {
+    let (_lock, mut inventories) = (context.folder.lock()?, Inventories::default());
     // Destroying a leftover copy of production must not wait for a registry.
-    clear_away(way).await?;
-    let release = verdicts::add(way, &mut inventories).await?;
-    way.folder.keep(&release).await?;
-    go(&Way { release, ..*way }, inventories).await
+    clear_away(context).await?;
+    let release = verdicts::add(context, &mut inventories).await?;
+    context.folder.keep(&release).await?;
+    go(&DeliveryContext { release, ..*context }, inventories).await
 }
 
 /// Advances an existing release as far as possible.
 ///
 /// # Errors
 /// A problem that no step can resolve. The next call resumes any step that was started.
-pub async fn deliver(way: &Way<'_>) -> Result<Ending, Failure> {
-    let _lock = way.folder.lock()?;
-    go(way, Inventories::default()).await
+pub async fn deliver(context: &DeliveryContext<'_>) -> Result<Ending, Failure> {
+    let _lock = context.folder.lock()?;
+    go(context, Inventories::default()).await
 }
 
-async fn go(way: &Way<'_>, mut inventories: Inventories) -> Result<Ending, Failure> {
+async fn go(
+    context: &DeliveryContext<'_>,
+    mut inventories: Inventories,
+) -> Result<Ending, Failure> {
     let mut failed = Vec::new();
     loop {
-        notify::tell(way).await;
-        clear_away(way).await?;
-        failed.extend(way_back::decide(way).await?);
-        let stages = look(way)?;
+        notify::tell(context).await;
+        clear_away(context).await?;
+        failed.extend(failed_release::decide(context).await?);
+        let stages = look(context)?;
         let Some(stage) = first_step(&stages) else {
-            let arrived = has_arrived(way.pipeline, &stages);
-            metrics::write(way, &stages)?;
-            notify::tell(way).await;
+            let arrived = has_arrived(context.pipeline, &stages);
+            metrics::write(context, &stages)?;
+            notify::tell(context).await;
             let mut planned = Vec::new();
             for stage in stages {
-                let plan = plan::of(way, &stage, &mut inventories).await?;
+                let plan = plan::of(context, &stage, &mut inventories).await?;
                 planned.push((stage, plan));
             }
             return Ok(Ending {
-                release: name(way, &way.release.0),
+                release: name(context, &context.release.0),
                 stages: planned,
                 arrived,
                 failed,
             });
         };
         if !stage.goes_on {
-            vulnerabilities::refuse(way, &stage.environment, &mut inventories).await?;
+            vulnerabilities::refuse(context, &stage.environment, &mut inventories).await?;
         }
-        if let Err(why) = take(way, stage).await? {
-            failed.push(format!("{} in {}: {why}", name(way, &stage.release), stage.environment));
+        if let Err(why) = take(context, stage).await? {
+            failed.push(format!(
+                "{} in {}: {why}",
+                name(context, &stage.release),
+                stage.environment
+            ));
         }
     }
 }
 
 /// Returns the next step for each environment. Changes nothing.
-fn look(way: &Way<'_>) -> Result<Vec<Stage>, Failure> {
-    let now = way.clock.now();
-    let (digest, subject) = (&way.release.0, Subject::release(&way.release));
+fn look(context: &DeliveryContext<'_>) -> Result<Vec<Stage>, Failure> {
+    let now = context.clock.now();
+    let (digest, subject) = (&context.release.0, Subject::release(&context.release));
     let mut situations = BTreeMap::new();
-    for environment in &way.pipeline.environments {
-        let log = way.folder.history(&environment.name)?;
-        let approvals = way.folder.approved(&environment.name, &subject, &log, now)?;
+    for environment in &context.pipeline.environments {
+        let log = context.folder.history(&environment.name)?;
+        let approvals = context.folder.approved(&environment.name, &subject, &log, now)?;
         let (standing, approvals) = (log.standing(), approvals.map(drop));
         let promoted = standing.promoted.get(digest).copied();
         let situation = Situation { standing, approvals, promoted };
         situations.insert(environment.name.clone(), situation);
     }
-    Ok(course(way.pipeline, digest, &situations, now))
+    Ok(next_steps(context.pipeline, digest, &situations, now))
 }
 
 /// Returns the environment with this name.

@@ -123,7 +123,7 @@ pub enum PipelineError {
     NothingRuns(ClusterName),
     /// The rollback would lose data, or be refused.
     #[error("cannot roll back {environment}: {why}")]
-    NoWayBack {
+    NoRollback {
         /// The environment.
         environment: ClusterName,
         /// The reason.

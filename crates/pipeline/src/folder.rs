@@ -25,7 +25,7 @@ use vaultyard_runtime::failure::{Failure, bad_input, cannot, failed};
 use vaultyard_runtime::key_store;
 
 use crate::PipelineError;
-use crate::written::{beside, signers};
+use crate::files::{beside, signers};
 
 /// The directories of immutable files.
 pub(crate) const RELEASES: &str = "releases";

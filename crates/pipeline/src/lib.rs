@@ -3,18 +3,21 @@
 //! Each environment is a separate cluster, managed through `vaultyard_admin` (`cluster`). Every step
 //! is recorded in the environment's log (`logs`), from which the next call resumes.
 
-mod apart;
 mod approvals;
 mod bucket;
-mod by_hand;
 mod cluster;
 mod clusters;
+mod context;
 mod deliver;
 mod documents;
 mod error;
+mod failed_release;
+mod files;
 mod folder;
+mod isolation;
 mod load;
 mod logs;
+mod manual;
 mod metrics;
 mod notify;
 mod plan;
@@ -27,18 +30,15 @@ mod tests;
 mod verdicts;
 mod verify;
 mod vulnerabilities;
-mod way;
-mod way_back;
-mod written;
 
 pub use approvals::{Approval, Subject};
-pub use by_hand::{begin_maintenance, promote};
 pub use clusters::{Clusters, RealClusters};
+pub use context::DeliveryContext;
 pub use deliver::{Ending, deliver, deliver_written, environment_of};
 pub use error::PipelineError;
+pub use files::{PipelineFiles, pipeline, pipeline_of};
 pub use folder::Folder;
+pub use manual::{begin_maintenance, promote};
 pub use plan::Plan;
 pub use rollback::{Data, plan_restore, roll_back};
 pub use vulnerabilities::Vulnerabilities;
-pub use way::Way;
-pub use written::{Written, pipeline, pipeline_of};

@@ -26,13 +26,13 @@ pub(crate) async fn apply(
     let mut client = Client::of(copy, release).await?;
     client.keep_what_passes().await?;
     let target = client.endpoint.target()?;
-    let mut replay = Replay::new(&target, SERVED, copy.way.clock.now()).map_err(failed)?;
+    let mut replay = Replay::new(&target, SERVED, copy.context.clock.now()).map_err(failed)?;
     let recorded = copy.admin.recorded_reads(&original.location, &copy.progress).await?;
     let mut reads = Vec::new();
     for read in &recorded {
         reads.extend(replay.send(read).await.is_ok().then_some(read));
     }
-    let (progress, of) = (copy.way.progress, original.environment);
+    let (progress, of) = (copy.context.progress, original.environment);
     progress.done(format!(
         "{} of {} reads in the audit log of {of} can be replayed",
         reads.len(),

@@ -6,19 +6,20 @@ use vaultyard_delivery::course::{Next, Stage};
 use vaultyard_durable as durable;
 use vaultyard_runtime::failure::{Failure, cannot};
 
-use crate::way::Way;
+use crate::context::DeliveryContext;
 
 /// Rewrites the metrics file.
-pub(crate) fn write(way: &Way<'_>, stages: &[Stage]) -> Result<(), Failure> {
+pub(crate) fn write(context: &DeliveryContext<'_>, stages: &[Stage]) -> Result<(), Failure> {
     let mut releases = family("release", "The release that runs in the environment.");
     let mut done = family("done", "Whether the environment has the newest release.");
     let mut verified =
         family("verified_timestamp_seconds", "The time at which the running release was verified.");
     for stage in stages {
         let environment = &stage.environment;
-        let standing = way.folder.history(environment)?.standing();
+        let standing = context.folder.history(environment)?.standing();
         // Cluster names contain no characters that need escaping.
-        let labels = format!("pipeline=\"{}\",environment=\"{environment}\"", way.pipeline.name);
+        let labels =
+            format!("pipeline=\"{}\",environment=\"{environment}\"", context.pipeline.name);
         if let Some(running) = &standing.running {
             line(&mut releases, "release", &format!("{labels},release=\"{}\"", running.short()), 1);
         }
@@ -27,7 +28,7 @@ pub(crate) fn write(way: &Way<'_>, stages: &[Stage]) -> Result<(), Failure> {
             line(&mut verified, "verified_timestamp_seconds", &labels, since.as_second());
         }
     }
-    let file = way.folder.metrics();
+    let file = context.folder.metrics();
     let text = releases + &done + &verified;
     durable::replace(&file, text.as_bytes(), 0o644).map_err(cannot("write", &file))
 }

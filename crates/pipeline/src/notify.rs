@@ -17,16 +17,16 @@ use vaultyard_model::pipeline::Webhook;
 use vaultyard_model::{ClusterName, chain};
 use vaultyard_runtime::failure::{Failure, Kind, cannot, failed};
 
-use crate::{Folder, Way};
+use crate::{DeliveryContext, Folder};
 
 /// The request timeout. It is short so that a webhook cannot stall a delivery.
-const PATIENCE: Duration = Duration::from_secs(5);
+const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Sends the pending entries. The next call retries any that fail.
-pub(crate) async fn tell(way: &Way<'_>) {
-    let Some(webhook) = &way.pipeline.notifications else { return };
-    if let Err(failure) = send_all(way, webhook).await {
-        way.progress.say(format!("  cannot notify the webhook: {}", failure.message()));
+pub(crate) async fn tell(context: &DeliveryContext<'_>) {
+    let Some(webhook) = &context.pipeline.notifications else { return };
+    if let Err(failure) = send_all(context, webhook).await {
+        context.progress.say(format!("  cannot notify the webhook: {}", failure.message()));
     }
 }
 
@@ -52,17 +52,17 @@ pub(crate) fn pass_over(
     durable::replace(&file, &text, 0o600).map_err(cannot("write", &file))
 }
 
-async fn send_all(way: &Way<'_>, webhook: &Webhook) -> Result<(), Failure> {
-    let told = told(way.folder)?;
+async fn send_all(context: &DeliveryContext<'_>, webhook: &Webhook) -> Result<(), Failure> {
+    let told = told(context.folder)?;
     let secret = secret(&webhook.secret_file)?;
-    let http = reqwest::Client::builder().timeout(PATIENCE).build().map_err(failed)?;
-    for environment in &way.pipeline.environments {
-        let log = way.folder.history(&environment.name)?;
+    let http = reqwest::Client::builder().timeout(TIMEOUT).build().map_err(failed)?;
+    for environment in &context.pipeline.environments {
+        let log = context.folder.history(&environment.name)?;
         let known = told.get(environment.name.as_str()).copied().unwrap_or_default();
         for (line, entry) in log.entries().iter().enumerate().skip(known) {
-            let (name, now) = (way.pipeline.name.as_str(), way.clock.now());
+            let (name, now) = (context.pipeline.name.as_str(), context.clock.now());
             send(&http, webhook.url.as_str(), &secret, (name, entry), now).await?;
-            pass_over(way.folder, &environment.name, line..line + 1)?;
+            pass_over(context.folder, &environment.name, line..line + 1)?;
         }
     }
     Ok(())

@@ -13,7 +13,7 @@ use vaultyard_model::ClusterName;
 use vaultyard_runtime::failure::{Failure, cannot, failed};
 use vaultyard_runtime::images::gate::Inventories;
 
-use crate::{Folder, Vulnerabilities, Way, vulnerabilities, way_back};
+use crate::{DeliveryContext, Folder, Vulnerabilities, failed_release, vulnerabilities};
 
 /// How long the results from the cluster and the images are cached.
 const FRESH: SignedDuration = SignedDuration::from_mins(15);
@@ -51,12 +51,13 @@ struct CachedPlan {
 
 /// Returns the plan for a stage. The cluster and images are queried only if it is waiting for a person.
 pub(crate) async fn of(
-    way: &Way<'_>,
+    context: &DeliveryContext<'_>,
     stage: &Stage,
     inventories: &mut Inventories,
 ) -> Result<Plan, Failure> {
-    let (Way { folder, release: (digest, release), .. }, environment) = (way, &stage.environment);
-    let (running, at) = (folder.history(environment)?.standing().running, way.clock.now());
+    let (DeliveryContext { folder, release: (digest, release), .. }, environment) =
+        (context, &stage.environment);
+    let (running, at) = (folder.history(environment)?.standing().running, context.clock.now());
     if let (Some(running), Next::Wait(Why::Approvals(_) | Why::Promotion)) = (running, &stage.next)
     {
         let between = [running, digest.clone()];
@@ -64,10 +65,10 @@ pub(crate) async fn of(
             .found(environment, &between)
             .is_none_or(|it| at.duration_since(it.at).abs() > FRESH)
         {
-            let (steps, cluster_plan) = way.cluster(environment, release)?.plan().await;
+            let (steps, cluster_plan) = context.cluster(environment, release)?.plan().await;
             let releases = [&folder.release(&between[0])?, release];
             let vulnerabilities =
-                vulnerabilities::between(way, environment, releases, inventories).await?;
+                vulnerabilities::between(context, environment, releases, inventories).await?;
             let text = serde_json::to_vec(&CachedPlan {
                 between,
                 at,
@@ -80,7 +81,7 @@ pub(crate) async fn of(
             durable::replace(&file, &text, 0o600).map_err(cannot("write", &file))?;
         }
     }
-    folder.plan(&way.release, environment)
+    folder.plan(&context.release, environment)
 }
 
 impl Folder {
@@ -104,7 +105,7 @@ impl Folder {
             .unwrap_or_default();
         let Some(running) = running else { return Ok(Plan { verdicts, ..Plan::default() }) };
         let before = self.release(&running)?;
-        let back = way_back::between([&before, release], environment)?;
+        let back = failed_release::between([&before, release], environment)?;
         let found = self.found(environment, &[running, digest.clone()]);
         let cluster_plan = found.as_ref().and_then(|it| it.cluster_plan.clone());
         let (steps, vulnerabilities) = found.map(|it| (it.steps, it.vulnerabilities)).unzip();

@@ -6,16 +6,16 @@ use vaultyard_delivery::log::{Event, Log};
 use vaultyard_delivery::release::Release;
 use vaultyard_model::ClusterName;
 use vaultyard_plan::proposal::Before;
-use vaultyard_plan::way_back::WayBack;
+use vaultyard_plan::rollback_class::RollbackClass;
 use vaultyard_runtime::failure::{Failure, bad_input, failed, refused};
 use vaultyard_runtime::rollback::restore::{Decision, Restore};
 
-use crate::by_hand::maintenance_end;
 use crate::cluster::Cluster;
+use crate::context::name;
 use crate::documents::declared;
+use crate::manual::maintenance_end;
 use crate::steps::take;
-use crate::way::name;
-use crate::{PipelineError, Way, notify, way_back};
+use crate::{DeliveryContext, PipelineError, failed_release, notify};
 
 /// How a rollback treats data that the earlier release cannot read.
 pub enum Data {
@@ -27,7 +27,7 @@ pub enum Data {
 
 /// Returns the release that a rollback goes to: `named`, else the last one verified in the environment.
 fn rollback_target(
-    way: &Way<'_>,
+    context: &DeliveryContext<'_>,
     environment: &ClusterName,
     log: &Log,
     named: Option<Digest>,
@@ -35,7 +35,8 @@ fn rollback_target(
 ) -> Result<Digest, Failure> {
     let standing = log.standing();
     // An interrupted rollback is repeated and goes no further back. So is one that failed for lack of a restore.
-    let repeats = way_back::is_under_way(log) && (standing.interrupted.is_some() || may_restore);
+    let repeats =
+        failed_release::is_under_way(log) && (standing.interrupted.is_some() || may_restore);
     let begun = log.entries().iter().rev().find_map(|entry| match &entry.event {
         Event::RolledBack { to, .. } if repeats => Some(to.clone()),
         _ => None,
@@ -44,7 +45,7 @@ fn rollback_target(
     let to = to.ok_or_else(|| bad_input(PipelineError::NothingBefore(environment.clone())))?;
     let mut of_it = log.entries().iter().filter(|it| it.release.as_ref() == Some(&to));
     if !of_it.any(|it| matches!(it.event, Event::Verified { .. })) {
-        let (environment, release) = (environment.clone(), name(way, &to));
+        let (environment, release) = (environment.clone(), name(context, &to));
         return Err(refused(PipelineError::NeverVerified { environment, release }));
     }
     Ok(to)
@@ -55,18 +56,18 @@ fn rollback_target(
 /// # Errors
 /// There is no such release, or its snapshot cannot be restored.
 pub async fn plan_restore(
-    way: &Way<'_>,
+    context: &DeliveryContext<'_>,
     environment: &ClusterName,
     to: Option<Digest>,
 ) -> Result<Option<(Restore, String)>, Failure> {
-    let log = way.folder.history(environment)?;
-    let to = rollback_target(way, environment, &log, to, true)?;
-    let old = way.folder.release(&to)?;
+    let log = context.folder.history(environment)?;
+    let to = rollback_target(context, environment, &log, to, true)?;
+    let old = context.folder.release(&to)?;
     let version = |release: &Release| declared(release, environment).map(|it| it.servers.version);
-    if version(&left(way, &log, &to)?)? == version(&old)? {
+    if version(&left(context, &log, &to)?)? == version(&old)? {
         return Ok(None);
     }
-    let Cluster { admin, request, progress, .. } = old_cluster(way, environment, &log, &to)?;
+    let Cluster { admin, request, progress, .. } = old_cluster(context, environment, &log, &to)?;
     let Decision::Restore(restore) = admin.declared().await?.decide_restore()? else {
         return Ok(None);
     };
@@ -76,22 +77,22 @@ pub async fn plan_restore(
 }
 
 /// Returns the release that a rollback to `to` leaves: the last other one whose rollout began.
-fn left(way: &Way<'_>, log: &Log, to: &Digest) -> Result<Release, Failure> {
+fn left(context: &DeliveryContext<'_>, log: &Log, to: &Digest) -> Result<Release, Failure> {
     let begun = log.entries().iter().rev().filter(|entry| entry.event == Event::Began);
     let other = begun.filter_map(|entry| entry.release.as_ref()).find(|release| *release != to);
-    way.folder.release(other.unwrap_or(to))
+    context.folder.release(other.unwrap_or(to))
 }
 
 /// Returns the cluster with the document and the server image of the release `to`.
 fn old_cluster<'a>(
-    way: &'a Way<'a>,
+    context: &'a DeliveryContext<'a>,
     environment: &'a ClusterName,
     log: &Log,
     to: &Digest,
 ) -> Result<Cluster<'a>, Failure> {
-    let mut cluster = way.cluster(environment, &way.folder.release(to)?)?;
+    let mut cluster = context.cluster(environment, &context.folder.release(to)?)?;
     // The Vaultyard image of the old release may not support a restore, so it is applied afterwards.
-    cluster.request.images.image = left(way, log, to)?.images.map(|running| running.vaultyard);
+    cluster.request.images.image = left(context, log, to)?.images.map(|running| running.vaultyard);
     Ok(cluster)
 }
 
@@ -100,40 +101,43 @@ fn old_cluster<'a>(
 /// # Errors
 /// There is no such release, the rollback would lose data that must be kept, or it fails too.
 pub async fn roll_back(
-    way: &Way<'_>,
+    context: &DeliveryContext<'_>,
     environment: &ClusterName,
     to: Option<Digest>,
     data: Data,
     reason: &str,
 ) -> Result<String, Failure> {
-    let _lock = way.folder.lock()?;
-    let (log, from) = (way.folder.history(environment)?, &way.release.0);
+    let _lock = context.folder.lock()?;
+    let (log, from) = (context.folder.history(environment)?, &context.release.0);
     let standing = log.standing();
     let (may_restore, restore) = match data {
         Data::Keep => (false, None),
         Data::Restore(restore) => (true, restore),
     };
-    let to = rollback_target(way, environment, &log, to, may_restore)?;
-    match way_back::barred(way, environment, &log, &to)? {
-        Some(WayBack::Restore { .. }) if may_restore => {}
+    let to = rollback_target(context, environment, &log, to, may_restore)?;
+    match failed_release::barred(context, environment, &log, &to)? {
+        Some(RollbackClass::Restore { .. }) if may_restore => {}
         Some(class) => {
-            let restores = matches!(class, WayBack::Restore { kept: Before::Snapshot, .. });
+            let restores = matches!(class, RollbackClass::Restore { kept: Before::Snapshot, .. });
             let (environment, why) = (environment.clone(), class.to_string());
-            return Err(refused(PipelineError::NoWayBack { environment, why, restores }));
+            return Err(refused(PipelineError::NoRollback { environment, why, restores }));
         }
         None => {}
     }
-    let is_protected = restore.is_some() && way.folder.policy(environment, &log, None)?.is_some();
-    if is_protected && maintenance_end(&log).is_none_or(|until| until <= way.clock.now()) {
+    let is_protected =
+        restore.is_some() && context.folder.policy(environment, &log, None)?.is_some();
+    if is_protected && maintenance_end(&log).is_none_or(|until| until <= context.clock.now()) {
         return Err(refused(PipelineError::NeedsMaintenance(environment.clone())));
     }
-    way.note(environment, from, Event::RolledBack { to: to.clone(), reason: reason.to_owned() })
+    context
+        .note(environment, from, Event::RolledBack { to: to.clone(), reason: reason.to_owned() })
         .await?;
     if standing.frozen.is_some() {
-        way.note(environment, from, Event::Resumed { reason: reason.to_owned() }).await?;
+        context.note(environment, from, Event::Resumed { reason: reason.to_owned() }).await?;
     }
     if may_restore {
-        let Cluster { admin, request, progress, .. } = old_cluster(way, environment, &log, &to)?;
+        let Cluster { admin, request, progress, .. } =
+            old_cluster(context, environment, &log, &to)?;
         // The cluster may have changed since the plan, and a snapshot must never be restored twice.
         match (admin.declared().await?.decide_restore(), restore) {
             (Ok(Decision::Restore(now)), Some(planned)) if now == planned => {
@@ -146,9 +150,9 @@ pub async fn roll_back(
     for next in [Next::Apply, Next::Verify] {
         let stage =
             Stage { environment: environment.clone(), release: to.clone(), next, goes_on: true };
-        let taken = take(way, &stage).await;
-        notify::tell(way).await;
+        let taken = take(context, &stage).await;
+        notify::tell(context).await;
         taken?.map_err(|why| failed(PipelineError::Command(why)))?;
     }
-    Ok(name(way, &to))
+    Ok(name(context, &to))
 }

@@ -7,34 +7,37 @@ use vaultyard_model::ClusterName;
 use vaultyard_runtime::failure::{Failure, Kind, refused};
 use vaultyard_runtime::faults;
 
-use crate::by_hand::protect;
+use crate::context::{DeliveryContext, name};
+use crate::manual::protect;
 use crate::rehearsal::rehearse;
 use crate::verify::Client;
-use crate::way::{Way, name};
 use crate::{PipelineError, Subject};
 
 /// Runs one step. `Ok(Err)` means that the release failed, which is logged.
-pub(crate) async fn take(way: &Way<'_>, stage: &Stage) -> Result<Result<(), String>, Failure> {
+pub(crate) async fn take(
+    context: &DeliveryContext<'_>,
+    stage: &Stage,
+) -> Result<Result<(), String>, Failure> {
     let environment = &stage.environment;
-    let release = name(way, &stage.release);
+    let release = name(context, &stage.release);
     match stage.next {
         Next::Apply => {
-            way.progress.waiting(format!("deploying {release} to {environment}"));
-            apply(way, environment, &stage.release).await
+            context.progress.waiting(format!("deploying {release} to {environment}"));
+            apply(context, environment, &stage.release).await
         }
         Next::Verify => {
-            way.progress.waiting(format!("verifying {release} in {environment}"));
-            check(way, environment, &stage.release).await
+            context.progress.waiting(format!("verifying {release} in {environment}"));
+            check(context, environment, &stage.release).await
         }
         Next::Rehearse => {
-            way.progress.waiting(format!("rehearsing {release} in {environment}"));
-            rehearse(way, environment, &stage.release).await
+            context.progress.waiting(format!("rehearsing {release} in {environment}"));
+            rehearse(context, environment, &stage.release).await
         }
         Next::Done | Next::Wait(_) => Ok(Ok(())),
     }
 }
 
-impl Way<'_> {
+impl DeliveryContext<'_> {
     /// Appends an event for a release to an environment's log.
     pub(crate) async fn note(
         &self,
@@ -60,45 +63,46 @@ impl Way<'_> {
 }
 
 async fn apply(
-    way: &Way<'_>,
+    context: &DeliveryContext<'_>,
     environment: &ClusterName,
     digest: &Digest,
 ) -> Result<Result<(), String>, Failure> {
-    let log = way.folder.history(environment)?;
+    let log = context.folder.history(environment)?;
     let standing = log.standing();
     // The target of a rollback was accepted before, and its policy is not reinstated.
-    if *digest == way.release.0 && standing.accepted.as_ref() != Some(digest) {
-        match way.folder.approved(
+    if *digest == context.release.0 && standing.accepted.as_ref() != Some(digest) {
+        match context.folder.approved(
             environment,
-            &Subject::release(&way.release),
+            &Subject::release(&context.release),
             &log,
-            way.clock.now(),
+            context.clock.now(),
         )? {
             Ok(approvals) => {
                 let approvals = approvals.into_iter().map(Approved::from).collect();
-                way.note(environment, digest, Event::Accepted { approvals }).await?;
+                context.note(environment, digest, Event::Accepted { approvals }).await?;
             }
             Err(_) if standing.interrupted.is_some() => {}
             Err(missing) => return Err(refused(PipelineError::Command(missing))),
         }
     }
-    let release = way.folder.release(digest)?;
-    let cluster = way.cluster(environment, &release)?;
-    way.note(environment, digest, Event::Began).await?;
-    protect(way, environment, digest).await?;
+    let release = context.folder.release(digest)?;
+    let cluster = context.cluster(environment, &release)?;
+    context.note(environment, digest, Event::Began).await?;
+    protect(context, environment, digest).await?;
     match cluster.apply().await {
         Ok(()) => {
             // The cluster may not have existed before.
-            protect(way, environment, digest).await?;
-            way.note(environment, digest, Event::Applied).await?;
-            way.progress.done(format!("{environment} runs {}", name(way, digest)));
+            protect(context, environment, digest).await?;
+            context.note(environment, digest, Event::Applied).await?;
+            context.progress.done(format!("{environment} runs {}", name(context, digest)));
             Ok(Ok(()))
         }
         // The next call resumes.
         Err(failure) if failure.kind() == Kind::Interrupted => Err(failure),
         Err(failure) => {
-            let reason = way.report(environment, &failure);
-            way.note(environment, digest, Event::VerificationFailed { reason: reason.clone() })
+            let reason = context.report(environment, &failure);
+            context
+                .note(environment, digest, Event::VerificationFailed { reason: reason.clone() })
                 .await?;
             Ok(Err(reason))
         }
@@ -106,21 +110,22 @@ async fn apply(
 }
 
 async fn check(
-    way: &Way<'_>,
+    context: &DeliveryContext<'_>,
     environment: &ClusterName,
     digest: &Digest,
 ) -> Result<Result<(), String>, Failure> {
-    let release = way.folder.release(digest)?;
-    match Client::of(&way.cluster(environment, &release)?, &release).await?.verify().await {
+    let release = context.folder.release(digest)?;
+    match Client::of(&context.cluster(environment, &release)?, &release).await?.verify().await {
         Ok(checks) => {
-            way.note(environment, digest, Event::Verified { checks }).await?;
-            let name = name(way, digest);
+            context.note(environment, digest, Event::Verified { checks }).await?;
+            let name = name(context, digest);
             let all = if checks == 1 { "1 check".to_owned() } else { format!("{checks} checks") };
-            way.progress.done(format!("{name} passed {all} in {environment}"));
+            context.progress.done(format!("{name} passed {all} in {environment}"));
             Ok(Ok(()))
         }
         Err(reason) => {
-            way.note(environment, digest, Event::VerificationFailed { reason: reason.clone() })
+            context
+                .note(environment, digest, Event::VerificationFailed { reason: reason.clone() })
                 .await?;
             Ok(Err(reason))
         }

@@ -55,14 +55,14 @@ impl Fixture {
     async fn with<T>(
         &self,
         version: &str,
-        work: impl AsyncFnOnce(&Way<'_>) -> Result<T, Failure>,
+        work: impl AsyncFnOnce(&DeliveryContext<'_>) -> Result<T, Failure>,
     ) -> Result<T, Failure> {
         self.write("base.yaml", "VaultCluster", &format!("{{servers: {{version: {version}}}}}"));
         let (file, state) =
             (self.directory.path().join("pipeline.yaml"), self.directory.path().join("state"));
-        let Written { pipeline, release } =
-            Written::read(&file, Some("ann@example.com".to_owned()), None)?;
-        let way = Way {
+        let PipelineFiles { pipeline, release } =
+            PipelineFiles::read(&file, Some("ann@example.com".to_owned()), None)?;
+        let context = DeliveryContext {
             folder: &Folder::open(Some(&state), &pipeline, &file).await?,
             pipeline: &pipeline,
             clusters: &self.clusters,
@@ -75,7 +75,7 @@ impl Fixture {
             progress: &Progress::quiet(),
             clock: &SystemClock,
         };
-        work(&way).await
+        work(&context).await
     }
 
     async fn deliver(&self, version: &str) -> Ending {
@@ -147,12 +147,13 @@ async fn a_failed_minor_upgrade_freezes_until_it_is_rolled_back_with_one_restore
     assert!(matches!(last_step(&fixture.deliver("2.7.2").await), Next::Wait(Why::Frozen { .. })));
     assert_eq!(fixture.calls(), ["acceptance: up 2.7.2", "production: up 2.7.2"]);
 
-    let keep = fixture
-        .with("2.7.2", async |way| roll_back(way, production, None, Data::Keep, "test").await);
+    let keep = fixture.with("2.7.2", async |context| {
+        roll_back(context, production, None, Data::Keep, "test").await
+    });
     assert_eq!(keep.await.unwrap_err().kind(), Kind::Refused);
-    let restore = async |way: &Way<'_>| {
-        let plan = plan_restore(way, production, None).await?.map(|(restore, _)| restore);
-        roll_back(way, production, None, Data::Restore(plan), "test").await
+    let restore = async |context: &DeliveryContext<'_>| {
+        let plan = plan_restore(context, production, None).await?.map(|(restore, _)| restore);
+        roll_back(context, production, None, Data::Restore(plan), "test").await
     };
     fixture.clusters.0.borrow_mut().fails = Some(("production: up 2.6.2", Kind::Interrupted));
     fixture.with("2.7.2", restore).await.unwrap_err();
@@ -170,7 +171,10 @@ async fn a_promotion_resumes_a_frozen_environment() {
     assert!(matches!(last_step(&fixture.deliver("2.7.2").await), Next::Wait(Why::Frozen { .. })));
     fixture.clusters.0.borrow_mut().unhealthy = None;
     assert!(!fixture.deliver("2.7.2").await.arrived);
-    fixture.with("2.7.2", async |way| promote(way, &production(), "fixed").await).await.unwrap();
+    fixture
+        .with("2.7.2", async |context| promote(context, &production(), "fixed").await)
+        .await
+        .unwrap();
     assert!(fixture.deliver("2.7.2").await.arrived);
 }
 
@@ -181,11 +185,12 @@ async fn a_release_waits_for_an_approver_who_is_not_its_author() {
     let approve = async |seed| {
         let approval =
             Approval { key: &key(seed), reason: "seen", valid_for: Duration::from_secs(60) };
-        let approve = async |way: &Way<'_>| {
-            way.folder
+        let approve = async |context: &DeliveryContext<'_>| {
+            context
+                .folder
                 .approve(
                     &production(),
-                    &Subject::release(&way.release),
+                    &Subject::release(&context.release),
                     &approval,
                     SystemClock.now(),
                 )
@@ -217,7 +222,7 @@ async fn a_rehearsal_that_times_out_is_discarded_and_stops_the_release() {
 #[test]
 fn the_examples_are_valid() {
     let examples = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../examples");
-    Written::read(&examples.join("pipeline/pipeline.yaml"), None, None).unwrap();
+    PipelineFiles::read(&examples.join("pipeline/pipeline.yaml"), None, None).unwrap();
     let files = std::fs::read_dir(examples).unwrap().map(|entry| entry.unwrap().path());
     let documents: Vec<_> =
         files.filter(|file| file.extension().is_some_and(|it| it == "yaml")).collect();

@@ -9,25 +9,25 @@ use vaultyard_runtime::failure::{Failure, bad_input};
 use vaultyard_runtime::images::gate::Inventories;
 
 use crate::documents::declared;
-use crate::{Way, vulnerabilities};
+use crate::{DeliveryContext, vulnerabilities};
 
 /// Returns the release for the current files, with verdicts.
 pub(crate) async fn add(
-    way: &Way<'_>,
+    context: &DeliveryContext<'_>,
     inventories: &mut Inventories,
 ) -> Result<(Digest, Release), Failure> {
-    let (digest, written) = &way.release;
+    let (digest, written) = &context.release;
     let mut gated = Vec::new();
-    for environment in way.pipeline.environments.iter().filter(|it| it.rehearsal.is_none()) {
+    for environment in context.pipeline.environments.iter().filter(|it| it.rehearsal.is_none()) {
         let cluster = declared(written, &environment.name)?;
         gated.extend(
             cluster.images.policy.is_some().then_some((environment.name.to_string(), cluster)),
         );
     }
     if gated.is_empty() {
-        return Ok(way.release.clone());
+        return Ok(context.release.clone());
     }
-    let same = way
+    let same = context
         .folder
         .releases()?
         .filter(|(_, it)| without_verdicts(it.clone()).digest().is_ok_and(|it| it == *digest));
@@ -37,7 +37,7 @@ pub(crate) async fn add(
     }
     let mut new = written.clone();
     for (environment, cluster) in gated {
-        let verdicts = vulnerabilities::verdicts(way, &cluster, inventories).await?;
+        let verdicts = vulnerabilities::verdicts(context, &cluster, inventories).await?;
         new.environments.entry(environment).and_modify(|it| it.verdicts = verdicts);
     }
     match kept.filter(|(_, it)| refusals(it) <= refusals(&new)) {

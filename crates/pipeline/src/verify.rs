@@ -9,7 +9,7 @@ use vaultyard_runtime::failure::Failure;
 
 use crate::Clusters;
 use crate::cluster::Cluster;
-use crate::written::checks;
+use crate::files::checks;
 
 /// How long to wait for the first response.
 pub(crate) const SERVED: Duration = Duration::from_secs(120);
@@ -30,7 +30,7 @@ impl<'a> Client<'a> {
         };
         // Requests may still be held after a change. That must not count against the declared checks.
         let checks = std::iter::once(answers()).chain(declared.filter(is_for_it)).collect();
-        let (clusters, endpoint) = (cluster.way.clusters, cluster.admin.endpoint().await?);
+        let (clusters, endpoint) = (cluster.context.clusters, cluster.admin.endpoint().await?);
         Ok(Self { clusters, endpoint, verification: Verification { checks } })
     }
 

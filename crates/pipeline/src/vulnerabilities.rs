@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use vaultyard_daemon::program::{self, Program};
 use vaultyard_delivery::release::{self, Release};
 use vaultyard_images::advisories::Database;
-use vaultyard_images::gate::{Excuse, Refusal, Verdict};
+use vaultyard_images::gate::{Exemption, Refusal, Verdict};
 use vaultyard_model::cluster::Severity;
 use vaultyard_model::{Cluster, ClusterName};
 use vaultyard_registry::ImageName;
@@ -15,9 +15,9 @@ use vaultyard_registry::store::Image;
 use vaultyard_runtime::failure::{Failure, Kind, bad_input, failed};
 use vaultyard_runtime::images::advisories;
 use vaultyard_runtime::images::gate::{Gate, Inventories};
-use vaultyard_runtime::keepers::image_policy::judge_program;
+use vaultyard_runtime::reconcilers::image_policy::judge_program;
 
-use crate::Way;
+use crate::DeliveryContext;
 use crate::documents::{declared, rehearsal_of};
 
 /// The difference in vulnerabilities between two releases. Each entry has an ID and a severity.
@@ -48,7 +48,7 @@ impl Judged {
             Refusal::Vulnerable { finding, .. } => Some(&**finding),
             _ => None,
         });
-        let passed = self.verdict.passed.iter().filter(|it| it.why != Excuse::NotInProgram);
+        let passed = self.verdict.passed.iter().filter(|it| it.why != Exemption::NotInProgram);
         refusing
             .chain(passed.map(|it| &it.finding))
             .map(|it| (it.id.as_str(), it.severity))
@@ -58,7 +58,7 @@ impl Judged {
 
 /// Evaluates this cluster's policy for the release, with the current advisories.
 pub(crate) async fn verdicts(
-    way: &Way<'_>,
+    context: &DeliveryContext<'_>,
     cluster: &Cluster,
     inventories: &mut Inventories,
 ) -> Result<Vec<release::Verdict>, Failure> {
@@ -69,21 +69,25 @@ pub(crate) async fn verdicts(
         }
         release::Verdict { of: judged.name, refused: judged.refused, vulnerabilities }
     };
-    Ok(judge(way, &way.release.1, cluster, inventories).await?.into_iter().map(short).collect())
+    Ok(judge(context, &context.release.1, cluster, inventories)
+        .await?
+        .into_iter()
+        .map(short)
+        .collect())
 }
 
 /// Refuses a release that the environment's policy does not allow, before any step starts.
 pub(crate) async fn refuse(
-    way: &Way<'_>,
+    context: &DeliveryContext<'_>,
     environment: &ClusterName,
     inventories: &mut Inventories,
 ) -> Result<(), Failure> {
-    let environment = rehearsal_of(way.pipeline, environment).map_or(environment, |it| &it.of);
-    let cluster = declared(&way.release.1, environment)?;
+    let environment = rehearsal_of(context.pipeline, environment).map_or(environment, |it| &it.of);
+    let cluster = declared(&context.release.1, environment)?;
     if cluster.images.policy.is_none() {
         return Ok(());
     }
-    match verdicts(way, &cluster, inventories).await?.into_iter().find_map(|it| it.refused) {
+    match verdicts(context, &cluster, inventories).await?.into_iter().find_map(|it| it.refused) {
         Some(why) => Err(Failure::text(Kind::Refused, format!("{environment}: {why}"))),
         None => Ok(()),
     }
@@ -91,7 +95,7 @@ pub(crate) async fn refuse(
 
 /// Compares two releases. Returns `None` if they run the same software.
 pub(crate) async fn between(
-    way: &Way<'_>,
+    context: &DeliveryContext<'_>,
     environment: &ClusterName,
     [old, new]: [&Release; 2],
     inventories: &mut Inventories,
@@ -103,7 +107,7 @@ pub(crate) async fn between(
     // Do not refuse what is already running.
     before.images.policy = None;
     let both = async {
-        let folder = advisories(way.images.advisories.as_deref())?;
+        let folder = advisories(context.images.advisories.as_deref())?;
         if Database::at(&folder).sources().map_err(failed)?.is_empty() {
             return Err(Failure::text(
                 Kind::Failed,
@@ -111,8 +115,8 @@ pub(crate) async fn between(
             ));
         }
         Ok((
-            judge(way, old, &before, inventories).await?,
-            judge(way, new, &after, inventories).await?,
+            judge(context, old, &before, inventories).await?,
+            judge(context, new, &after, inventories).await?,
         ))
     };
     let (before, after) = match both.await {
@@ -140,18 +144,18 @@ fn names(all: &[Judged]) -> BTreeSet<String> {
 
 /// Scans both images, or the server binary of a local cluster. Without a policy, nothing is refused.
 async fn judge(
-    way: &Way<'_>,
+    context: &DeliveryContext<'_>,
     release: &Release,
     cluster: &Cluster,
     inventories: &mut Inventories,
 ) -> Result<Vec<Judged>, Failure> {
-    let (Way { images: options, progress, .. }, now) = (way, way.clock.now());
+    let (DeliveryContext { images: options, progress, .. }, now) = (context, context.clock.now());
     let folder = advisories(options.advisories.as_deref())?;
     let policy = cluster.images.policy.clone().unwrap_or_default();
     let refusal =
         |verdict: &Verdict, name: &str| cluster.images.policy.as_ref().and(verdict.sentence(name));
     let Some(images) = &release.images else {
-        let (servers, binaries) = (&cluster.servers, way.folder.binaries());
+        let (servers, binaries) = (&cluster.servers, context.folder.binaries());
         let path = match program::look(cluster, &binaries).await? {
             Program::Here(path) => path,
             Program::Fetch => {

@@ -11,7 +11,7 @@ use crate::versions;
 
 /// A change that is refused.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Fault {
+pub struct Violation {
     what: &'static str,
     was: String,
     is: String,
@@ -28,18 +28,18 @@ enum Why {
     Version(versions::Refused),
 }
 
-impl Fault {
+impl Violation {
     fn between(what: &'static str, was: String, is: String, why: Why) -> Option<Self> {
         (was != is).then_some(Self { what, was, is, why })
     }
 
     /// Returns whether this is an unsupported version change.
-    pub fn is_refused_passage(&self) -> bool {
+    pub fn is_refused_upgrade(&self) -> bool {
         matches!(self.why, Why::Version(_))
     }
 }
 
-impl Display for Fault {
+impl Display for Violation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { what, was, is, why } = self;
         write!(f, "cannot change {what} from {was} to {is}: ")?;
@@ -62,10 +62,10 @@ impl Display for Fault {
 
 /// Returns every change from `old` to `new` that an existing cluster rejects on any target. Shares and threshold are
 /// fixed when the unseal key is split.
-pub fn refuse(old: &Cluster, new: &Cluster) -> Vec<Fault> {
+pub fn refuse(old: &Cluster, new: &Cluster) -> Vec<Violation> {
     let mut faults = Vec::new();
     let mut compare = |what, was: String, is: String, why| {
-        faults.extend(Fault::between(what, was, is, why));
+        faults.extend(Violation::between(what, was, is, why));
     };
     let (before, after) = (&old.servers, &new.servers);
     let software = (before.software.to_string(), after.software.to_string());
@@ -92,7 +92,7 @@ pub fn refuse(old: &Cluster, new: &Cluster) -> Vec<Fault> {
         let encryption = (before.encryption.to_string(), after.encryption.to_string());
         compare("spec.keys.encryption", encryption.0, encryption.1, why);
     }
-    faults.extend(passage(old, new, &old.servers.version));
+    faults.extend(upgrade_path(old, new, &old.servers.version));
     faults
 }
 
@@ -110,14 +110,14 @@ fn other_encryption(before: &Keys, after: &Keys) -> Option<Why> {
 }
 
 /// Returns a fault if servers running `from` cannot move to the version in `new`.
-pub fn passage(old: &Cluster, new: &Cluster, from: &Version) -> Option<Fault> {
+pub fn upgrade_path(old: &Cluster, new: &Cluster, from: &Version) -> Option<Violation> {
     let (software, to) = (new.servers.software, &new.servers.version);
     if old.servers.software != software {
         return None;
     }
-    let refused = versions::passage(software, from, to).err()?;
+    let refused = versions::upgrade_path(software, from, to).err()?;
     let why = Why::Version(refused);
-    Fault::between("spec.servers.version", from.to_string(), to.to_string(), why)
+    Violation::between("spec.servers.version", from.to_string(), to.to_string(), why)
 }
 
 /// Returns whether anything changed other than the servers' count, version, binary, plugins and configuration.
@@ -143,23 +143,28 @@ pub fn is_otherwise(one: &Cluster, other: &Cluster) -> bool {
 }
 
 /// Returns a fault if stopped servers would restart with another version: no snapshot can be taken first.
-pub fn at_rest(old: &Cluster, new: &Cluster) -> Option<Fault> {
+pub fn at_rest(old: &Cluster, new: &Cluster) -> Option<Violation> {
     let version = |cluster: &Cluster| cluster.servers.version.to_string();
-    Fault::between("spec.servers.version", version(old), version(new), Why::AtRest)
+    Violation::between("spec.servers.version", version(old), version(new), Why::AtRest)
 }
 
 /// Returns a fault if the first address of a local cluster changed: raft stores its peers' addresses.
-pub fn moved(old_first: Option<Ipv4Addr>, new_first: Ipv4Addr) -> Option<Fault> {
+pub fn moved(old_first: Option<Ipv4Addr>, new_first: Ipv4Addr) -> Option<Violation> {
     let old_first = old_first.unwrap_or(new_first);
-    Fault::between("the first address", old_first.to_string(), new_first.to_string(), Why::Fixed)
+    Violation::between(
+        "the first address",
+        old_first.to_string(),
+        new_first.to_string(),
+        Why::Fixed,
+    )
 }
 
 /// Returns a fault if the volumes would shrink, which Kubernetes rejects (Persistent Volumes, "Expanding Persistent
 /// Volumes Claims").
-pub fn shrunk(old: &Cluster, new: &Cluster) -> Option<Fault> {
+pub fn shrunk(old: &Cluster, new: &Cluster) -> Option<Violation> {
     let size = |cluster: &Cluster| Binary(cluster.servers.volume_bytes).to_string();
     let what = "spec.servers.storage.raft.size";
-    let fault = Fault::between(what, size(old), size(new), Why::OnlyGrows);
+    let fault = Violation::between(what, size(old), size(new), Why::OnlyGrows);
     fault.filter(|_| !grown(old, new))
 }
 
@@ -170,13 +175,13 @@ pub fn grown(old: &Cluster, new: &Cluster) -> bool {
 
 /// Returns a fault if the storage class changed: existing volumes cannot move. Naming the default class explicitly
 /// also counts, because it changes the claims.
-pub fn reclassed(old: &Cluster, new: &Cluster) -> Option<Fault> {
+pub fn reclassed(old: &Cluster, new: &Cluster) -> Option<Violation> {
     let class = |cluster: &Cluster| match &cluster.servers.storage_class {
         Some(class) => class.to_string(),
         None => "the default class".to_owned(),
     };
     let what = "spec.servers.storage.raft.storageClassName";
-    Fault::between(what, class(old), class(new), Why::Fixed)
+    Violation::between(what, class(old), class(new), Why::Fixed)
 }
 
 #[cfg(test)]
@@ -279,8 +284,8 @@ mod tests {
         };
         assert_eq!(refuse(&old, &of("2.7.1")), []);
         let minor = refuse(&old, &of("2.6.2"));
-        assert!(minor.iter().all(Fault::is_refused_passage));
-        let minor = minor.iter().map(Fault::to_string).collect::<Vec<_>>().join("\n");
+        assert!(minor.iter().all(Violation::is_refused_upgrade));
+        let minor = minor.iter().map(Violation::to_string).collect::<Vec<_>>().join("\n");
         let expected =
             "cannot change spec.servers.version from 2.7.2 to 2.6.2: 2.6 cannot read data";
         assert!(minor.starts_with(expected), "{minor}");

@@ -8,7 +8,7 @@ use vaultyard_model::observed::{Observed, Probe, ServerSeen};
 use vaultyard_model::status::Phase;
 use vaultyard_model::usage::{Meter, Usage};
 
-use crate::life::{Ailment, Remedy};
+use crate::watchdog::{Ailment, Remedy};
 
 /// State accumulated over earlier rounds. Times are on the clock of [`Observed::uptime`].
 #[derive(Debug, Clone, Default, PartialEq)]

@@ -7,8 +7,8 @@
 //! | [`life`] | which server to restart because it only appears healthy |
 //! | [`history`] | which past state the decisions need |
 //! | [`reached`] | whether the leader has reached a server since it was unsealed |
-//! | [`shortfall`] | each server's health issues |
-//! | [`keepers`] | which reconcilers exist, and how each is reported |
+//! | [`health_issue`] | each server's health issues |
+//! | [`reconcilers`] | which reconcilers exist, and how each is reported |
 //! | [`status`] | the phase, its reason and the conditions |
 //! | [`change`] | which document changes an existing cluster rejects |
 //! | [`production`] | why a cluster is not ready for production |
@@ -19,18 +19,18 @@
 //! | [`shutdown`] | the order in which servers are stopped |
 
 pub mod change;
+pub mod health_issue;
 pub mod history;
-pub mod keepers;
-pub mod life;
 pub mod plugins;
 pub mod production;
 pub mod proposal;
 pub mod reached;
+pub mod reconcilers;
 pub mod restart;
+pub mod rollback_class;
 pub mod rollout;
 mod scale;
-pub mod shortfall;
 pub mod shutdown;
 pub mod status;
 pub mod versions;
-pub mod way_back;
+pub mod watchdog;

@@ -44,7 +44,7 @@ impl Delivery<'_> {
     /// Returns the version to roll a mount back to if the plugin fails. Never the built-in version, although servers
     /// accept it: the next leader would then copy the mounts of all namespaces into the first, after which no server
     /// can become leader (OpenBao 2.6.2, `runCredentialUpdates` in vault/auth.go).
-    pub fn way_back<'m>(&'m self, mount: &'m Mount) -> Option<&'m str> {
+    pub fn rollback_path<'m>(&'m self, mount: &'m Mount) -> Option<&'m str> {
         let before = mount.running_version.as_str();
         let is_plugin = !before.is_empty() && !before.contains("+builtin");
         if is_plugin && before != self.plugin.tag() {
@@ -208,8 +208,9 @@ mod tests {
         let interrupted = Seen { registered: vec![ldap(1).registered()], ..seen.clone() };
         for (seen, of_moved) in [(seen, None), (interrupted, Some("v1.0.0"))] {
             let delivery = seen.delivery(&plugin).unwrap();
-            let ways: Vec<_> = delivery.mounts.iter().map(|it| delivery.way_back(it)).collect();
-            assert_eq!(ways, [Some("v1.0.0"), of_moved, None]);
+            let server_clients: Vec<_> =
+                delivery.mounts.iter().map(|it| delivery.rollback_path(it)).collect();
+            assert_eq!(server_clients, [Some("v1.0.0"), of_moved, None]);
         }
     }
 

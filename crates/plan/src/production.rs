@@ -27,7 +27,7 @@ impl fmt::Display for Gap {
 
 /// Facts that are not in the document.
 #[derive(Debug, Clone, Copy, Default)]
-pub struct Known {
+pub struct ObservedFacts {
     /// Whether the whole cluster runs on one machine.
     pub one_machine: bool,
     /// The number of zones that have servers, if known.
@@ -37,7 +37,7 @@ pub struct Known {
 }
 
 /// Returns all gaps, most severe first.
-pub fn gaps(cluster: &Cluster, known: Known) -> Vec<Gap> {
+pub fn gaps(cluster: &Cluster, known: ObservedFacts) -> Vec<Gap> {
     let (keys, snapshots) = (&cluster.keys, &cluster.snapshots);
     let gap = |is_there: bool, what, why, mend| is_there.then_some(Gap { what, why, mend });
     let (software, version) = (cluster.servers.software, &cluster.servers.version);
@@ -120,7 +120,7 @@ mod tests {
 
     use super::*;
 
-    fn good() -> (Cluster, Known) {
+    fn good() -> (Cluster, ObservedFacts) {
         let mut cluster = sample::cluster(3);
         cluster.servers.version = Version::new("2.7.3").unwrap();
         let key = "projects/p/locations/l/keyRings/r/cryptoKeys/k";
@@ -128,11 +128,11 @@ mod tests {
         cluster.snapshots.interval = Some(Duration::from_secs(3600));
         let (bucket, prefix) = (Bucket::new("snapshots").unwrap(), Prefix::new("vault").unwrap());
         cluster.snapshots.store = Store::GoogleStorage { bucket, prefix };
-        (cluster, Known { one_machine: false, zones: Some(3), proven: Some(true) })
+        (cluster, ObservedFacts { one_machine: false, zones: Some(3), proven: Some(true) })
     }
 
     #[track_caller]
-    fn check(change: impl Fn(&mut Cluster, &mut Known), expected: &[&str]) {
+    fn check(change: impl Fn(&mut Cluster, &mut ObservedFacts), expected: &[&str]) {
         let (mut cluster, mut known) = good();
         change(&mut cluster, &mut known);
         let found = gaps(&cluster, known);
@@ -144,24 +144,24 @@ mod tests {
     fn each_thing_that_keeps_a_cluster_from_production_is_told() {
         check(|_, _| {}, &[]);
         check(|cluster, _| cluster.keys.encryption = Encryption::Local, &["key beside data"]);
-        let former = |cluster: &mut Cluster, _: &mut Known| {
+        let former = |cluster: &mut Cluster, _: &mut ObservedFacts| {
             cluster.keys.former_encryption = Some(Encryption::Local);
         };
         check(former, &["key beside data"]);
         check(|_, known| known.zones = Some(1), &["one zone"]);
         check(|_, known| (known.zones, known.proven) = (None, None), &[]);
-        let alone = |cluster: &mut Cluster, known: &mut Known| {
+        let alone = |cluster: &mut Cluster, known: &mut ObservedFacts| {
             cluster.servers.replicas = sample::cluster(1).servers.replicas;
             known.zones = Some(1);
         };
         check(alone, &["one server"]);
         check(|_, known| (known.one_machine, known.zones) = (true, Some(1)), &["one machine"]);
-        let holes = |cluster: &mut Cluster, _: &mut Known| {
+        let holes = |cluster: &mut Cluster, _: &mut ObservedFacts| {
             cluster.servers.version = Version::new("2.7.2").unwrap();
         };
         check(holes, &["known vulnerabilities"]);
         check(|cluster, _| cluster.snapshots.interval = None, &["no scheduled snapshots"]);
-        let beside = |cluster: &mut Cluster, _: &mut Known| {
+        let beside = |cluster: &mut Cluster, _: &mut ObservedFacts| {
             cluster.snapshots.store = Store::Directory { path: None };
         };
         check(beside, &["snapshots beside data"]);

@@ -8,7 +8,7 @@ use vaultyard_model::duration::Short;
 use vaultyard_model::{Cluster, Version};
 
 use crate::plugins;
-use crate::versions::{self, Passage};
+use crate::versions::{self, UpgradePath};
 
 /// The backup taken before a version change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -81,7 +81,7 @@ impl Expected {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Proposal {
     /// The old version, the new version, and whether the change is reversible.
-    pub version: Option<(Version, Version, Passage)>,
+    pub version: Option<(Version, Version, UpgradePath)>,
     /// How the new configuration is applied.
     pub configuration: ConfigurationChange,
     /// The plugin changes, one per line.
@@ -98,10 +98,10 @@ pub struct Proposal {
 
 impl Proposal {
     /// Compares the server settings of two documents. `passage` classifies the version change.
-    pub fn between(old: &Cluster, new: &Cluster, passage: Passage) -> Self {
+    pub fn between(old: &Cluster, new: &Cluster, upgrade_path: UpgradePath) -> Self {
         let (before, after) = (&old.servers, &new.servers);
         let version = (before.version != after.version)
-            .then(|| (before.version.clone(), after.version.clone(), passage));
+            .then(|| (before.version.clone(), after.version.clone(), upgrade_path));
         let same = (before.performance_multiplier, &before.environment)
             == (after.performance_multiplier, &after.environment);
         let plugins = plugins::changes(&before.plugins, &after.plugins);
@@ -170,13 +170,13 @@ impl Display for Proposal {
         if let Some(expected) = self.expected.as_ref().filter(|_| self.replaces()) {
             write!(f, "\n  order       {}\n  time        {}", expected.order(), expected.time())?;
         }
-        let Some((before, after, passage)) = &self.version else { return Ok(()) };
+        let Some((before, after, upgrade_path)) = &self.version else { return Ok(()) };
         if self.plugins_first {
             write!(f, "\n  plugins     installed on {before} first, so the rollout runs twice")?;
         }
         let snapshot = self.kept.said("one is taken first");
-        let way_back = way_back(before, after, *passage, self.kept);
-        write!(f, "\n  snapshot    {snapshot}\n  rollback    {way_back}")
+        let rollback_path = rollback_path(before, after, *upgrade_path, self.kept);
+        write!(f, "\n  snapshot    {snapshot}\n  rollback    {rollback_path}")
     }
 }
 
@@ -205,24 +205,29 @@ fn more(count: u8) -> String {
 }
 
 /// Describes how to roll back to the old version, given the backup that was taken.
-pub fn way_back(before: &Version, after: &Version, passage: Passage, kept: Before) -> String {
-    match (passage, kept) {
-        (Passage::BothWays, Before::Snapshot | Before::Nothing) => {
+pub fn rollback_path(
+    before: &Version,
+    after: &Version,
+    upgrade_path: UpgradePath,
+    kept: Before,
+) -> String {
+    match (upgrade_path, kept) {
+        (UpgradePath::BothWays, Before::Snapshot | Before::Nothing) => {
             format!("{after} and {before} can each read the other's data")
         }
-        (Passage::BothWays, Before::Bucket) => format!(
+        (UpgradePath::BothWays, Before::Bucket) => format!(
             "{after} and {before} can each read the other's data; writes can be undone only by restoring \
              older versions of the bucket's objects while all servers are stopped"
         ),
-        (Passage::OneWay, Before::Bucket) => format!(
+        (UpgradePath::OneWay, Before::Bucket) => format!(
             "once a {after} server has been leader, only by restoring older versions of the bucket's objects \
              while all servers are stopped; later writes are lost"
         ),
-        (Passage::OneWay, Before::Snapshot) => format!(
+        (UpgradePath::OneWay, Before::Snapshot) => format!(
             "only from that snapshot (`rollback --restore`) once a {after} server has been leader; later \
              writes are lost"
         ),
-        (Passage::OneWay, Before::Nothing) => {
+        (UpgradePath::OneWay, Before::Nothing) => {
             format!(
                 "none once a {after} server has been leader: {before} is not known to read its data"
             )
@@ -255,9 +260,12 @@ mod tests {
         let mut new = old.clone();
         new.servers.version = Version::new(version).unwrap();
         new.servers.performance_multiplier = multiplier;
-        let passage =
-            versions::passage(new.servers.software, &old.servers.version, &new.servers.version);
-        Proposal::between(&old, &new, passage.unwrap()).to_string()
+        let upgrade_path = versions::upgrade_path(
+            new.servers.software,
+            &old.servers.version,
+            &new.servers.version,
+        );
+        Proposal::between(&old, &new, upgrade_path.unwrap()).to_string()
     }
 
     #[test]
@@ -272,7 +280,7 @@ mod tests {
             let mut new = sample::cluster(servers);
             let entry = (key.to_owned(), Value::Text("debug".to_owned()));
             new.servers.configuration = Value::Map([entry].into());
-            Proposal::between(&old, &new, Passage::BothWays)
+            Proposal::between(&old, &new, UpgradePath::BothWays)
         };
         let reloads = with(3, "log_level");
         assert!(!reloads.is_empty() && !reloads.replaces());
@@ -302,8 +310,12 @@ change.
 are lost";
         assert_eq!(proposal(3, "2.7.2", 1), expected);
         let old = Version::new("2.6.2").unwrap();
-        let without =
-            way_back(&old, &Version::new("2.7.2").unwrap(), Passage::OneWay, Before::Nothing);
+        let without = rollback_path(
+            &old,
+            &Version::new("2.7.2").unwrap(),
+            UpgradePath::OneWay,
+            Before::Nothing,
+        );
         assert!(without.starts_with("none once a 2.7.2 server has been leader"), "{without}");
         assert!(proposal(3, "2.6.3", 1).contains("rollback    only from that snapshot"));
     }
@@ -317,7 +329,7 @@ are lost";
         let expected = Expected::of(servers.into_iter(), Expected::ON_KUBERNETES);
         let proposal = |new| Proposal {
             expected: Some(expected.clone()),
-            ..Proposal::between(&old, new, Passage::BothWays)
+            ..Proposal::between(&old, new, UpgradePath::BothWays)
         };
         let said = proposal(&new).to_string();
         let told = "\n  order       vault-2, vault-0, vault-1\n  time        about 36s; longer if the \
@@ -332,7 +344,7 @@ are lost";
         old.servers.bucket = Bucket::new("vault-data");
         let mut new = old.clone();
         new.servers.version = Version::new("2.7.3").unwrap();
-        let said = Proposal::between(&old, &new, Passage::BothWays).to_string();
+        let said = Proposal::between(&old, &new, UpgradePath::BothWays).to_string();
         assert!(
             said.contains("snapshot    none: bucket storage does not support snapshots"),
             "{said}"
@@ -346,7 +358,7 @@ are lost";
             let old = sample::cluster(from);
             let mut new = sample::cluster(to);
             new.servers.performance_multiplier = multiplier;
-            Proposal::between(&old, &new, Passage::BothWays).to_string()
+            Proposal::between(&old, &new, UpgradePath::BothWays).to_string()
         };
         let expected = "\
 ~ spec.servers.replicas: 3 → 5

@@ -60,15 +60,15 @@ mod tests {
     use vaultyard_model::observed::ProcessSeen;
 
     use super::*;
-    use crate::shortfall::tests::{healthy, name};
+    use crate::health_issue::tests::{healthy, name};
 
     /// One observation of the third server: its state, its applied index and the leader's commit index.
-    type Found = (State, u64, u64);
+    type Sample = (State, u64, u64);
 
     /// Returns whether it was reached after each round.
-    fn rounds(found: &[Found]) -> Vec<bool> {
+    fn rounds(found: &[Sample]) -> Vec<bool> {
         let mut reached = Reached::default();
-        let round = |(state, applied, committed): &Found| {
+        let round = |(state, applied, committed): &Sample| {
             let mut seen = healthy();
             seen.servers.get_mut(&name(0)).unwrap().raft.as_mut().unwrap().committed = *committed;
             let of_it = seen.servers.get_mut(&name(2)).unwrap();

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use vaultyard_model::observed::Exit;
 
-use crate::shortfall::LEAST_FREE_BYTES;
+use crate::health_issue::LEAST_FREE_BYTES;
 
 /// The uptime after which the backoff resets.
 pub const STABLE_AFTER: Duration = Duration::from_secs(60);

@@ -11,8 +11,8 @@ use vaultyard_model::observed::{Observed, ServerSeen, State};
 use vaultyard_model::port::rollout::Stale;
 use vaultyard_model::{ServerName, Version};
 
+use crate::health_issue::{self, HealthIssue};
 use crate::scale;
-use crate::shortfall::{self, Shortfall};
 use crate::shutdown::{self, HandOver};
 
 /// The next rollout step.
@@ -51,7 +51,7 @@ pub enum RolloutHold {
         /// The unhealthy server.
         server: ServerName,
         /// Its health issue.
-        shortfall: Shortfall,
+        health_issue: HealthIssue,
     },
     /// Reads through the leader fail.
     NotServed,
@@ -68,7 +68,7 @@ pub enum RolloutHold {
 impl Display for RolloutHold {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Lacks { server, shortfall } => write!(f, "{server}: {shortfall}"),
+            Self::Lacks { server, health_issue } => write!(f, "{server}: {health_issue}"),
             Self::NotServed => f.write_str("cannot read through the leader"),
             Self::TwoLeaders => f.write_str("two servers claim to be the leader"),
             Self::NoSuccessor(why) => write!(f, "cannot stop the leader: {why}"),
@@ -94,7 +94,7 @@ pub struct Wanted<'a> {
     /// How long there has been no capable leader since a server was last changed.
     pub leaderless: Duration,
     /// An overriding reason why no server may be stopped.
-    pub hindrance: Option<&'a str>,
+    pub blocking_error: Option<&'a str>,
 }
 
 /// The leaderless timeout when only unfit servers are unsealed. Long enough for a fit one to restart and be elected.
@@ -107,7 +107,7 @@ pub fn next<'a>(seen: &'a Observed, wanted: Wanted<'_>) -> Next<'a> {
     let changes_version = wanted.stale.values().any(|stale| *stale == Stale::Version);
     let next = scale::fewer(seen, wanted)
         .unwrap_or_else(|| scale::more(seen, wanted, decide(seen, wanted)));
-    match (next, wanted.hindrance) {
+    match (next, wanted.blocking_error) {
         (Next::Replace { .. } | Next::Add { .. } | Next::Remove { .. }, Some(why)) => {
             Next::Held(RolloutHold::Hindered(why.to_owned()))
         }
@@ -180,9 +180,9 @@ pub fn heir<'a>(seen: &'a Observed, wanted: Wanted<'_>) -> Option<&'a ServerName
     let unsealed =
         seen.servers.iter().filter(|(_, seen)| seen.state().is_some_and(State::is_unsealed));
     let (unfit, others): (Vec<_>, Vec<_>) = unsealed.partition(|(server, _)| is_unfit(server));
-    let patience = if others.is_empty() { NONE_LEFT } else { NOT_ELECTED };
-    let none_leads = wanted.hindrance.is_none()
-        && wanted.leaderless >= patience
+    let time_limit = if others.is_empty() { NONE_LEFT } else { NOT_ELECTED };
+    let none_leads = wanted.blocking_error.is_none()
+        && wanted.leaderless >= time_limit
         && seen.can_serve(unfit.len() + others.len(), seen.servers.len());
     let applied = |seen: &ServerSeen| seen.raft.as_ref().map_or(0, |raft| raft.applied);
     let renewed = unfit.into_iter().filter(|(server, _)| wanted.stale.contains_key(*server));
@@ -191,9 +191,12 @@ pub fn heir<'a>(seen: &'a Observed, wanted: Wanted<'_>) -> Option<&'a ServerName
 }
 
 /// Returns the servers with health issues, ignoring those that the rollout is about to fix.
-pub(crate) fn lame<'a>(seen: &'a Observed, wanted: Wanted<'_>) -> Vec<(&'a ServerName, Shortfall)> {
+pub(crate) fn lame<'a>(
+    seen: &'a Observed,
+    wanted: Wanted<'_>,
+) -> Vec<(&'a ServerName, HealthIssue)> {
     let lacks = |server| {
-        let lacks = shortfall::of(server, seen, wanted.version);
+        let lacks = health_issue::of(server, seen, wanted.version);
         let is_stale = wanted.stale.contains_key(server);
         Some((server, lacks.into_iter().find(|lack| bars(lack, is_stale))?))
     };
@@ -206,7 +209,7 @@ pub(crate) fn lame<'a>(seen: &'a Observed, wanted: Wanted<'_>) -> Vec<(&'a Serve
 /// Returns the [`RolloutHold`] that still applies.
 pub fn settled(seen: &Observed, version: &Version) -> Result<(), RolloutHold> {
     let lame = seen.servers.keys().filter_map(|server| {
-        Some((server, shortfall::of(server, seen, version).into_iter().next()?))
+        Some((server, health_issue::of(server, seen, version).into_iter().next()?))
     });
     sound(seen, lame.collect())
 }
@@ -214,38 +217,40 @@ pub fn settled(seen: &Observed, version: &Version) -> Result<(), RolloutHold> {
 /// Checks that no server has a health issue and reads through the leader succeed.
 pub(crate) fn sound(
     seen: &Observed,
-    lame: Vec<(&ServerName, Shortfall)>,
+    lame: Vec<(&ServerName, HealthIssue)>,
 ) -> Result<(), RolloutHold> {
     match lame.into_iter().next() {
-        Some((server, shortfall)) => Err(RolloutHold::Lacks { server: server.clone(), shortfall }),
+        Some((server, health_issue)) => {
+            Err(RolloutHold::Lacks { server: server.clone(), health_issue })
+        }
         None if !seen.serves() => Err(RolloutHold::NotServed),
         None => Ok(()),
     }
 }
 
 /// Returns whether this issue blocks replacing other servers. A wrong version blocks only on a replaced server.
-fn bars(lack: &Shortfall, is_stale: bool) -> bool {
-    !is_stale || !matches!(lack, Shortfall::WrongVersion { .. } | Shortfall::VersionUnknown)
+fn bars(lack: &HealthIssue, is_stale: bool) -> bool {
+    !is_stale || !matches!(lack, HealthIssue::WrongVersion { .. } | HealthIssue::VersionUnknown)
 }
 
 /// Returns whether the server fails to start. After a single exit it is restarted unchanged.
-fn cannot_run(lack: &Shortfall) -> bool {
+fn cannot_run(lack: &HealthIssue) -> bool {
     match lack {
-        Shortfall::Held(_) => true,
-        Shortfall::Ended { times, .. } => *times > 1,
+        HealthIssue::Held(_) => true,
+        HealthIssue::Ended { times, .. } => *times > 1,
         _ => false,
     }
 }
 
 /// Returns whether the server responds but could not take over as leader.
-fn is_of_no_use(lack: &Shortfall) -> bool {
+fn is_of_no_use(lack: &HealthIssue) -> bool {
     matches!(
         lack,
-        Shortfall::Sealed
-            | Shortfall::KnowsNoLeader
-            | Shortfall::Behind { .. }
-            | Shortfall::Unreached
-            | Shortfall::Unheard
+        HealthIssue::Sealed
+            | HealthIssue::KnowsNoLeader
+            | HealthIssue::Behind { .. }
+            | HealthIssue::Unreached
+            | HealthIssue::Unheard
     )
 }
 
@@ -255,7 +260,7 @@ mod tests {
     use vaultyard_model::observed::{Exit, Probe, ProcessSeen};
 
     use super::*;
-    use crate::shortfall::tests::{cluster, healthy, name, version};
+    use crate::health_issue::tests::{cluster, healthy, name, version};
 
     type Of = BTreeMap<ServerName, Stale>;
 
@@ -272,12 +277,13 @@ mod tests {
         stale: &Of,
         version: &Version,
         snapshot: bool,
-        hindrance: Option<&str>,
+        blocking_error: Option<&str>,
     ) -> Next<'a> {
         let servers = seen.servers.keys().cloned().collect();
         let (unfit, leaderless) = (&BTreeSet::new(), Duration::ZERO);
         let servers = &servers;
-        let wanted = Wanted { version, servers, stale, snapshot, unfit, leaderless, hindrance };
+        let wanted =
+            Wanted { version, servers, stale, snapshot, unfit, leaderless, blocking_error };
         next(seen, wanted)
     }
 
@@ -317,11 +323,11 @@ mod tests {
     #[test]
     fn nothing_is_touched_while_the_keys_are_not_kept() {
         let (seen, stale, version) = (healthy(), stale(&[2]), version());
-        let hindrance = Some("the keys are gone: restart nothing");
+        let blocking_error = Some("the keys are gone: restart nothing");
         for snapshot in [true, false] {
-            let next = asked(&seen, &stale, &version, snapshot, hindrance);
+            let next = asked(&seen, &stale, &version, snapshot, blocking_error);
             let Next::Held(held) = next else { panic!("{snapshot}") };
-            assert_eq!(Some(held.to_string().as_str()), hindrance);
+            assert_eq!(Some(held.to_string().as_str()), blocking_error);
         }
     }
 
@@ -422,8 +428,9 @@ mod tests {
         let (servers, old) = ((0..3).map(name).collect(), stale.keys().cloned().collect());
         let heir = |seen: &Observed, unfit: &BTreeSet<ServerName>, leaderless| {
             let (servers, stale, version) = (&servers, &stale, &version);
-            let (snapshot, hindrance) = (true, None);
-            let wanted = Wanted { version, servers, stale, snapshot, unfit, leaderless, hindrance };
+            let (snapshot, blocking_error) = (true, None);
+            let wanted =
+                Wanted { version, servers, stale, snapshot, unfit, leaderless, blocking_error };
             match next(seen, wanted) {
                 Next::Replace { server, leads: false } => Some(server.to_string()),
                 _ => None,
@@ -494,7 +501,7 @@ mod tests {
             }
             let others = seen.servers.keys().filter(|other| *other != server);
             let sound = others.filter(|other| {
-                let lacks = shortfall::of(other, &seen, &version);
+                let lacks = health_issue::of(other, &seen, &version);
                 seen.voter(other) == Some(true) && lacks.is_empty()
             });
             let sound = sound.count();

@@ -81,8 +81,8 @@ mod tests {
     use vaultyard_model::port::rollout::Stale;
 
     use super::*;
+    use crate::health_issue::tests::{cluster, name, version};
     use crate::rollout::next;
-    use crate::shortfall::tests::{cluster, name, version};
 
     type Of = BTreeMap<ServerName, Stale>;
 
@@ -96,8 +96,8 @@ mod tests {
         stale: &'a Of,
     ) -> Wanted<'a> {
         const NONE: &BTreeSet<ServerName> = &BTreeSet::new();
-        let (snapshot, unfit, leaderless, hindrance) = (true, NONE, Duration::ZERO, None);
-        Wanted { version, servers, stale, snapshot, unfit, leaderless, hindrance }
+        let (snapshot, unfit, leaderless, blocking_error) = (true, NONE, Duration::ZERO, None);
+        Wanted { version, servers, stale, snapshot, unfit, leaderless, blocking_error }
     }
 
     /// Returns the next step towards this number of servers.

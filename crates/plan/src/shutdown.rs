@@ -4,7 +4,7 @@ use vaultyard_model::observed::{Observed, ServerSeen, State};
 use vaultyard_model::port::host::Signal;
 use vaultyard_model::{ServerName, Version};
 
-use crate::shortfall;
+use crate::health_issue;
 
 /// One server to stop.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -60,8 +60,9 @@ pub fn hand_over<'a>(seen: &'a Observed, server: &ServerName, wanted: &Version) 
     }
     let mut others = seen.servers.keys().filter(|other| *other != server);
     let successor = others.find(|other| {
-        let lacks = shortfall::of(other, seen, wanted);
-        seen.voter(other) == Some(true) && !lacks.iter().any(shortfall::Shortfall::bars_service)
+        let lacks = health_issue::of(other, seen, wanted);
+        seen.voter(other) == Some(true)
+            && !lacks.iter().any(health_issue::HealthIssue::bars_service)
     });
     successor.map_or(HandOver::NotYet("no other server is ready to take over"), HandOver::To)
 }
@@ -79,7 +80,7 @@ mod tests {
     use vaultyard_model::observed::ProcessSeen;
 
     use super::*;
-    use crate::shortfall::tests::{healthy, name, version};
+    use crate::health_issue::tests::{healthy, name, version};
 
     fn names(order: &[Stop]) -> Vec<ServerName> {
         order.iter().map(|stop| stop.server.clone()).collect()

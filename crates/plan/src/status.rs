@@ -7,18 +7,18 @@ use jiff::Timestamp;
 use vaultyard_model::duration::Short;
 use vaultyard_model::layout::Site;
 use vaultyard_model::observed::{Observed, Probe, ServerSeen, State};
-use vaultyard_model::port::keeper::Waiting;
+use vaultyard_model::port::reconciler::Waiting;
 use vaultyard_model::status::{
     CertificateStatus, Condition, ControllerStatus, Phase, Role, ServerStatus, Status,
 };
 use vaultyard_model::{Cluster, ServerName};
 
+use crate::health_issue::{self, ExitText, HealthIssue};
 use crate::history::History;
-use crate::keepers::{self, Reports};
-use crate::life;
 use crate::production;
-use crate::shortfall::{self, ExitText, Shortfall};
+use crate::reconcilers::{self, Reports};
 use crate::versions;
+use crate::watchdog;
 
 /// The inputs to a status.
 pub struct Input<'a> {
@@ -37,9 +37,9 @@ pub struct Input<'a> {
     /// Whether a user stopped the cluster.
     pub stopped: bool,
     /// The error that blocks reconciliation, if any.
-    pub hindrance: Option<&'a str>,
+    pub blocking_error: Option<&'a str>,
     /// The reconcilers' latest reports.
-    pub keepers: &'a Reports,
+    pub reconcilers: &'a Reports,
     /// A description of the live root token generated from the shares, if any.
     pub root_token: Option<&'a str>,
     /// The certificates that were seen in handshakes.
@@ -54,11 +54,11 @@ pub struct Input<'a> {
 
 /// Builds the status, in the shape of `status --output json`.
 pub fn compose(input: Input<'_>) -> Status {
-    let unsealers = input.keepers.waiting(&keepers::UNSEALER);
+    let unsealers = input.reconcilers.waiting(&reconcilers::UNSEALER);
     let server = |site| server(site, &input, unsealers.get(&site.name));
     let servers: Vec<ServerStatus> = input.sites.iter().map(server).collect();
     let (phase, reason) = phase(&input, &servers);
-    let controllers = input.keepers.controllers().into_iter();
+    let controllers = input.reconcilers.controllers().into_iter();
     Status {
         name: input.cluster.name.clone(),
         target: input.target,
@@ -74,8 +74,8 @@ pub fn compose(input: Input<'_>) -> Status {
 fn server(site: &Site, input: &Input<'_>, unsealer: Option<&Waiting>) -> ServerStatus {
     let seen = input.seen.servers.get(&site.name);
     let state = seen.and_then(ServerSeen::state);
-    let lacks = shortfall::of(&site.name, input.seen, &input.cluster.servers.version);
-    let mut why: Vec<String> = lacks.iter().map(Shortfall::to_string).collect();
+    let lacks = health_issue::of(&site.name, input.seen, &input.cluster.servers.version);
+    let mut why: Vec<String> = lacks.iter().map(HealthIssue::to_string).collect();
     why.extend(seen.and_then(|seen| starved(seen, input.seen.at)));
     if let Probe::Failing { leader, error, .. } = &input.seen.probe
         && *leader == site.name
@@ -130,22 +130,22 @@ fn phase(input: &Input<'_>, servers: &[ServerStatus]) -> (Phase, String) {
     let lacking = servers.iter().find(|server| !server.why.is_empty());
     let lacking = lacking.map(|server| format!("{}: {}", server.name, server.why.join("; ")));
     // Problems that affect clients come before a single server's issue, unless that issue causes them.
-    let waits = |row| input.keepers.lacks(row).map(|waiting| waiting.reason);
+    let waits = |row| input.reconcilers.lacks(row).map(|waiting| waiting.reason);
     let led = input.history.in_service && input.seen.leader().is_some();
     let unreachable = input.unreachable.filter(|_| led);
     let unready = input
-        .hindrance
+        .blocking_error
         .or(unreachable)
         .map(str::to_owned)
         .or(lacking)
-        .or_else(|| waits(&keepers::KEY_CHECK))
-        .or_else(|| waits(&keepers::ACCESS))
-        .or_else(|| waits(&keepers::LOGINS))
+        .or_else(|| waits(&reconcilers::KEY_CHECK))
+        .or_else(|| waits(&reconcilers::ACCESS))
+        .or_else(|| waits(&reconcilers::LOGINS))
         .or_else(|| unread(input.seen, input.history))
         .or_else(|| leaderless(input.seen))
         .or_else(|| input.unreachable.map(str::to_owned))
-        .or_else(|| waits(&keepers::CERTIFICATES));
-    let rollout = input.keepers.lacks(&keepers::ROLLOUT);
+        .or_else(|| waits(&reconcilers::CERTIFICATES));
+    let rollout = input.reconcilers.lacks(&reconcilers::ROLLOUT);
     let unready = match rollout {
         // Servers are expected to be unhealthy during a rollout, so report the rollout instead.
         Some(rollout) if !rollout.stuck && input.history.in_service => {
@@ -177,7 +177,7 @@ fn plugins(input: &Input<'_>) -> Option<Waiting> {
     let unseen = || {
         Some(Waiting { reason: "the plugins have not been checked yet".to_owned(), stuck: false })
     };
-    input.keepers.of(&keepers::PLUGINS).map_or_else(unseen, |report| report.waiting.clone())
+    input.reconcilers.of(&reconcilers::PLUGINS).map_or_else(unseen, |report| report.waiting.clone())
 }
 
 /// Returns why a new cluster cannot become ready without an operator. A stuck server does not count while the others
@@ -185,14 +185,14 @@ fn plugins(input: &Input<'_>) -> Option<Waiting> {
 /// join yet and the server that should initialise it is stuck.
 fn stuck(input: &Input<'_>) -> Option<String> {
     let servers = &input.seen.servers;
-    let mut stuck = input.keepers.waiting(&keepers::UNSEALER);
+    let mut stuck = input.reconcilers.waiting(&reconcilers::UNSEALER);
     stuck.retain(|_, waiting| waiting.stuck);
     let quorum = usize::from(input.cluster.servers.replicas.quorum());
     let too_few = servers.len().saturating_sub(stuck.len()) < quorum;
     let no_cluster = servers.values().all(|it| it.state() == Some(State::Uninitialised));
     let server = stuck.first_key_value().filter(|_| too_few || no_cluster);
     let server = server.map(|(server, waiting)| format!("{server}: {}", waiting.reason));
-    let access = || input.keepers.lacks(&keepers::ACCESS).filter(|it| it.stuck);
+    let access = || input.reconcilers.lacks(&reconcilers::ACCESS).filter(|it| it.stuck);
     server.or_else(|| access().map(|it| it.reason))
 }
 
@@ -221,7 +221,9 @@ fn unread(seen: &Observed, history: &History) -> Option<String> {
         Probe::Answered(error) | Probe::Failing { error, .. } => {
             Some(format!("the test read through the leader failed: {error}"))
         }
-        Probe::Silent { leader, lasted, .. } if life::is_busy(leader, seen, history, *lasted) => {
+        Probe::Silent { leader, lasted, .. }
+            if watchdog::is_busy(leader, seen, history, *lasted) =>
+        {
             Some("the leader is busy, for example with a restore, and answers no reads".to_owned())
         }
         Probe::Silent { times, .. } => {
@@ -248,7 +250,7 @@ fn nothing_answers(seen: &Observed) -> bool {
 
 fn root_token_revoked(input: &Input<'_>) -> Condition {
     let kind = "RootTokenRevoked";
-    match (input.keepers.lacks(&keepers::ACCESS), input.root_token) {
+    match (input.reconcilers.lacks(&reconcilers::ACCESS), input.root_token) {
         (Some(waiting), _) => {
             Condition { kind, holds: false, reason: "Pending", message: waiting.reason }
         }
@@ -272,7 +274,7 @@ fn conditions(phase: Phase, why: &str, input: &Input<'_>) -> Vec<Condition> {
         message: why.to_owned(),
     }];
     all.push(root_token_revoked(input));
-    all.extend(input.keepers.conditions());
+    all.extend(input.reconcilers.conditions());
     if input.key_beside_data {
         all.push(Condition {
             kind: "KeyBesideData",
@@ -284,7 +286,7 @@ fn conditions(phase: Phase, why: &str, input: &Input<'_>) -> Vec<Condition> {
         });
     }
     let zones: BTreeSet<_> = input.sites.iter().filter_map(|site| site.zone.as_ref()).collect();
-    let known = production::Known {
+    let known = production::ObservedFacts {
         one_machine: input.target == "local",
         zones: (!zones.is_empty()).then_some(zones.len()),
         proven: None,
@@ -303,10 +305,10 @@ fn conditions(phase: Phase, why: &str, input: &Input<'_>) -> Vec<Condition> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::shortfall::tests::{healthy, name};
+    use crate::health_issue::tests::{healthy, name};
     use vaultyard_model::Layout;
     use vaultyard_model::observed::{Exit, LastEnd};
-    use vaultyard_model::port::keeper::Report;
+    use vaultyard_model::port::reconciler::Report;
     use vaultyard_testkit::sample;
 
     /// The inputs to the phase. They start out healthy.
@@ -316,7 +318,7 @@ mod tests {
         unsealers: BTreeMap<ServerName, Waiting>,
         access: Option<Waiting>,
         logins: Option<Waiting>,
-        custody: Option<Waiting>,
+        key_storage: Option<Waiting>,
         renewal: Option<Waiting>,
         rollout: Option<Waiting>,
         proxy_leader: Option<ServerName>,
@@ -336,25 +338,25 @@ mod tests {
             unsealers: BTreeMap::new(),
             access: None,
             logins: None,
-            custody: None,
+            key_storage: None,
             renewal: None,
             rollout: None,
             proxy_leader: Some(name(0)),
         };
         change(&mut scene);
-        let mut keepers = Reports::default();
+        let mut reconcilers = Reports::default();
         for (row, waiting) in [
-            (&keepers::ACCESS, &scene.access),
-            (&keepers::LOGINS, &scene.logins),
-            (&keepers::KEY_CHECK, &scene.custody),
-            (&keepers::CERTIFICATES, &scene.renewal),
-            (&keepers::ROLLOUT, &scene.rollout),
+            (&reconcilers::ACCESS, &scene.access),
+            (&reconcilers::LOGINS, &scene.logins),
+            (&reconcilers::KEY_CHECK, &scene.key_storage),
+            (&reconcilers::CERTIFICATES, &scene.renewal),
+            (&reconcilers::ROLLOUT, &scene.rollout),
         ] {
-            keepers.add(row, None, report(waiting.clone()));
+            reconcilers.add(row, None, report(waiting.clone()));
         }
         for (server, waiting) in &scene.unsealers {
             let report = report(Some(waiting.clone()));
-            keepers.add(&keepers::UNSEALER, Some(server.clone()), report);
+            reconcilers.add(&reconcilers::UNSEALER, Some(server.clone()), report);
         }
         let status = compose(Input {
             cluster: &cluster,
@@ -364,8 +366,8 @@ mod tests {
             seen: &scene.seen,
             history: &scene.history,
             stopped: false,
-            hindrance: None,
-            keepers: &keepers,
+            blocking_error: None,
+            reconcilers: &reconcilers,
             root_token: None,
             certificates: &BTreeMap::new(),
             key_beside_data: true,
@@ -454,7 +456,7 @@ mod tests {
         let reason = "the keys: they are gone";
         check(
             |scene| {
-                scene.custody = Some(waits(reason, false));
+                scene.key_storage = Some(waits(reason, false));
                 scene.history.in_service = true;
             },
             Phase::Degraded,

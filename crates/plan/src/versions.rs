@@ -15,7 +15,7 @@ use vaultyard_model::port::rollout::VersionChange;
 use vaultyard_model::{ServerName, Software, Version};
 
 pub use self::removed::{Lost, lost, plugins_come_first, removes_any};
-use self::table::{LATER_MINORS, PAIRS, Release, WAYS, Way};
+use self::table::{LATER_MINORS, MinorUpgrade, PAIRS, Release, WAYS};
 pub use self::vulnerable::{Vulnerable, outdated, vulnerable};
 
 const RESTORE: &str =
@@ -23,7 +23,7 @@ const RESTORE: &str =
 
 /// The reversibility of a version change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Passage {
+pub enum UpgradePath {
     /// Each version can be leader on the other's data, so a rollback is an ordinary rollout.
     BothWays,
     /// Once the newer version has been leader, the older one cannot be, or is not known to. A rollback needs a
@@ -47,7 +47,7 @@ enum Why {
     /// An earlier patch release that is not known to read the later one's data.
     Unproven,
     /// The two versions cannot run in one cluster.
-    Broken(&'static Way),
+    Broken(&'static MinorUpgrade),
     /// The table has no row for this change.
     Unknown,
 }
@@ -56,24 +56,28 @@ enum Why {
 ///
 /// # Errors
 /// Returns [`Refused`], which lists the supported upgrades.
-pub fn passage(software: Software, from: &Version, to: &Version) -> Result<Passage, Refused> {
+pub fn upgrade_path(
+    software: Software,
+    from: &Version,
+    to: &Version,
+) -> Result<UpgradePath, Refused> {
     let refused = |why, open| Refused { from: from.clone(), to: to.clone(), why, open };
     if from.minor() == to.minor() {
         return match from.patch() == to.patch() || is_proven(software, from, to) {
-            true => Ok(Passage::BothWays),
-            false if from.patch() < to.patch() => Ok(Passage::OneWay),
+            true => Ok(UpgradePath::BothWays),
+            false if from.patch() < to.patch() => Ok(UpgradePath::OneWay),
             false => Err(refused(Why::Unproven, Vec::new())),
         };
     }
     let takes_any_later = LATER_MINORS.iter().any(|(of, _)| *of == software);
     if takes_any_later && to.minor().is_later_than(from.minor()) {
-        return Ok(Passage::OneWay);
+        return Ok(UpgradePath::OneWay);
     }
     let from_here =
         || WAYS.iter().filter(|way| (way.software, way.from) == (software, from.minor()));
     let there = from_here().filter(|way| way.to.minor == to.minor() && way.to.patch <= to.patch());
     let why = match there.max_by_key(|way| way.to.patch) {
-        Some(Way { goes: Ok(passage), .. }) => return Ok(*passage),
+        Some(MinorUpgrade { goes: Ok(upgrade_path), .. }) => return Ok(*upgrade_path),
         Some(way) => Why::Broken(way),
         None if to.minor() < from.minor() => Why::Older,
         None => Why::Unknown,
@@ -93,7 +97,7 @@ fn is_proven(software: Software, one: &Version, other: &Version) -> bool {
 
 /// Returns why no server may move to `to` while the leader runs `led_by`: it could not read the leader's data.
 pub fn barred(software: Software, led_by: &Version, to: &Version) -> Option<String> {
-    let refused = passage(software, led_by, to).err()?;
+    let refused = upgrade_path(software, led_by, to).err()?;
     Some(format!("the leader runs {led_by}: {refused}; set the version back to {led_by}"))
 }
 
@@ -112,13 +116,14 @@ pub fn unfit<'a>(
 /// merely untested may be leader, and is not stopped for it.
 fn is_unfit(software: Software, change: &VersionChange, version: &Version) -> bool {
     let towards = &change.towards;
-    let cannot = || passage(software, towards, version).is_err_and(|it| it.why != Why::Unproven);
+    let cannot =
+        || upgrade_path(software, towards, version).is_err_and(|it| it.why != Why::Unproven);
     change.led && version < towards && cannot()
 }
 
 /// The reason why declaring the previous version cannot roll back.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum NoWayBack {
+pub enum NoRollback {
     /// The declared version is not the target of the last change.
     NotChanged {
         /// The target of the last change.
@@ -146,7 +151,7 @@ pub enum NoWayBack {
     },
 }
 
-impl Display for NoWayBack {
+impl Display for NoRollback {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::NotChanged { towards, declared } => {
@@ -179,22 +184,22 @@ impl Display for NoWayBack {
 /// Returns the version to declare instead of `declared` to undo this change.
 ///
 /// # Errors
-/// [`NoWayBack`].
-pub fn way_back(
+/// [`NoRollback`].
+pub fn rollback_path(
     software: Software,
     change: &VersionChange,
     declared: &Version,
-) -> Result<Version, NoWayBack> {
+) -> Result<Version, NoRollback> {
     let VersionChange { from, towards, snapshot, taken, .. } = change;
     let not_changed =
-        || NoWayBack::NotChanged { towards: towards.clone(), declared: declared.clone() };
+        || NoRollback::NotChanged { towards: towards.clone(), declared: declared.clone() };
     // If there are several, the newest was the target of an earlier change.
     let before = from.last().filter(|_| towards == declared).ok_or_else(not_changed)?;
     if before > towards {
-        return Err(NoWayBack::Forward { towards: towards.clone(), before: before.clone() });
+        return Err(NoRollback::Forward { towards: towards.clone(), before: before.clone() });
     }
-    match passage(software, towards, before) {
-        Err(refused) if !change.leads_back_to(before) => Err(NoWayBack::Passed {
+    match upgrade_path(software, towards, before) {
+        Err(refused) if !change.leads_back_to(before) => Err(NoRollback::Passed {
             towards: towards.clone(),
             refused: Box::new(refused),
             snapshot: snapshot.clone(),
@@ -227,7 +232,7 @@ impl Display for Refused {
                     "{to} is not known to read data that {from} has written; {RESTORE}"
                 );
             }
-            Why::Broken(Way { goes, source, .. }) => {
+            Why::Broken(MinorUpgrade { goes, source, .. }) => {
                 let why = goes.err().unwrap_or_default();
                 write!(f, "{old} and {to} cannot run in one cluster: {why} ({source})")?;
             }
@@ -272,13 +277,13 @@ mod tests {
             led,
         };
         let back = |change: &VersionChange, declared| {
-            way_back(Software::OpenBao, change, &version(declared))
+            rollback_path(Software::OpenBao, change, &version(declared))
         };
         let within = change(&["2.7.1"], "2.7.2", true);
         assert_eq!(back(&within, "2.7.2"), Ok(version("2.7.1")));
-        assert!(matches!(back(&within, "2.7.1"), Err(NoWayBack::NotChanged { .. })));
+        assert!(matches!(back(&within, "2.7.1"), Err(NoRollback::NotChanged { .. })));
         let went_back = change(&["2.7.2"], "2.7.1", true);
-        assert!(matches!(back(&went_back, "2.7.1"), Err(NoWayBack::Forward { .. })));
+        assert!(matches!(back(&went_back, "2.7.1"), Err(NoRollback::Forward { .. })));
         let half = change(&["2.6.1", "2.6.2"], "2.7.2", false);
         assert_eq!(back(&half, "2.7.2"), Ok(version("2.6.2")));
         let passed = back(&change(&["2.6.2"], "2.7.2", true), "2.7.2").unwrap_err().to_string();
@@ -314,22 +319,22 @@ mod tests {
         }
     }
 
-    fn bao(from: &str, to: &str) -> Result<Passage, String> {
-        let passage = passage(Software::OpenBao, &version(from), &version(to));
-        passage.map_err(|refused| refused.to_string())
+    fn bao(from: &str, to: &str) -> Result<UpgradePath, String> {
+        let upgrade_path = upgrade_path(Software::OpenBao, &version(from), &version(to));
+        upgrade_path.map_err(|refused| refused.to_string())
     }
 
     #[test]
     fn patch_releases_that_were_seen_to_go_both_ways_and_all_else_one_way() {
-        assert_eq!(bao("2.7.1", "2.7.2"), Ok(Passage::BothWays));
-        assert_eq!(bao("2.7.2", "2.7.1"), Ok(Passage::BothWays));
-        assert_eq!(bao("2.7.2", "2.7.3"), Ok(Passage::OneWay));
-        assert_eq!(bao("2.7.3", "2.7.3"), Ok(Passage::BothWays));
+        assert_eq!(bao("2.7.1", "2.7.2"), Ok(UpgradePath::BothWays));
+        assert_eq!(bao("2.7.2", "2.7.1"), Ok(UpgradePath::BothWays));
+        assert_eq!(bao("2.7.2", "2.7.3"), Ok(UpgradePath::OneWay));
+        assert_eq!(bao("2.7.3", "2.7.3"), Ok(UpgradePath::BothWays));
         let unproven = format!("2.7.2 is not known to read data that 2.7.3 has written; {RESTORE}");
         assert_eq!(bao("2.7.3", "2.7.2").unwrap_err(), unproven);
-        assert_eq!(bao("2.6.2", "2.7.2"), Ok(Passage::OneWay));
-        assert_eq!(bao("2.5.3", "2.7.0"), Ok(Passage::OneWay));
-        assert_eq!(bao("2.5.3", "2.6.3"), Ok(Passage::OneWay));
+        assert_eq!(bao("2.6.2", "2.7.2"), Ok(UpgradePath::OneWay));
+        assert_eq!(bao("2.5.3", "2.7.0"), Ok(UpgradePath::OneWay));
+        assert_eq!(bao("2.5.3", "2.6.3"), Ok(UpgradePath::OneWay));
     }
 
     #[test]
@@ -347,9 +352,9 @@ mod tests {
 
     #[test]
     fn any_later_minor_of_vault_follows_and_no_other_major_version() {
-        let vault = |from, to| passage(Software::Vault, &version(from), &version(to));
-        assert_eq!(vault("1.21.0", "1.21.1"), Ok(Passage::BothWays));
-        assert_eq!(vault("1.17.3", "1.21.0"), Ok(Passage::OneWay));
+        let vault = |from, to| upgrade_path(Software::Vault, &version(from), &version(to));
+        assert_eq!(vault("1.21.0", "1.21.1"), Ok(UpgradePath::BothWays));
+        assert_eq!(vault("1.17.3", "1.21.0"), Ok(UpgradePath::OneWay));
         assert!(vault("1.21.0", "1.20.4").is_err());
         assert!(vault("1.21.0", "2.0.0").is_err());
     }
@@ -363,11 +368,11 @@ mod tests {
         ) {
             let version = |(major, minor, patch)| version(&format!("{major}.{minor}.{patch}"));
             let (from, to) = (version(from), version(to));
-            let (there, back) = (passage(software, &from, &to), passage(software, &to, &from));
+            let (there, back) = (upgrade_path(software, &from, &to), upgrade_path(software, &to, &from));
             match there {
-                Ok(Passage::BothWays) => prop_assert_eq!(back, Ok(Passage::BothWays)),
-                Ok(Passage::OneWay) => prop_assert!(back.is_err()),
-                Err(_) => prop_assert_ne!(back, Ok(Passage::BothWays)),
+                Ok(UpgradePath::BothWays) => prop_assert_eq!(back, Ok(UpgradePath::BothWays)),
+                Ok(UpgradePath::OneWay) => prop_assert!(back.is_err()),
+                Err(_) => prop_assert_ne!(back, Ok(UpgradePath::BothWays)),
             }
         }
     }

@@ -13,7 +13,7 @@ use vaultyard_model::observed::{
 use vaultyard_model::port::host::Signal;
 use vaultyard_model::{ClusterName, ServerName, Version};
 use vaultyard_plan::history::History;
-use vaultyard_plan::life::{LEADERLESS_AFTER, Remedy, SILENT_AFTER, WEDGED_AFTER, remedy};
+use vaultyard_plan::watchdog::{LEADERLESS_AFTER, Remedy, SILENT_AFTER, WEDGED_AFTER, remedy};
 
 const QUORUM: usize = 2;
 

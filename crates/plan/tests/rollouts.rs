@@ -14,7 +14,7 @@ use vaultyard_plan::rollout::{Next, Wanted, next};
 use vaultyard_testkit::sample;
 
 /// Enough fault-free rounds for any rollout of five servers.
-const CALM: usize = 120;
+const QUIET_ROUNDS: usize = 120;
 
 /// The duration of one round.
 const ROUND: Duration = Duration::from_secs(2);
@@ -258,7 +258,7 @@ impl World {
             snapshot,
             unfit: &unfit,
             leaderless: ROUND * self.leaderless,
-            hindrance: None,
+            blocking_error: None,
         };
         let (server, leads) = match next(&seen, wanted) {
             Next::Done => return true,
@@ -331,7 +331,7 @@ proptest! {
             world.goes_on(event);
             world.is_done();
         }
-        let done = (0..CALM).any(|_| {
+        let done = (0..QUIET_ROUNDS).any(|_| {
             world.goes_on(None);
             world.is_done()
         });

@@ -178,8 +178,8 @@ impl Landing {
         if length.is_some_and(|length| length > SHORT) {
             return Ok(false);
         }
-        let patience = if length.is_some() { SHORT_WITHIN } else { REST };
-        match timeout(patience, self.gather(body)).await {
+        let time_limit = if length.is_some() { SHORT_WITHIN } else { REST };
+        match timeout(time_limit, self.gather(body)).await {
             Ok(Ok(all)) => Ok(all),
             Ok(Err(_)) => Err(Failure::Broken),
             Err(_) if length.is_some() => Err(Failure::Silent),

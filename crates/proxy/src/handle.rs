@@ -31,8 +31,8 @@ impl Handle {
     pub async fn drain(&self, within: Duration) -> Drain {
         self.shared.leadership.begin_change();
         let change = Change { shared: Arc::clone(&self.shared) };
-        let door = self.shared.field.gate.drain(within).await;
-        Drain { change, _door: door }
+        let listener = self.shared.field.gate.drain(within).await;
+        Drain { change, _listener: listener }
     }
 
     /// Excludes `server` from being the leader, whatever it reports, until the returned value is dropped. Returns
@@ -83,7 +83,7 @@ impl Handle {
 pub struct Drain {
     /// Dropped first, so that the gate opens only for a newly confirmed leader.
     change: Change,
-    _door: gate::Drain,
+    _listener: gate::Drain,
 }
 
 impl Drain {

@@ -33,14 +33,14 @@ pub(crate) struct Stream {
     /// The value of `Content-Length`.
     length: Option<u64>,
     data_ended: bool,
-    wish: Option<Wish>,
+    wish: Option<ContinueSignal>,
 }
 
 /// Signals that a client that sent `Expect: 100-continue` should send its body.
 #[derive(Clone, Default)]
-pub(crate) struct Wish(Arc<AtomicBool>);
+pub(crate) struct ContinueSignal(Arc<AtomicBool>);
 
-impl Wish {
+impl ContinueSignal {
     /// Returns whether the signal was set, and clears it.
     pub(crate) fn take(&self) -> bool {
         self.0.swap(false, Ordering::Relaxed)
@@ -49,7 +49,11 @@ impl Wish {
 
 impl Stream {
     /// Wraps a stream. `wish` is set when the body is first read and the client is waiting for 100 Continue.
-    pub(crate) fn new(frames: RecvStream, headers: &HeaderMap, wish: Option<Wish>) -> Self {
+    pub(crate) fn new(
+        frames: RecvStream,
+        headers: &HeaderMap,
+        wish: Option<ContinueSignal>,
+    ) -> Self {
         let length = headers.get(http::header::CONTENT_LENGTH);
         let length = length.and_then(|text| text.to_str().ok()?.parse().ok());
         Self { frames, length, data_ended: false, wish }

@@ -178,7 +178,7 @@ impl LeaderTracker {
 
 /// The tracker behind a lock, and its subscribers.
 pub(crate) struct Leadership {
-    known: Mutex<Known>,
+    known: Mutex<TrackedServers>,
     gate: Arc<Gate>,
     told: watch::Sender<Option<Leader>>,
     told_name: watch::Sender<Option<ServerName>>,
@@ -187,7 +187,7 @@ pub(crate) struct Leadership {
 }
 
 /// The tracker, and the names of the servers on it.
-struct Known {
+struct TrackedServers {
     tracker: LeaderTracker,
     names: Vec<ServerName>,
 }
@@ -196,7 +196,7 @@ impl Leadership {
     /// Starts with no leader.
     pub(crate) fn new(names: Vec<ServerName>, gate: Arc<Gate>, metrics: Arc<Metrics>) -> Self {
         Self {
-            known: Mutex::new(Known {
+            known: Mutex::new(TrackedServers {
                 tracker: LeaderTracker::new(names.len(), Instant::now()),
                 names,
             }),
@@ -280,7 +280,7 @@ impl Leadership {
 
     fn change(&self, what: impl FnOnce(&mut LeaderTracker, Instant)) {
         let mut known = self.lock();
-        let Known { tracker, names } = &mut *known;
+        let TrackedServers { tracker, names } = &mut *known;
         let before = tracker.leader();
         what(tracker, Instant::now());
         let after = tracker.leader();
@@ -301,7 +301,7 @@ impl Leadership {
         }
     }
 
-    fn lock(&self) -> std::sync::MutexGuard<'_, Known> {
+    fn lock(&self) -> std::sync::MutexGuard<'_, TrackedServers> {
         self.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

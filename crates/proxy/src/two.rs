@@ -16,7 +16,7 @@ use http_body::Body;
 use tokio::io::{AsyncRead, AsyncWrite};
 
 use crate::answer::AnswerBody;
-use crate::inbound::{Inbound, STREAM_WINDOW, Stream, Wish};
+use crate::inbound::{ContinueSignal, Inbound, STREAM_WINDOW, Stream};
 use crate::serve::{HEAD, Session};
 
 /// The maximum number of concurrent streams. Fewer are not recommended (RFC 9113, section 6.5.2), and clients assume
@@ -62,7 +62,7 @@ pub(crate) async fn serve(
 
 /// Handles one request, unless the client cancels it first.
 async fn answer(session: Session, request: Request<RecvStream>, mut respond: SendResponse<Bytes>) {
-    let wish = Wish::default();
+    let wish = ContinueSignal::default();
     let asks_for_head = request.method() == Method::HEAD;
     let (head, frames) = request.into_parts();
     let waits = waits_to_send(&head.headers).then(|| wish.clone());

@@ -8,8 +8,8 @@ mod host;
 mod lists;
 mod manifests;
 mod open_uploads;
-mod patience;
 mod referrers;
+mod time_limit;
 mod token;
 mod upload;
 
@@ -41,13 +41,13 @@ pub struct Settings {
     /// The directory that records incomplete uploads, so that a later process can resume them. `None` disables this.
     pub uploads: Option<PathBuf>,
     /// How long to retry without progress. A longer `Retry-After` fails the request instead.
-    pub patience: Duration,
+    pub time_limit: Duration,
 }
 
 impl Default for Settings {
     fn default() -> Self {
-        let patience = Duration::from_secs(120);
-        Self { plain_http: Vec::new(), authorities: Vec::new(), uploads: None, patience }
+        let time_limit = Duration::from_secs(120);
+        Self { plain_http: Vec::new(), authorities: Vec::new(), uploads: None, time_limit }
     }
 }
 

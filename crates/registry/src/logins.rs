@@ -11,7 +11,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use vaultyard_model::Secret;
 
-use file::{Answer, Keeper};
+use file::{Answer, Reconciler};
 
 /// The largest file that is read, in bytes.
 const LARGEST: u64 = 4 << 20;
@@ -126,7 +126,7 @@ impl Logins for LoginFiles {
             let found = match file::find(&text, host, repository).map_err(wrong)? {
                 Answer::Nothing => None,
                 Answer::Login(login) => Some(login),
-                Answer::Ask(Keeper { program, server }) => {
+                Answer::Ask(Reconciler { program, server }) => {
                     helper::get(&program, &server, self.path.as_deref()).await?
                 }
             };

@@ -16,7 +16,6 @@ mod namespace;
 mod network_policy;
 mod object;
 pub mod optional;
-mod people;
 mod placement;
 pub mod pod;
 mod pod_disruption_budget;
@@ -31,6 +30,7 @@ mod service_account;
 pub mod stateful_set;
 #[cfg(test)]
 mod tests;
+mod user_roles;
 mod vault_cluster;
 
 use serde_json::Value as Json;
@@ -54,7 +54,7 @@ pub fn at_rest(mut workload: Vec<Object>) -> Vec<Object> {
 
 /// Returns the objects that all clusters share: the CRD (`definition`) and the users' ClusterRoles for it.
 pub fn shared(definition: &Json) -> Vec<Object> {
-    [Object::from_json(definition.clone())].into_iter().chain(people::roles()).collect()
+    [Object::from_json(definition.clone())].into_iter().chain(user_roles::roles()).collect()
 }
 
 /// Returns the objects that `up` installs, in apply order. `definition` is the CRD, and `document` is the user's

@@ -131,7 +131,7 @@ pub fn takes_no_restart(one: &str, other: &str) -> bool {
 
 /// Returns the loaded configuration `told` with the reloadable settings of `declared`. Returns `None` if that changes
 /// nothing, or if either is invalid.
-pub fn told_anew(told: &str, declared: &str) -> Option<String> {
+pub fn reported_again(told: &str, declared: &str) -> Option<String> {
     let read = |text: &str| serde_json::from_str::<Map<String, Json>>(text).ok();
     let (mut all, mut levels) = (read(told)?, read(declared)?);
     let before = all.clone();

@@ -23,7 +23,7 @@ const NOISE: [&str; 3] =
     ["==> ", "Error closing listeners", "Error parsing listener configuration."];
 
 /// Extracts the cause of an exit from the end of a log.
-pub fn last_words(log: &str) -> LastWords {
+pub fn exit_reason(log: &str) -> LastWords {
     let panic = log.lines().find(|line| is_panic(line)).map(str::to_owned);
     let reason = panic.or_else(|| log.lines().rev().find_map(failure));
     LastWords {
@@ -34,7 +34,7 @@ pub fn last_words(log: &str) -> LastWords {
 
 /// Returns why the server exited, if its log shows that.
 pub fn reason_of_end(log: &str) -> Option<String> {
-    last_words(log).reason
+    exit_reason(log).reason
 }
 
 /// Returns the last error that a running server has logged.
@@ -94,7 +94,7 @@ mod tests {
     use super::*;
 
     fn reason(log: &str) -> Option<String> {
-        last_words(log).reason
+        exit_reason(log).reason
     }
 
     #[test]
@@ -133,7 +133,7 @@ main.main()
 \t/src/main.go:7
 exit status 2
 ";
-        let words = last_words(log);
+        let words = exit_reason(log);
         assert!(words.reason.unwrap().starts_with("panic: failed to persist"));
         assert!(words.no_space);
     }
@@ -149,8 +149,8 @@ exit status 2
 ==> OpenBao server started!
 {\"@level\":\"info\",\"@message\":\"security barrier not initialized\"}
 ";
-        assert_eq!(last_words(log), LastWords::default());
-        assert_eq!(last_words(""), LastWords::default());
+        assert_eq!(exit_reason(log), LastWords::default());
+        assert_eq!(exit_reason(""), LastWords::default());
     }
 
     #[test]

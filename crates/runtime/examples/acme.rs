@@ -12,7 +12,7 @@ use std::time::Instant;
 use async_trait::async_trait;
 use jiff::Timestamp;
 use tokio::task::JoinSet;
-use vaultyard_certificates::acme::{Acme, Client, Memory, Wish};
+use vaultyard_certificates::acme::{Acme, CertificateOrder, Client, Memory};
 use vaultyard_dns::client::challenges::DnsChallenges;
 use vaultyard_dns::client::key_file;
 use vaultyard_dns::client::name_servers::NameServers;
@@ -67,7 +67,7 @@ async fn main() -> Result<(), Failure> {
         let acme = Acme::new(directory, client)?;
         orders.spawn(async move {
             let challenges = DnsChallenges { zone, servers };
-            let wish = Wish { names: &[name], replaces: None };
+            let wish = CertificateOrder { names: &[name], replaces: None };
             let (began, memory) = (Instant::now(), Remembered::default());
             let way = (Challenge::Dns01, &challenges as _);
             acme.obtain(wish, way, &memory, Timestamp::now()).await?;

@@ -10,10 +10,10 @@ use vaultyard_model::port::challenge::{ChallengeError, Challenges, Proof};
 use crate::failure::{Failure, bad_input, cannot};
 
 /// A persistent DNS challenge record that the user maintains.
-pub struct Standing;
+pub struct PersistentChallenge;
 
 #[async_trait]
-impl Challenges for Standing {
+impl Challenges for PersistentChallenge {
     async fn present(&self, _: &[Proof]) -> Result<(), ChallengeError> {
         Ok(())
     }

@@ -7,7 +7,7 @@ use std::time::Duration;
 use vaultyard_keys::rekey::RekeyError;
 use vaultyard_manifest::Findings;
 use vaultyard_model::port::server::CallError;
-use vaultyard_plan::versions::NoWayBack;
+use vaultyard_plan::versions::NoRollback;
 use vaultyard_snapshots::folder::Name;
 use vaultyard_snapshots::verify::VerifyError;
 
@@ -55,7 +55,7 @@ pub enum RuntimeError {
     DataInBucket(String),
     /// A snapshot cannot be restored.
     #[error(transparent)]
-    NotSound(VerifyError),
+    NotIntact(VerifyError),
     /// The keys that unseal a snapshot's data are lost.
     #[error("the keys for snapshot {name} ({rekey}) are missing or cannot be decrypted")]
     SnapshotWithoutKeys {
@@ -108,7 +108,7 @@ pub enum RuntimeError {
     NothingToUndo,
     /// The last version change cannot be undone.
     #[error("{0}")]
-    NoWayBack(NoWayBack),
+    NoRollback(NoRollback),
     /// A file declares neither the current version nor that of the snapshot to restore.
     #[error(
         "cannot roll back to {}: it declares version {version}, and the snapshot is from {snapshot}",

@@ -17,7 +17,7 @@ use vaultyard_model::ClusterName;
 use vaultyard_model::cluster::{
     AwsRegion, Bucket, Encryption, GoogleKey, Keys, Prefix, Servers, Store, Web,
 };
-use vaultyard_model::port::custody::{KeyEncryption, KeyStore};
+use vaultyard_model::port::key_storage::{KeyEncryption, KeyStore};
 use vaultyard_model::port::snapshots::SnapshotStore;
 
 use self::shut::Shut;

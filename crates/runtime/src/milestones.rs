@@ -65,9 +65,9 @@ pub fn passed(status: &Status) -> Vec<Milestone> {
 
 /// Tracks reported milestones, so that each kind is reported once.
 #[derive(Default)]
-pub struct Told(Vec<std::mem::Discriminant<Milestone>>);
+pub struct MilestoneTracker(Vec<std::mem::Discriminant<Milestone>>);
 
-impl Told {
+impl MilestoneTracker {
     /// Returns the passed milestones that have not been reported yet.
     pub fn news(&mut self, status: &Status) -> Vec<Milestone> {
         let mut news = passed(status);

@@ -10,7 +10,7 @@ use std::time::Duration;
 use tokio::time::timeout;
 use vaultyard_keys::owner::{self, Event, Instance, Ownership};
 use vaultyard_model::Cluster;
-use vaultyard_model::port::custody::{CustodyError, KeyStore};
+use vaultyard_model::port::key_storage::{KeyStorageError, KeyStore};
 
 use crate::key_store;
 
@@ -96,8 +96,8 @@ impl Stores {
     /// Returns who owns the store with this role; `None` if it is not outside the cluster.
     ///
     /// # Errors
-    /// [`CustodyError`] of the store.
-    pub async fn ownership(&self, role: Role) -> Result<Option<Ownership>, CustodyError> {
+    /// [`KeyStorageError`] of the store.
+    pub async fn ownership(&self, role: Role) -> Result<Option<Ownership>, KeyStorageError> {
         match self.store(role) {
             Some(store) => in_time(store, owner::look(store)).await.map(Some),
             None => Ok(None),
@@ -117,8 +117,8 @@ impl Stores {
     /// returns it: a cluster that runs on another one's keys must not claim that one's snapshots.
     ///
     /// # Errors
-    /// [`CustodyError`] of the key store. A cluster works without access to the other stores.
-    pub async fn claim(&self) -> Result<Option<Foreign>, CustodyError> {
+    /// [`KeyStorageError`] of the key store. A cluster works without access to the other stores.
+    pub async fn claim(&self) -> Result<Option<Foreign>, KeyStorageError> {
         for (role, _) in &self.outside {
             match self.record(*role, Event::Claimed).await {
                 Ok(None) => {}
@@ -134,8 +134,8 @@ impl Stores {
     /// Takes over the stores that another instance owns, and returns a report.
     ///
     /// # Errors
-    /// [`CustodyError`] of a store. The call can be repeated.
-    pub async fn adopt(&self) -> Result<String, CustodyError> {
+    /// [`KeyStorageError`] of a store. The call can be repeated.
+    pub async fn adopt(&self) -> Result<String, KeyStorageError> {
         let mut lines = Vec::new();
         for (role, _) in &self.outside {
             if let Some(Foreign { place, owner, .. }) = self.foreign_of(*role).await? {
@@ -158,12 +158,13 @@ impl Stores {
         self.outside.iter().find(|(of, _)| *of == role).map(|(_, store)| &**store)
     }
 
-    fn us(&self) -> Result<Instance, CustodyError> {
-        let unknown = || CustodyError::Retryable("the cluster has no instance id yet".to_owned());
+    fn us(&self) -> Result<Instance, KeyStorageError> {
+        let unknown =
+            || KeyStorageError::Retryable("the cluster has no instance id yet".to_owned());
         (self.us)().ok_or_else(unknown)
     }
 
-    async fn foreign_of(&self, role: Role) -> Result<Option<Foreign>, CustodyError> {
+    async fn foreign_of(&self, role: Role) -> Result<Option<Foreign>, KeyStorageError> {
         match self.ownership(role).await? {
             Some(found) if found.owner.is_some() => Ok(self.other(role, &found, &self.us()?)),
             _ => Ok(None),
@@ -171,7 +172,7 @@ impl Stores {
     }
 
     /// Records the event in one store. Returns the store if another instance owns it afterwards.
-    async fn record(&self, role: Role, event: Event) -> Result<Option<Foreign>, CustodyError> {
+    async fn record(&self, role: Role, event: Event) -> Result<Option<Foreign>, KeyStorageError> {
         let Some(store) = self.store(role) else { return Ok(None) };
         let us = self.us()?;
         let found = in_time(store, owner::record(store, &us, event)).await?;
@@ -186,8 +187,8 @@ impl Stores {
 
 async fn in_time(
     store: &dyn KeyStore,
-    call: impl Future<Output = Result<Ownership, CustodyError>>,
-) -> Result<Ownership, CustodyError> {
+    call: impl Future<Output = Result<Ownership, KeyStorageError>>,
+) -> Result<Ownership, KeyStorageError> {
     let late = || format!("{} did not answer within {DEADLINE:?}", store.describe());
-    timeout(DEADLINE, call).await.unwrap_or_else(|_| Err(CustodyError::Retryable(late())))
+    timeout(DEADLINE, call).await.unwrap_or_else(|_| Err(KeyStorageError::Retryable(late())))
 }

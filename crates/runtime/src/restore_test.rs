@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use vaultyard_keys::access;
 use vaultyard_keys::envelope::Keys;
 use vaultyard_keys::generate_root::record::RootRecord;
-use vaultyard_keys::generate_root::{GeneratedRoot, Ways, generate_root};
+use vaultyard_keys::generate_root::{GeneratedRoot, RootTokenClients, generate_root};
 use vaultyard_keys::stored::KeyRing;
 use vaultyard_model::access::Identity;
 use vaultyard_model::mount::keeps_to_itself;
@@ -46,7 +46,7 @@ pub async fn refuse_reaching_out(client: &Client, token: &Secret) -> Result<(), 
 }
 
 /// Administrator access to a server whose data trusts an earlier CA that was since replaced or lost.
-pub struct WayIn {
+pub struct AdminLogin {
     /// The server's unix socket, for generating root tokens.
     pub socket: Client,
     /// The record of generated root tokens.
@@ -55,15 +55,15 @@ pub struct WayIn {
     pub client_authorities: String,
 }
 
-impl WayIn {
+impl AdminLogin {
     /// Generates and records a root token from these shares.
     pub async fn generate_root(
         &self,
         client: &Client,
         keys: &Keys,
     ) -> Result<GeneratedRoot, Failure> {
-        let ways = Ways { socket: &self.socket, tls: client };
-        generate_root(ways, keys, &self.record, SystemClock.now()).await.map_err(failed)
+        let server_clients = RootTokenClients { socket: &self.socket, tls: client };
+        generate_root(server_clients, keys, &self.record, SystemClock.now()).await.map_err(failed)
     }
 
     /// Logs in as the administrator. If that is denied, updates the trusted CAs with a root token from `opened`.

@@ -5,7 +5,7 @@ pub mod restore;
 use vaultyard_model::port::rollout::VersionChange;
 use vaultyard_model::{Cluster, Version};
 use vaultyard_plan::change::is_otherwise;
-use vaultyard_plan::versions::{self, NoWayBack};
+use vaultyard_plan::versions::{self, NoRollback};
 
 use crate::document::Document;
 use crate::error::RuntimeError;
@@ -40,10 +40,10 @@ pub fn back(
 fn version_before(change: Option<&VersionChange>, declared: &Cluster) -> Result<Version, Failure> {
     let servers = &declared.servers;
     let change = change.ok_or_else(|| bad_input(RuntimeError::NothingToUndo))?;
-    versions::way_back(servers.software, change, &servers.version).map_err(|why| match why {
-        NoWayBack::NotChanged { .. } | NoWayBack::Forward { .. } => {
-            bad_input(RuntimeError::NoWayBack(why))
+    versions::rollback_path(servers.software, change, &servers.version).map_err(|why| match why {
+        NoRollback::NotChanged { .. } | NoRollback::Forward { .. } => {
+            bad_input(RuntimeError::NoRollback(why))
         }
-        NoWayBack::Passed { .. } => refused(RuntimeError::NoWayBack(why)),
+        NoRollback::Passed { .. } => refused(RuntimeError::NoRollback(why)),
     })
 }

@@ -8,14 +8,14 @@ use bytes::Bytes;
 use jiff::Timestamp;
 use tokio::sync::mpsc;
 use tokio::task::{JoinHandle, spawn_blocking};
-use vaultyard_api::{Found, Listed, Restored};
+use vaultyard_api::{Listed, Restored, VerifiedSnapshot};
 use vaultyard_keys::envelope::{self, Keys};
 use vaultyard_keys::stored::KeyRing;
-use vaultyard_model::port::custody::KeyEncryption;
+use vaultyard_model::port::key_storage::KeyEncryption;
 use vaultyard_model::port::server::{CallError, Server};
 use vaultyard_model::{Cluster, ClusterName, Secret, ServerName};
 use vaultyard_snapshots::file::{Header, Unlocked};
-use vaultyard_snapshots::folder::{Kept, Name};
+use vaultyard_snapshots::folder::{Name, StoredSnapshot};
 use vaultyard_snapshots::repository::SnapshotRepository;
 use vaultyard_snapshots::restore;
 use vaultyard_snapshots::take::{self, TakeError, Taken};
@@ -37,7 +37,7 @@ const PAUSE: Duration = Duration::from_millis(200);
 const SECOND: Duration = Duration::from_secs(1);
 
 /// Converts a stored snapshot to its API form.
-pub fn listed(kept: Kept) -> Listed {
+pub fn listed(kept: StoredSnapshot) -> Listed {
     let (fault, header) = match kept.header {
         Ok(header) => (None, Some(header)),
         Err(error) => (Some(error.to_string()), None),
@@ -134,9 +134,9 @@ pub async fn take(
 }
 
 /// Converts a verification result to its API form.
-pub fn found(name: &Name, verified: Verified, restored: Option<Restored>) -> Found {
+pub fn found(name: &Name, verified: Verified, restored: Option<Restored>) -> VerifiedSnapshot {
     let Verified { header, meta } = verified;
-    Found {
+    VerifiedSnapshot {
         name: name.to_string(),
         cluster: header.cluster,
         taken: header.taken.to_string(),
@@ -176,14 +176,14 @@ pub async fn sound(
 ) -> Result<Verified, Failure> {
     let generation = &ring.current().header.generation;
     let verified = verify(repository, name, cluster, generation, encryption).await;
-    let verified = verified.map_err(not_sound)?;
+    let verified = verified.map_err(not_intact)?;
     keys_of(ring, name, verified.header.rekey)?;
     Ok(verified)
 }
 
 /// Wraps a verification error.
-pub fn not_sound(error: VerifyError) -> Failure {
-    failed(RuntimeError::NotSound(error))
+pub fn not_intact(error: VerifyError) -> Failure {
+    failed(RuntimeError::NotIntact(error))
 }
 
 /// Returns the keys that unseal a snapshot from this rekey.

@@ -18,7 +18,7 @@ use vaultyard_keys::record::{self, FORMAT, Generation, RecordError};
 use vaultyard_keys::text::base64_bytes;
 use vaultyard_model::Secret;
 use vaultyard_model::port::clock::Random;
-use vaultyard_model::port::custody::{CustodyError, KeyEncryption, WrappedKey};
+use vaultyard_model::port::key_storage::{KeyEncryption, KeyStorageError, WrappedKey};
 use zeroize::Zeroizing;
 
 /// Authenticated with the header, so that other data encrypted with the same key-encryption key is never mistaken for a
@@ -83,7 +83,7 @@ pub enum FileError {
     Header(RecordError),
     /// Its key cannot be decrypted.
     #[error("has a key that cannot be decrypted: {0}")]
-    Custody(#[from] CustodyError),
+    KeyStorage(#[from] KeyStorageError),
     /// It was modified after it was written.
     #[error("was changed after it was written")]
     Changed,
@@ -98,14 +98,14 @@ pub struct NewKey {
 /// Generates the key of a new snapshot.
 ///
 /// # Errors
-/// [`CustodyError`]; `Retryable` if the random number generator fails.
+/// [`KeyStorageError`]; `Retryable` if the random number generator fails.
 pub async fn new_key(
     header: Header,
     encryption: &dyn KeyEncryption,
     random: &dyn Random,
-) -> Result<NewKey, CustodyError> {
+) -> Result<NewKey, KeyStorageError> {
     let mut bytes = Zeroizing::new(vec![0; KEY]);
-    random.fill(&mut bytes).map_err(CustodyError::Retryable)?;
+    random.fill(&mut bytes).map_err(KeyStorageError::Retryable)?;
     let key = Secret::new(std::mem::take(&mut *bytes));
     let WrappedKey { key_id, bytes } = encryption.wrap_key(&key, &context(&header)).await?;
     Ok(NewKey { line: Line { format: FORMAT, header, key_id, wrapped_key: bytes }, key })
@@ -171,7 +171,7 @@ impl<R: Read> Opened<R> {
     /// Decrypts the key, which authenticates the header.
     ///
     /// # Errors
-    /// [`FileError::Custody`].
+    /// [`FileError::KeyStorage`].
     pub async fn unlock(self, encryption: &dyn KeyEncryption) -> Result<Unlocked<R>, FileError> {
         let Line { header, key_id, wrapped_key, .. } = self.line;
         let wrapped = WrappedKey { key_id, bytes: wrapped_key };

@@ -50,7 +50,7 @@ impl fmt::Display for Name {
 
 /// A stored snapshot.
 #[derive(Debug)]
-pub struct Kept {
+pub struct StoredSnapshot {
     /// Its name.
     pub name: Name,
     /// Its size, in bytes.
@@ -94,7 +94,7 @@ impl Folder {
     ///
     /// # Errors
     /// An I/O error.
-    pub fn list(&self) -> io::Result<Vec<Kept>> {
+    pub fn list(&self) -> io::Result<Vec<StoredSnapshot>> {
         let mut all = Vec::new();
         for entry in durable::absent(std::fs::read_dir(&self.path))?.into_iter().flatten() {
             let path = entry?.path();
@@ -107,7 +107,7 @@ impl Folder {
                 let opened = File::open(&path).map_err(FileError::Read).map(BufReader::new);
                 let header = opened.and_then(file::open).map(|opened| opened.header().clone());
                 let proven = self.proven(&name)?;
-                all.push(Kept { name, bytes, header, proven, elsewhere: None });
+                all.push(StoredSnapshot { name, bytes, header, proven, elsewhere: None });
             }
         }
         all.sort_by(|one, other| one.name.cmp(&other.name));

@@ -2,7 +2,7 @@
 
 use vaultyard_keys::text::hex;
 use vaultyard_model::port::clock::Random;
-use vaultyard_model::port::custody::CustodyError;
+use vaultyard_model::port::key_storage::KeyStorageError;
 use vaultyard_model::port::snapshots::SnapshotStore;
 
 use crate::pieces::OfText;
@@ -10,13 +10,14 @@ use crate::pieces::OfText;
 /// Creates a random object, reads it, checks that it is listed and cannot be overwritten, and removes it.
 ///
 /// # Errors
-/// [`CustodyError`]. `Fatal` if the store loses or overwrites the object.
-pub async fn store(store: &dyn SnapshotStore, random: &dyn Random) -> Result<(), CustodyError> {
+/// [`KeyStorageError`]. `Fatal` if the store loses or overwrites the object.
+pub async fn store(store: &dyn SnapshotStore, random: &dyn Random) -> Result<(), KeyStorageError> {
     let mut id = [0; 16];
-    random.fill(&mut id).map_err(CustodyError::Retryable)?;
+    random.fill(&mut id).map_err(KeyStorageError::Retryable)?;
     let (name, text) = (format!("probe-{}", hex(&id)), hex(&id));
-    let lies =
-        |what: &str| CustodyError::Fatal(format!("{} {what}; use another store", store.describe()));
+    let lies = |what: &str| {
+        KeyStorageError::Fatal(format!("{} {what}; use another store", store.describe()))
+    };
     if !store.create(&name, &mut OfText::new(text.clone())).await? {
         return Err(lies("reports that an object with a random name exists"));
     }
@@ -48,7 +49,7 @@ mod tests {
         let (place, random) = (FakeSnapshots::default(), SeededRandom::new(1));
         assert_eq!(store(&place, &random).await, Ok(()));
         assert_eq!(place.list().await, Ok(Vec::new()));
-        let away = CustodyError::Retryable("away".to_owned());
+        let away = KeyStorageError::Retryable("away".to_owned());
         place.fail(Some(away.clone()));
         assert_eq!(store(&place, &random).await, Err(away));
     }
@@ -61,6 +62,6 @@ mod tests {
         place.put(&format!("probe-{}", hex(&id)), b"somebody's");
         // The same seed generates the same name.
         let refused = store(&place, &SeededRandom::new(1)).await;
-        assert!(matches!(refused, Err(CustodyError::Fatal(_))), "{refused:?}");
+        assert!(matches!(refused, Err(KeyStorageError::Fatal(_))), "{refused:?}");
     }
 }

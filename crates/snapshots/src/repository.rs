@@ -14,12 +14,12 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use futures_util::stream::{self, StreamExt, TryStreamExt};
 use jiff::Timestamp;
 use vaultyard_model::chain;
-use vaultyard_model::port::custody::CustodyError;
+use vaultyard_model::port::key_storage::KeyStorageError;
 use vaultyard_model::port::snapshots::{PIECE, SnapshotStore};
 
 use self::tenancy::{Guest, Tenancy};
 use crate::file::{self, FileError, Header};
-use crate::folder::{EXTENSION, Folder, Kept, Name};
+use crate::folder::{EXTENSION, Folder, Name, StoredSnapshot};
 use crate::pieces::{OfFile, OfText, blocking};
 
 /// How many bytes to read for a snapshot's header. This is enough unless the wrapped key is very long.
@@ -46,7 +46,7 @@ pub enum RepositoryError {
         /// Its location.
         place: String,
         /// The cause.
-        why: CustodyError,
+        why: KeyStorageError,
     },
 }
 
@@ -77,8 +77,8 @@ impl SnapshotRepository {
     async fn permit(
         &self,
         elsewhere: &dyn SnapshotStore,
-        check: impl FnOnce(Guest, &[Kept]) -> Result<(), CustodyError>,
-    ) -> Result<(), CustodyError> {
+        check: impl FnOnce(Guest, &[StoredSnapshot]) -> Result<(), KeyStorageError>,
+    ) -> Result<(), KeyStorageError> {
         let Some(tenancy) = &self.tenancy else { return Ok(()) };
         match tenancy.as_guest().await? {
             Some(guest) => check(guest, &self.list_of(elsewhere).await?),
@@ -143,7 +143,7 @@ impl SnapshotRepository {
     ///
     /// # Errors
     /// [`RepositoryError`].
-    pub fn in_folder(&self) -> Result<Vec<Kept>, RepositoryError> {
+    pub fn in_folder(&self) -> Result<Vec<StoredSnapshot>, RepositoryError> {
         self.folder.list().map_err(|error| self.of_folder(error))
     }
 
@@ -151,7 +151,7 @@ impl SnapshotRepository {
     ///
     /// # Errors
     /// [`RepositoryError`].
-    pub async fn list(&self) -> Result<Vec<Kept>, RepositoryError> {
+    pub async fn list(&self) -> Result<Vec<StoredSnapshot>, RepositoryError> {
         let mut all = self.in_folder()?;
         if let Some(elsewhere) = &self.elsewhere {
             let there = self.list_of(&**elsewhere).await;
@@ -164,7 +164,10 @@ impl SnapshotRepository {
         Ok(all)
     }
 
-    async fn list_of(&self, elsewhere: &dyn SnapshotStore) -> Result<Vec<Kept>, CustodyError> {
+    async fn list_of(
+        &self,
+        elsewhere: &dyn SnapshotStore,
+    ) -> Result<Vec<StoredSnapshot>, KeyStorageError> {
         let objects = elsewhere.list().await?;
         let mut proofs = BTreeMap::<Name, Timestamp>::new();
         let mut found = Vec::new();
@@ -178,12 +181,12 @@ impl SnapshotRepository {
         let described = stream::iter(found).map(|(name, bytes)| async move {
             let header = self.header(elsewhere, &name).await?;
             // A snapshot may be removed during the listing.
-            Ok::<_, CustodyError>(header.map(|header| (name, bytes, header)))
+            Ok::<_, KeyStorageError>(header.map(|header| (name, bytes, header)))
         });
         let all: Vec<_> = described.buffered(AT_ONCE).try_collect().await?;
         let kept = all.into_iter().flatten().map(|(name, bytes, header)| {
             let proven = proofs.get(&name).copied();
-            Kept { name, bytes, header, proven, elsewhere: Some(elsewhere.describe()) }
+            StoredSnapshot { name, bytes, header, proven, elsewhere: Some(elsewhere.describe()) }
         });
         Ok(kept.collect())
     }
@@ -193,13 +196,13 @@ impl SnapshotRepository {
         &self,
         elsewhere: &dyn SnapshotStore,
         name: &Name,
-    ) -> Result<Option<Result<Header, FileError>>, CustodyError> {
+    ) -> Result<Option<Result<Header, FileError>>, KeyStorageError> {
         if let Some(known) = self.headers().get(name) {
             return Ok(Some(Ok(known.clone())));
         }
         let mut head = match elsewhere.read(&object(name), 0, HEAD).await {
             // An unreadable snapshot, such as one moved to an archive storage class, is still listed.
-            Err(CustodyError::Fatal(why)) => {
+            Err(KeyStorageError::Fatal(why)) => {
                 return Ok(Some(Err(FileError::Read(io::Error::other(why)))));
             }
             head => head?,
@@ -277,7 +280,7 @@ impl SnapshotRepository {
         &self,
         elsewhere: &dyn SnapshotStore,
         name: &Name,
-    ) -> Result<(), CustodyError> {
+    ) -> Result<(), KeyStorageError> {
         self.permit(elsewhere, |guest, all| guest.may_remove(all, name)).await?;
         // Remove the snapshot last, so that an interrupted removal can be repeated by name.
         for stored in elsewhere.list().await? {
@@ -310,7 +313,7 @@ impl SnapshotRepository {
         RepositoryError::Folder { folder: self.folder.path().display().to_string(), source }
     }
 
-    fn of_elsewhere(&self, elsewhere: &dyn SnapshotStore, why: CustodyError) -> RepositoryError {
+    fn of_elsewhere(&self, elsewhere: &dyn SnapshotStore, why: KeyStorageError) -> RepositoryError {
         RepositoryError::Elsewhere { place: elsewhere.describe(), why }
     }
 }

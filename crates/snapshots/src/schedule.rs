@@ -5,7 +5,7 @@ use std::time::Duration;
 use jiff::{SignedDuration, Timestamp};
 use vaultyard_keys::record::Generation;
 
-use crate::folder::{Kept, Name};
+use crate::folder::{Name, StoredSnapshot};
 
 /// Returns whether a snapshot is due: there is none, or the newest is at least `interval` old.
 pub fn is_due(newest: Option<Timestamp>, interval: Duration, now: Timestamp) -> bool {
@@ -15,8 +15,8 @@ pub fn is_due(newest: Option<Timestamp>, interval: Duration, now: Timestamp) -> 
 
 /// Returns the snapshots that count for scheduling and retention. Without a bucket, all do. A bucket may also hold
 /// snapshots of another cluster with the same name, so only those of the generation `ours` count there.
-pub fn counting(all: Vec<Kept>, ours: Option<&Generation>) -> Vec<Kept> {
-    let counts = |kept: &Kept| match (ours, &kept.elsewhere) {
+pub fn counting(all: Vec<StoredSnapshot>, ours: Option<&Generation>) -> Vec<StoredSnapshot> {
+    let counts = |kept: &StoredSnapshot| match (ours, &kept.elsewhere) {
         (Some(ours), Some(_)) => kept.header.as_ref().is_ok_and(|it| it.generation == *ours),
         // Local leftovers, from before the bucket or from an interrupted upload, must not displace any in the bucket.
         (Some(_), None) => false,
@@ -27,13 +27,13 @@ pub fn counting(all: Vec<Kept>, ours: Option<&Generation>) -> Vec<Kept> {
 
 /// Returns the start time of the newest snapshot with a readable header. Ignores future times, which occur when the
 /// clock is set back.
-pub fn newest(all: &[Kept], now: Timestamp) -> Option<Timestamp> {
+pub fn newest(all: &[StoredSnapshot], now: Timestamp) -> Option<Timestamp> {
     let taken = all.iter().filter_map(|kept| Some(kept.header.as_ref().ok()?.taken));
     taken.filter(|taken| *taken <= now).max()
 }
 
 /// Returns the scheduled snapshots other than the newest `retain`.
-pub fn surplus(all: &[Kept], retain: usize) -> Vec<Name> {
+pub fn surplus(all: &[StoredSnapshot], retain: usize) -> Vec<Name> {
     let scheduled =
         all.iter().filter(|kept| kept.header.as_ref().is_ok_and(|header| header.scheduled));
     let mut names: Vec<_> = scheduled.map(|kept| kept.name.clone()).collect();
@@ -43,14 +43,15 @@ pub fn surplus(all: &[Kept], retain: usize) -> Vec<Name> {
 }
 
 /// Returns the snapshots that belong to the cluster's keys. A directory or bucket may hold others too.
-pub fn of_generation(all: Vec<Kept>, ours: &Generation) -> Vec<Kept> {
-    let is_ours = |kept: &Kept| kept.header.as_ref().is_ok_and(|it| it.generation == *ours);
+pub fn of_generation(all: Vec<StoredSnapshot>, ours: &Generation) -> Vec<StoredSnapshot> {
+    let is_ours =
+        |kept: &StoredSnapshot| kept.header.as_ref().is_ok_and(|it| it.generation == *ours);
     all.into_iter().filter(is_ours).collect()
 }
 
 /// Returns the snapshot that last passed a restore test, and when. Ignores future times, which occur when the clock is
 /// set back.
-pub fn last_proven(all: &[Kept], now: Timestamp) -> Option<(&Name, Timestamp)> {
+pub fn last_proven(all: &[StoredSnapshot], now: Timestamp) -> Option<(&Name, Timestamp)> {
     let proven = all.iter().filter_map(|kept| Some((&kept.name, kept.proven?)));
     proven.filter(|(_, at)| *at <= now).max_by_key(|(_, at)| *at)
 }
@@ -67,7 +68,7 @@ mod tests {
         Timestamp::from_second(second).unwrap()
     }
 
-    fn kept(second: i64, scheduled: bool) -> Kept {
+    fn kept(second: i64, scheduled: bool) -> StoredSnapshot {
         let intent = IntentId::random(&SeededRandom::new(1)).unwrap();
         let header = Header {
             cluster: "vault".to_owned(),
@@ -78,7 +79,7 @@ mod tests {
             rekey: None,
             scheduled,
         };
-        Kept {
+        StoredSnapshot {
             name: Name::at(at(second)),
             bytes: 1,
             header: Ok(header),
@@ -121,14 +122,16 @@ mod tests {
             all[3].header = Err(FileError::Changed);
             all
         };
-        let names = |all: &[Kept]| all.iter().map(|kept| kept.name.clone()).collect::<Vec<_>>();
+        let names =
+            |all: &[StoredSnapshot]| all.iter().map(|kept| kept.name.clone()).collect::<Vec<_>>();
         assert_eq!(names(&counting(all(), Some(&ours))), [Name::at(at(2))]);
         assert_eq!(counting(all(), None).len(), 4);
     }
 
     #[test]
     fn the_last_proof_counts_and_not_one_of_the_future() {
-        let proven = |second, proof| Kept { proven: Some(at(proof)), ..kept(second, true) };
+        let proven =
+            |second, proof| StoredSnapshot { proven: Some(at(proof)), ..kept(second, true) };
         let all = [proven(1, 50), proven(2, 40), kept(3, true), proven(4, 9000)];
         assert_eq!(last_proven(&all, at(100)), Some((&Name::at(at(1)), at(50))));
         assert_eq!(last_proven(&all[2..], at(100)), None);
@@ -137,7 +140,7 @@ mod tests {
     #[test]
     fn only_what_was_taken_by_itself_is_ever_too_much() {
         let mut all: Vec<_> = [1, 2, 3, 4].map(|second| kept(second, second != 2)).into();
-        all.push(Kept { header: Err(FileError::Changed), ..kept(0, true) });
+        all.push(StoredSnapshot { header: Err(FileError::Changed), ..kept(0, true) });
         let names = |seconds: &[i64]| -> Vec<_> {
             seconds.iter().map(|second| Name::at(at(*second))).collect()
         };

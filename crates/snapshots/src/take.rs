@@ -8,7 +8,7 @@ use tokio::sync::mpsc;
 use tokio::task::spawn_blocking;
 use vaultyard_durable::Unnamed;
 use vaultyard_model::port::clock::Random;
-use vaultyard_model::port::custody::{CustodyError, KeyEncryption};
+use vaultyard_model::port::key_storage::{KeyEncryption, KeyStorageError};
 use vaultyard_model::port::server::CallError;
 
 use crate::archive::{self, ArchiveError, Meta};
@@ -48,7 +48,7 @@ pub enum TakeError {
     },
     /// The key-encryption key could not be used.
     #[error("cannot encrypt the snapshot's key")]
-    Custody(#[from] CustodyError),
+    KeyStorage(#[from] KeyStorageError),
     /// It cannot be written.
     #[error("cannot store the snapshot in {folder}")]
     NotKept {

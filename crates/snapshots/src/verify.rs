@@ -6,7 +6,7 @@ use std::io::{self, BufReader};
 use tokio::task::spawn_blocking;
 use vaultyard_keys::record::Generation;
 use vaultyard_model::ClusterName;
-use vaultyard_model::port::custody::KeyEncryption;
+use vaultyard_model::port::key_storage::KeyEncryption;
 
 use crate::archive::{self, ArchiveError, Meta};
 use crate::file::{self, FileError, Header, Unlocked};

@@ -176,9 +176,9 @@ impl Api {
         options: Options<'_>,
     ) -> Result<(Applied, Value), ApplyError> {
         Ok(match self.write(object, body, options).await? {
-            Written::New(object) => (Applied::Created, object),
-            Written::Same(object) => (Applied::Unchanged, object),
-            Written::Over { before, after } => {
+            WriteOutcome::New(object) => (Applied::Created, object),
+            WriteOutcome::Same(object) => (Applied::Unchanged, object),
+            WriteOutcome::Over { before, after } => {
                 let changed: Vec<_> = difference::between(&before, &after)
                     .into_iter()
                     .map(|difference| difference.path)
@@ -233,9 +233,9 @@ impl Api {
     ) -> Result<Rehearsal, ApplyError> {
         let options = Options { dry_run: true, ..options };
         Ok(match self.write(object, body, options).await? {
-            Written::New(_) => Rehearsal::Create,
-            Written::Same(_) => Rehearsal::Change(Vec::new()),
-            Written::Over { before, after } => {
+            WriteOutcome::New(_) => Rehearsal::Create,
+            WriteOutcome::Same(_) => Rehearsal::Change(Vec::new()),
+            WriteOutcome::Over { before, after } => {
                 Rehearsal::Change(difference::between(&before, &after))
             }
         })
@@ -265,7 +265,7 @@ impl Api {
         object: &Reference,
         body: &Value,
         options: Options<'_>,
-    ) -> Result<Written, ApplyError> {
+    ) -> Result<WriteOutcome, ApplyError> {
         for tried in 1..=TRIES {
             match self.write_over(object, body, options, true).await {
                 Err(ApplyError::Api(error)) if error.is_conflict() => {
@@ -284,7 +284,7 @@ impl Api {
         body: &Value,
         options: Options<'_>,
         alone: bool,
-    ) -> Result<Written, ApplyError> {
+    ) -> Result<WriteOutcome, ApplyError> {
         let before = self.get(object).await?;
         let of_others = before.as_ref().filter(|before| !options.made(before));
         if let Some(whose) = of_others.and_then(|before| options.owner.foreign(before)) {
@@ -304,15 +304,15 @@ impl Api {
         })?;
         let after = answer.body;
         let Some(before) = before.filter(|_| !answer.created) else {
-            return Ok(Written::New(after));
+            return Ok(WriteOutcome::New(after));
         };
         let same = !dry_run && version(&before) == version(&after);
-        Ok(if same { Written::Same(after) } else { Written::Over { before, after } })
+        Ok(if same { WriteOutcome::Same(after) } else { WriteOutcome::Over { before, after } })
     }
 }
 
 /// The outcome of a write, with the resulting object.
-enum Written {
+enum WriteOutcome {
     New(Value),
     Same(Value),
     Over { before: Value, after: Value },

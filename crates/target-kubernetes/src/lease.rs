@@ -24,7 +24,7 @@ mod decide;
 mod note;
 mod pulse;
 
-pub use note::{hindrance, keepers};
+pub use note::{blocking_error, reconcilers};
 pub use pulse::{DOUBTFUL, Pulse, is_doubtful, last_sign, pulse};
 
 use decide::{Decision, ObservedLease, Record, decide};
@@ -45,9 +45,9 @@ pub struct Candidate {
     /// The labels for creating the Lease.
     pub labels: BTreeMap<String, String>,
     /// The leader's blocking error, published with each renewal.
-    pub hindrance: Receiver<Option<String>>,
+    pub blocking_error: Receiver<Option<String>>,
     /// The state of its reconcilers as JSON, published with each renewal.
-    pub keepers: Receiver<Option<String>>,
+    pub reconcilers: Receiver<Option<String>>,
 }
 
 /// One candidate's part in an election.
@@ -154,11 +154,11 @@ impl Election {
         let now = self.clock.now();
         let lease = match before {
             Some(before) => {
-                let hindrance = self.candidate.hindrance.borrow().clone();
+                let blocking_error = self.candidate.blocking_error.borrow().clone();
                 let mut patch = decide::claim(before, self.identity(), LASTS, now);
-                let keepers = self.candidate.keepers.borrow().clone();
+                let reconcilers = self.candidate.reconcilers.borrow().clone();
                 patch["metadata"]["annotations"] =
-                    json!({note::HINDRANCE: hindrance, note::KEEPERS: keepers});
+                    json!({note::BLOCKING_ERROR: blocking_error, note::RECONCILERS: reconcilers});
                 self.patch(&patch).await?
             }
             None => self.create(now).await?,

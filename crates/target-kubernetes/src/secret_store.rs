@@ -6,7 +6,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use serde_json::Value;
 use vaultyard_model::port::clock::Random;
-use vaultyard_model::port::custody::{Create, CustodyError, KeyStore, Object, ObjectName};
+use vaultyard_model::port::key_storage::{Create, KeyStorageError, KeyStore, Object, ObjectName};
 use vaultyard_render::kubernetes::labels::labels;
 use vaultyard_render::kubernetes::{Names, names::ATTEMPTS};
 use zeroize::Zeroizing;
@@ -33,7 +33,7 @@ pub struct SecretStore {
 }
 
 /// The state of the Secret for an object.
-enum Found {
+enum SecretState {
     Nothing,
     /// The requested object, or `None` if its bytes are missing.
     Same(Option<Vec<u8>>),
@@ -64,31 +64,35 @@ impl SecretStore {
         Some(Reference::within(SECRET, self.names.namespace(), &secret))
     }
 
-    async fn find(&self, object: &Reference, name: &ObjectName) -> Result<Found, CustodyError> {
-        let found = self.api.get(object).await.map_err(custody)?;
-        Ok(found.map_or(Found::Nothing, |secret| look(secret, name)))
+    async fn find(
+        &self,
+        object: &Reference,
+        name: &ObjectName,
+    ) -> Result<SecretState, KeyStorageError> {
+        let found = self.api.get(object).await.map_err(key_storage)?;
+        Ok(found.map_or(SecretState::Nothing, |secret| look(secret, name)))
     }
 }
 
 /// Interprets a Secret as the object with this name.
-fn look(mut secret: Value, name: &ObjectName) -> Found {
+fn look(mut secret: Value, name: &ObjectName) -> SecretState {
     let uid = secret["metadata"]["uid"].as_str().unwrap_or_default().to_owned();
     let mut data = take_data(&mut secret);
     if let ObjectName::Probe(id) = name
         && data.get(PROBE).is_some_and(|found| found.as_slice() != id.as_bytes())
     {
-        return Found::Leftover(uid);
+        return SecretState::Leftover(uid);
     }
-    Found::Same(data.remove(OBJECT).map(|bytes| bytes.to_vec()))
+    SecretState::Same(data.remove(OBJECT).map(|bytes| bytes.to_vec()))
 }
 
-pub(crate) fn custody(error: ApiError) -> CustodyError {
+pub(crate) fn key_storage(error: ApiError) -> KeyStorageError {
     let passes = error.again_after().is_some()
         || matches!(error.reason, Reason::Conflict { .. } | Reason::Expired);
     if passes {
-        CustodyError::Retryable(error.to_string())
+        KeyStorageError::Retryable(error.to_string())
     } else {
-        CustodyError::Fatal(error.to_string())
+        KeyStorageError::Fatal(error.to_string())
     }
 }
 
@@ -98,9 +102,9 @@ impl KeyStore for SecretStore {
         format!("Secrets {}-keys-* in namespace {}", self.names.cluster(), self.names.namespace())
     }
 
-    async fn create(&self, name: &ObjectName, bytes: &[u8]) -> Result<Create, CustodyError> {
+    async fn create(&self, name: &ObjectName, bytes: &[u8]) -> Result<Create, KeyStorageError> {
         let object = self.object(name).ok_or_else(|| {
-            CustodyError::Fatal(match name {
+            KeyStorageError::Fatal(match name {
                 ObjectName::Rekey(_) | ObjectName::Rekeyed(_) => format!(
                     "cannot store {name}: the limit of {ATTEMPTS} rekeys has been reached; the key shares \
                      are unchanged"
@@ -112,12 +116,12 @@ impl KeyStore for SecretStore {
             })
         })?;
         match self.find(&object, name).await? {
-            Found::Nothing => {}
+            SecretState::Nothing => {}
             // A probe tests that the API server refuses the overwrite. Other objects are left alone.
-            Found::Same(_) if matches!(name, ObjectName::Probe(_)) => {}
-            Found::Same(_) => return Ok(Create::Exists),
-            Found::Leftover(uid) => {
-                self.api.delete(&object, &uid).await.map_err(custody)?;
+            SecretState::Same(_) if matches!(name, ObjectName::Probe(_)) => {}
+            SecretState::Same(_) => return Ok(Create::Exists),
+            SecretState::Leftover(uid) => {
+                self.api.delete(&object, &uid).await.map_err(key_storage)?;
             }
         }
         let mut data = Data::from([(OBJECT.to_owned(), Zeroizing::new(bytes.to_vec()))]);
@@ -125,31 +129,31 @@ impl KeyStore for SecretStore {
             data.insert(PROBE.to_owned(), Zeroizing::new(id.clone().into_bytes()));
         }
         let new = New { labels: &self.labels, kind: "Opaque", immutable: true, data: &data };
-        let manager = new_manager(&*self.random).map_err(CustodyError::Retryable)?;
-        let created = self.api.create_secret(&object, &new, &manager).await.map_err(custody)?;
+        let manager = new_manager(&*self.random).map_err(KeyStorageError::Retryable)?;
+        let created = self.api.create_secret(&object, &new, &manager).await.map_err(key_storage)?;
         Ok(created.map_or(Create::Exists, |_| Create::Created(VERSION)))
     }
 
-    async fn read(&self, name: &ObjectName) -> Result<Option<Object>, CustodyError> {
+    async fn read(&self, name: &ObjectName) -> Result<Option<Object>, KeyStorageError> {
         let Some(object) = self.object(name) else { return Ok(None) };
         match self.find(&object, name).await? {
-            Found::Nothing | Found::Leftover(_) => Ok(None),
-            Found::Same(Some(bytes)) => Ok(Some(Object { bytes, version: VERSION })),
-            Found::Same(None) => Err(CustodyError::Fatal(format!(
+            SecretState::Nothing | SecretState::Leftover(_) => Ok(None),
+            SecretState::Same(Some(bytes)) => Ok(Some(Object { bytes, version: VERSION })),
+            SecretState::Same(None) => Err(KeyStorageError::Fatal(format!(
                 "{object} has no entry {OBJECT}, so Vaultyard did not create it; restore it from a backup"
             ))),
         }
     }
 
-    async fn discard_probe(&self, probe: &str) -> Result<(), CustodyError> {
+    async fn discard_probe(&self, probe: &str) -> Result<(), KeyStorageError> {
         let name = ObjectName::Probe(probe.to_owned());
         let Some(object) = self.object(&name) else { return Ok(()) };
-        let Some(secret) = self.api.get(&object).await.map_err(custody)? else { return Ok(()) };
+        let Some(secret) = self.api.get(&object).await.map_err(key_storage)? else { return Ok(()) };
         let uid = secret["metadata"]["uid"].as_str().unwrap_or_default().to_owned();
-        if matches!(look(secret, &name), Found::Leftover(_)) {
+        if matches!(look(secret, &name), SecretState::Leftover(_)) {
             return Ok(());
         }
-        self.api.delete(&object, &uid).await.map(drop).map_err(custody)
+        self.api.delete(&object, &uid).await.map(drop).map_err(key_storage)
     }
 }
 
@@ -172,19 +176,22 @@ mod tests {
     fn a_probe_with_another_id_is_a_leftover() {
         let name = ObjectName::Probe("one".to_owned());
         let own = look(secret(&[(OBJECT, "x"), (PROBE, "one")]), &name);
-        assert!(matches!(own, Found::Same(Some(bytes)) if bytes == b"x"));
+        assert!(matches!(own, SecretState::Same(Some(bytes)) if bytes == b"x"));
         let other = look(secret(&[(OBJECT, "x"), (PROBE, "two")]), &name);
-        assert!(matches!(other, Found::Leftover(uid) if uid == "u"));
+        assert!(matches!(other, SecretState::Leftover(uid) if uid == "u"));
     }
 
     #[test]
     fn a_secret_without_its_bytes_is_no_object() {
-        assert!(matches!(look(secret(&[("a", "x")]), &ObjectName::Keys(1)), Found::Same(None)));
+        assert!(matches!(
+            look(secret(&[("a", "x")]), &ObjectName::Keys(1)),
+            SecretState::Same(None)
+        ));
     }
 
     #[test]
     fn what_passes_is_retryable_and_what_lasts_is_fatal() {
-        let error = |reason| custody(ApiError { act: "read it".to_owned(), reason });
+        let error = |reason| key_storage(ApiError { act: "read it".to_owned(), reason });
         assert!(error(Reason::TooMany { retry_after: std::time::Duration::ZERO }).is_retryable());
         assert!(
             error(Reason::Conflict { message: String::new(), fields: Vec::new() }).is_retryable()

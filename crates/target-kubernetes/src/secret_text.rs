@@ -6,14 +6,14 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use vaultyard_model::Secret;
 use vaultyard_model::port::clock::Random;
-use vaultyard_model::port::custody::{CustodyError, KeyText};
+use vaultyard_model::port::key_storage::{KeyStorageError, KeyText};
 use zeroize::Zeroizing;
 
 use crate::client::Api;
 use crate::error::ApiError;
 use crate::reference::Reference;
 use crate::secret::{Data, New, new_manager, take_data};
-use crate::secret_store::custody;
+use crate::secret_store::key_storage;
 
 /// The key of the text.
 const TEXT: &str = "text";
@@ -51,10 +51,10 @@ pub enum TextError {
     Api(#[from] ApiError),
 }
 
-impl From<TextError> for CustodyError {
+impl From<TextError> for KeyStorageError {
     fn from(error: TextError) -> Self {
         match error {
-            TextError::Api(error) => custody(error),
+            TextError::Api(error) => key_storage(error),
             TextError::Random(why) => Self::Retryable(why),
             TextError::Damaged { .. } | TextError::Vanished { .. } => {
                 Self::Fatal(error.to_string())
@@ -69,7 +69,7 @@ impl KeyText for SecretText {
         self.object.to_string()
     }
 
-    async fn read(&self) -> Result<Option<Secret>, CustodyError> {
+    async fn read(&self) -> Result<Option<Secret>, KeyStorageError> {
         Ok(self.text().await?.map(Secret::from))
     }
 }

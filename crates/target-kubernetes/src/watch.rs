@@ -18,15 +18,15 @@ pub fn watch(
     api: Api,
     object: Reference,
 ) -> impl Stream<Item = Result<Option<Value>, ApiError>> + Send {
-    let mut told = Told::default();
+    let mut told = LastYield::default();
     follow_one(api, &object).filter_map(move |change| ready(told.news(change).transpose()))
 }
 
 /// The last yielded state: nothing yet, no object, or a resource version.
 #[derive(Default)]
-struct Told(Option<Option<String>>);
+struct LastYield(Option<Option<String>>);
 
-impl Told {
+impl LastYield {
     /// Returns the state if it differs from the previous one.
     fn news(
         &mut self,
@@ -53,7 +53,7 @@ mod tests {
     #[test]
     fn a_state_is_told_once_however_often_it_is_read() {
         let object = |version: &str| json!({"metadata": {"resourceVersion": version}});
-        let mut told = Told::default();
+        let mut told = LastYield::default();
         let mut news = |change| told.news(Ok(change)).unwrap();
         assert_eq!(news(Change::All(Vec::new())), Some(None));
         assert_eq!(news(Change::All(Vec::new())), None);

@@ -15,7 +15,7 @@ use vaultyard_model::port::launcher::{Launcher, Running, SignalKind};
 use vaultyard_model::port::rollout::Stale;
 use vaultyard_model::usage::Usage;
 use vaultyard_model::{Cluster, Layout, ServerName, Version};
-use vaultyard_render::server_configuration::told_anew;
+use vaultyard_render::server_configuration::reported_again;
 use vaultyard_render::{Owner, server_configuration};
 
 use crate::addresses::{self, Unavailable};
@@ -94,8 +94,8 @@ impl LocalLauncher {
     }
 
     /// Replaces this process with `command` (`exec`) while the servers keep running. Returns only on error.
-    pub async fn give_way(&self, command: std::process::Command) -> std::io::Error {
-        self.spawner.give_way(command).await
+    pub async fn exec_new_binary(&self, command: std::process::Command) -> std::io::Error {
+        self.spawner.exec_new_binary(command).await
     }
 
     /// Makes servers accept client certificates from the proxy in this header.
@@ -166,7 +166,7 @@ impl LocalLauncher {
             let _alone = lock(&records);
             let Some(kept) = Record::read(&folder.release())? else { return Ok(None) };
             let told = kept.release.configuration;
-            let anew = told_anew(&told, &declared.configuration);
+            let anew = reported_again(&told, &declared.configuration);
             // The file may hold a change that was never reloaded and that the document has since reverted.
             let text = anew.clone().unwrap_or(told);
             let written = server_files::write_configuration(&folder, &text)?;

@@ -27,7 +27,7 @@ use vaultyard_model::ServerName;
 use vaultyard_model::observed::Exit;
 use vaultyard_model::port::host::HostError;
 use vaultyard_model::port::launcher::{Running, SignalKind};
-use vaultyard_render::server_log::{self, LastWords, last_words};
+use vaultyard_render::server_log::{self, LastWords, exit_reason};
 
 use crate::files;
 use crate::release::Release;
@@ -67,13 +67,13 @@ pub struct Process {
     handle: OwnedFd,
     /// The log offset at which this process started.
     log_from: u64,
-    child: Offspring,
+    child: ChildProcess,
     exit: OnceCell<Exit>,
 }
 
 /// A child of this process.
 #[derive(Debug)]
-enum Offspring {
+enum ChildProcess {
     /// Started here.
     Own {
         child: Box<Mutex<Child>>,
@@ -84,7 +84,7 @@ enum Offspring {
     Inherited(Inherited),
 }
 
-impl Offspring {
+impl ChildProcess {
     /// Waits for the child to exit. Call this only once.
     async fn wait(&self) -> io::Result<ExitStatus> {
         match self {
@@ -175,7 +175,10 @@ impl Process {
             since: now,
             handle,
             log_from,
-            child: Offspring::Own { child: Box::new(Mutex::new(child)), _spawner: spawner.clone() },
+            child: ChildProcess::Own {
+                child: Box::new(Mutex::new(child)),
+                _spawner: spawner.clone(),
+            },
             exit: OnceCell::new(),
         })
     }
@@ -204,7 +207,7 @@ impl Process {
             since,
             handle,
             log_from,
-            child: Offspring::Inherited(child),
+            child: ChildProcess::Inherited(child),
             exit: OnceCell::new(),
         })
     }
@@ -217,7 +220,7 @@ impl Process {
         // A leftover record is harmless: it is recognised as stale.
         let _ = durable::remove(&self.folder.process());
         match status {
-            Ok(status) => explain(status, &self.last_words()),
+            Ok(status) => explain(status, &self.exit_reason()),
             Err(error) => Exit {
                 code: None,
                 signal: None,
@@ -227,9 +230,9 @@ impl Process {
         }
     }
 
-    fn last_words(&self) -> LastWords {
+    fn exit_reason(&self) -> LastWords {
         files::tail(&self.folder.log(), self.log_from, LOG_TAIL)
-            .map(|log| last_words(&log))
+            .map(|log| exit_reason(&log))
             .unwrap_or_default()
     }
 }

@@ -61,7 +61,7 @@ pub struct Record {
 }
 
 #[derive(Serialize, Deserialize)]
-struct Written {
+struct ReleaseFile {
     version: String,
     program: PathBuf,
     configuration: String,
@@ -81,7 +81,7 @@ impl Record {
         let bytes = durable::read(path).map_err(|source| unusable(path, source))?;
         let damaged = |why: String| ReleaseError::Damaged { path: path.to_owned(), why };
         let Some(bytes) = bytes else { return Ok(None) };
-        let Written { version, program, configuration, environment, ran, before } =
+        let ReleaseFile { version, program, configuration, environment, ran, before } =
             serde_json::from_slice(&bytes).map_err(|error| damaged(error.to_string()))?;
         let read =
             |text: &str| Version::new(text).map_err(|error| damaged(format!("{text:?} {error}")));
@@ -110,7 +110,7 @@ impl Record {
     /// # Errors
     /// [`ReleaseError::Unusable`]
     pub fn keep(&self, path: &Path) -> Result<(), ReleaseError> {
-        let written = Written {
+        let written = ReleaseFile {
             version: self.release.version.to_string(),
             program: self.release.program.clone(),
             configuration: self.release.configuration.clone(),

@@ -14,7 +14,7 @@ use vaultyard_render::server_configuration::configuration_to_try;
 use vaultyard_render::server_log::reason_of_end;
 
 /// The timeout for one run, which normally takes a fraction of a second.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Settings by name, as `spec.servers.configuration` holds them.
 type Settings = BTreeMap<String, Value>;
@@ -68,7 +68,7 @@ impl Trial<'_> {
             .stdin(Stdio::null())
             .kill_on_drop(true)
             .output();
-        let output = tokio::time::timeout(PATIENCE, output).await??;
+        let output = tokio::time::timeout(TIMEOUT, output).await??;
         Ok(why(&output, &file))
     }
 }

@@ -18,7 +18,7 @@ use vaultyard_model::{ClusterName, ServerName};
 use crate::files;
 use crate::lock::{Lock, LockError};
 use paths::Paths;
-use record::{Network, Record, Standing};
+use record::{Network, Record, ReplicasFile};
 
 /// The longest path of a unix socket, in bytes: `sun_path` of unix(7) without the final zero.
 const LONGEST_SOCKET_PATH: usize = 107;
@@ -244,7 +244,7 @@ impl StateDirectory {
     /// # Errors
     /// [`StateError`]
     pub fn standing(&self) -> Result<Option<u8>, StateError> {
-        Standing::read(&self.paths.standing())
+        ReplicasFile::read(&self.paths.standing())
     }
 
     /// Records the number of servers.
@@ -252,7 +252,7 @@ impl StateDirectory {
     /// # Errors
     /// [`StateError`]
     pub fn keep_standing(&self, servers: u8) -> Result<(), StateError> {
-        Standing::write(&self.paths.standing(), servers)
+        ReplicasFile::write(&self.paths.standing(), servers)
     }
 
     /// Returns the servers beyond the first `standing` that still have files after an interrupted removal.

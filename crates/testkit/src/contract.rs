@@ -2,8 +2,8 @@
 
 use async_trait::async_trait;
 use vaultyard_model::Secret;
-use vaultyard_model::port::custody::{
-    Create, CustodyError, KeyEncryption, KeyStore, ObjectName, WrappedKey,
+use vaultyard_model::port::key_storage::{
+    Create, KeyEncryption, KeyStorageError, KeyStore, ObjectName, WrappedKey,
 };
 use vaultyard_model::port::snapshots::{PIECE, Pieces, SnapshotStore, Stored};
 use vaultyard_model::port::volume::{Record, Volume};
@@ -144,8 +144,11 @@ pub async fn key_encryption(encryption: &dyn KeyEncryption) {
     assert!(!wrapped.key_id.is_empty(), "which key it was is told");
     let unwrapped = encryption.unwrap_key(&wrapped, b"context").await;
     assert!(unwrapped.is_ok_and(|found| found.same_as(&key)), "the key comes back");
-    let refused = |result: Result<Secret, CustodyError>, what: &str| {
-        assert!(matches!(result, Err(CustodyError::Fatal(_))), "{what} must be refused for good");
+    let refused = |result: Result<Secret, KeyStorageError>, what: &str| {
+        assert!(
+            matches!(result, Err(KeyStorageError::Fatal(_))),
+            "{what} must be refused for good"
+        );
     };
     refused(encryption.unwrap_key(&wrapped, b"other").await, "another context");
     for at in 0..wrapped.bytes.len() {

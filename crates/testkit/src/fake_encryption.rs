@@ -4,7 +4,7 @@ use std::sync::Mutex;
 
 use async_trait::async_trait;
 use vaultyard_model::Secret;
-use vaultyard_model::port::custody::{Custody, CustodyError, KeyEncryption, WrappedKey};
+use vaultyard_model::port::key_storage::{KeyEncryption, KeyStorage, KeyStorageError, WrappedKey};
 
 use crate::lock::lock;
 
@@ -12,7 +12,7 @@ use crate::lock::lock;
 #[derive(Debug)]
 pub struct FakeEncryption {
     key_id: String,
-    failure: Mutex<Option<CustodyError>>,
+    failure: Mutex<Option<KeyStorageError>>,
 }
 
 impl Default for FakeEncryption {
@@ -28,11 +28,11 @@ impl FakeEncryption {
     }
 
     /// Makes every call fail with `failure`. `None` clears the failure.
-    pub fn fail(&self, failure: Option<CustodyError>) {
+    pub fn fail(&self, failure: Option<KeyStorageError>) {
         *lock(&self.failure) = failure;
     }
 
-    fn check(&self) -> Result<(), CustodyError> {
+    fn check(&self) -> Result<(), KeyStorageError> {
         lock(&self.failure).clone().map_or(Ok(()), Err)
     }
 }
@@ -50,11 +50,11 @@ fn tag(parts: [&[u8]; 2]) -> [u8; 8] {
 
 #[async_trait]
 impl KeyEncryption for FakeEncryption {
-    fn describe(&self) -> Custody {
-        Custody { location: "a fake".to_owned(), key_beside_data: false }
+    fn describe(&self) -> KeyStorage {
+        KeyStorage { location: "a fake".to_owned(), key_beside_data: false }
     }
 
-    async fn wrap_key(&self, key: &Secret, context: &[u8]) -> Result<WrappedKey, CustodyError> {
+    async fn wrap_key(&self, key: &Secret, context: &[u8]) -> Result<WrappedKey, KeyStorageError> {
         self.check()?;
         let mut bytes: Vec<u8> = key.expose().iter().map(|byte| byte ^ MASK).collect();
         let tag = tag([&bytes, context]);
@@ -62,11 +62,15 @@ impl KeyEncryption for FakeEncryption {
         Ok(WrappedKey { key_id: self.key_id.clone(), bytes })
     }
 
-    async fn unwrap_key(&self, key: &WrappedKey, context: &[u8]) -> Result<Secret, CustodyError> {
+    async fn unwrap_key(
+        &self,
+        key: &WrappedKey,
+        context: &[u8],
+    ) -> Result<Secret, KeyStorageError> {
         self.check()?;
-        let changed = || CustodyError::Fatal("the wrapped key was changed".to_owned());
+        let changed = || KeyStorageError::Fatal("the wrapped key was changed".to_owned());
         if key.key_id != self.key_id {
-            return Err(CustodyError::Fatal(format!("there is no key {}", key.key_id)));
+            return Err(KeyStorageError::Fatal(format!("there is no key {}", key.key_id)));
         }
         let (bytes, found) = key.bytes.split_last_chunk::<8>().ok_or_else(changed)?;
         if tag([bytes, context]) != *found {

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use async_trait::async_trait;
 use vaultyard_model::port::host::HostError;
-use vaultyard_model::port::rollout::{Rollout, Stale, Standing};
+use vaultyard_model::port::rollout::{Rollout, RolloutPosition, Stale};
 use vaultyard_model::{ServerName, Version};
 
 use crate::lock::lock;
@@ -26,7 +26,7 @@ pub enum Asked {
 
 /// A simulated rollout.
 pub struct FakeRollout {
-    standing: Mutex<Standing>,
+    standing: Mutex<RolloutPosition>,
     asked: Mutex<Vec<Asked>>,
     refuses: AtomicBool,
 }
@@ -38,14 +38,14 @@ impl FakeRollout {
         servers: BTreeSet<ServerName>,
         stale: BTreeMap<ServerName, Stale>,
     ) -> Self {
-        let standing = Standing {
+        let standing = RolloutPosition {
             generation: 1,
             version,
             servers,
             stale,
             snapshot: false,
             unfit: BTreeSet::new(),
-            hindrance: None,
+            blocking_error: None,
         };
         Self {
             standing: Mutex::new(standing),
@@ -56,7 +56,7 @@ impl FakeRollout {
 
     /// Blocks stopping any server, with this reason.
     pub fn hinder(&self, why: &str) {
-        lock(&self.standing).hindrance = Some(why.to_owned());
+        lock(&self.standing).blocking_error = Some(why.to_owned());
     }
 
     /// Makes the next replacement fail.
@@ -84,7 +84,7 @@ impl FakeRollout {
 
 #[async_trait]
 impl Rollout for FakeRollout {
-    async fn standing(&self) -> Result<Standing, HostError> {
+    async fn standing(&self) -> Result<RolloutPosition, HostError> {
         Ok(lock(&self.standing).clone())
     }
 

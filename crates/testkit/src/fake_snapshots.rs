@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Mutex;
 
 use async_trait::async_trait;
-use vaultyard_model::port::custody::CustodyError;
+use vaultyard_model::port::key_storage::KeyStorageError;
 use vaultyard_model::port::snapshots::{Pieces, SnapshotStore, Stored};
 
 use crate::lock::lock;
@@ -18,14 +18,14 @@ pub struct FakeSnapshots {
 #[derive(Debug, Default)]
 struct State {
     objects: BTreeMap<String, Vec<u8>>,
-    failure: Option<CustodyError>,
+    failure: Option<KeyStorageError>,
     locked_away: Option<String>,
     reads: usize,
 }
 
 impl FakeSnapshots {
     /// Makes every call fail with `failure`. `None` clears the failure.
-    pub fn fail(&self, failure: Option<CustodyError>) {
+    pub fn fail(&self, failure: Option<KeyStorageError>) {
         lock(&self.state).failure = failure;
     }
 
@@ -47,7 +47,7 @@ impl FakeSnapshots {
     fn objects<T>(
         &self,
         act: impl FnOnce(&mut BTreeMap<String, Vec<u8>>) -> T,
-    ) -> Result<T, CustodyError> {
+    ) -> Result<T, KeyStorageError> {
         let mut state = lock(&self.state);
         match state.failure.clone() {
             Some(failure) => Err(failure),
@@ -62,7 +62,7 @@ impl SnapshotStore for FakeSnapshots {
         "memory".to_owned()
     }
 
-    async fn list(&self) -> Result<Vec<Stored>, CustodyError> {
+    async fn list(&self) -> Result<Vec<Stored>, KeyStorageError> {
         let stored = |(name, bytes): (&String, &Vec<u8>)| Stored {
             name: name.clone(),
             bytes: bytes.len() as u64,
@@ -75,12 +75,12 @@ impl SnapshotStore for FakeSnapshots {
         name: &str,
         from: u64,
         length: usize,
-    ) -> Result<Option<Vec<u8>>, CustodyError> {
+    ) -> Result<Option<Vec<u8>>, KeyStorageError> {
         {
             let mut state = lock(&self.state);
             state.reads += 1;
             if state.locked_away.as_deref() == Some(name) {
-                return Err(CustodyError::Fatal(format!("{name} is locked away")));
+                return Err(KeyStorageError::Fatal(format!("{name} is locked away")));
             }
         }
         let from = usize::try_from(from).unwrap_or(usize::MAX);
@@ -88,9 +88,9 @@ impl SnapshotStore for FakeSnapshots {
         self.objects(|objects| objects.get(name).map(part))
     }
 
-    async fn create(&self, name: &str, pieces: &mut dyn Pieces) -> Result<bool, CustodyError> {
+    async fn create(&self, name: &str, pieces: &mut dyn Pieces) -> Result<bool, KeyStorageError> {
         let mut bytes = Vec::new();
-        let unread = |error: std::io::Error| CustodyError::Fatal(error.to_string());
+        let unread = |error: std::io::Error| KeyStorageError::Fatal(error.to_string());
         while let Some(piece) = pieces.next().await.map_err(unread)? {
             bytes.extend(piece);
         }
@@ -101,7 +101,7 @@ impl SnapshotStore for FakeSnapshots {
         })
     }
 
-    async fn remove(&self, name: &str) -> Result<(), CustodyError> {
+    async fn remove(&self, name: &str) -> Result<(), KeyStorageError> {
         self.objects(|objects| drop(objects.remove(name)))
     }
 }

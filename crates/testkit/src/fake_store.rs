@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Mutex;
 
 use async_trait::async_trait;
-use vaultyard_model::port::custody::{Create, CustodyError, KeyStore, Object, ObjectName};
+use vaultyard_model::port::key_storage::{Create, KeyStorageError, KeyStore, Object, ObjectName};
 
 use crate::lock::lock;
 
@@ -28,7 +28,7 @@ pub struct FakeStore {
 #[derive(Debug, Default, Clone)]
 struct State {
     objects: BTreeMap<ObjectName, Vec<u8>>,
-    failure: Option<CustodyError>,
+    failure: Option<KeyStorageError>,
     lie: Option<Lie>,
 }
 
@@ -38,7 +38,7 @@ pub struct Contents(BTreeMap<ObjectName, Vec<u8>>);
 
 impl FakeStore {
     /// Makes every call fail with `failure`. `None` clears the failure.
-    pub fn fail(&self, failure: Option<CustodyError>) {
+    pub fn fail(&self, failure: Option<KeyStorageError>) {
         lock(&self.state).failure = failure;
     }
 
@@ -83,7 +83,7 @@ impl KeyStore for FakeStore {
         "a fake store".to_owned()
     }
 
-    async fn create(&self, name: &ObjectName, bytes: &[u8]) -> Result<Create, CustodyError> {
+    async fn create(&self, name: &ObjectName, bytes: &[u8]) -> Result<Create, KeyStorageError> {
         let mut state = lock(&self.state);
         if let Some(failure) = &state.failure {
             return Err(failure.clone());
@@ -97,7 +97,7 @@ impl KeyStore for FakeStore {
         Ok(Create::Created(1))
     }
 
-    async fn read(&self, name: &ObjectName) -> Result<Option<Object>, CustodyError> {
+    async fn read(&self, name: &ObjectName) -> Result<Option<Object>, KeyStorageError> {
         let state = lock(&self.state);
         if let Some(failure) = &state.failure {
             return Err(failure.clone());
@@ -111,7 +111,7 @@ impl KeyStore for FakeStore {
         }))
     }
 
-    async fn discard_probe(&self, probe: &str) -> Result<(), CustodyError> {
+    async fn discard_probe(&self, probe: &str) -> Result<(), KeyStorageError> {
         let mut state = lock(&self.state);
         if let Some(failure) = &state.failure {
             return Err(failure.clone());

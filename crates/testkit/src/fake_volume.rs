@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Mutex;
 
 use async_trait::async_trait;
-use vaultyard_model::port::custody::CustodyError;
+use vaultyard_model::port::key_storage::KeyStorageError;
 use vaultyard_model::port::volume::{Record, Volume};
 
 use crate::lock::lock;
@@ -18,12 +18,12 @@ pub struct FakeVolume {
 #[derive(Debug, Default)]
 struct State {
     records: BTreeMap<Record, Vec<u8>>,
-    refuses_writes: Option<CustodyError>,
+    refuses_writes: Option<KeyStorageError>,
 }
 
 impl FakeVolume {
     /// Makes every write fail with `failure`. `None` clears the failure.
-    pub fn refuse_writes(&self, failure: Option<CustodyError>) {
+    pub fn refuse_writes(&self, failure: Option<KeyStorageError>) {
         lock(&self.state).refuses_writes = failure;
     }
 
@@ -47,11 +47,11 @@ impl FakeVolume {
 
 #[async_trait]
 impl Volume for FakeVolume {
-    async fn read(&self, record: Record) -> Result<Option<Vec<u8>>, CustodyError> {
+    async fn read(&self, record: Record) -> Result<Option<Vec<u8>>, KeyStorageError> {
         Ok(lock(&self.state).records.get(&record).cloned())
     }
 
-    async fn write(&self, record: Record, bytes: &[u8]) -> Result<(), CustodyError> {
+    async fn write(&self, record: Record, bytes: &[u8]) -> Result<(), KeyStorageError> {
         let mut state = lock(&self.state);
         match &state.refuses_writes {
             Some(failure) => Err(failure.clone()),
@@ -62,7 +62,7 @@ impl Volume for FakeVolume {
         }
     }
 
-    async fn remove(&self, record: Record) -> Result<(), CustodyError> {
+    async fn remove(&self, record: Record) -> Result<(), KeyStorageError> {
         lock(&self.state).records.remove(&record);
         Ok(())
     }

@@ -8,7 +8,7 @@ use std::time::Duration;
 use vaultyard_model::cluster::{
     Bucket, Collector, Cpu, Effect, Egress, Front, FrontTls, GoogleLoadBalancer, GoogleName,
     Kubernetes, Limits, Monitoring, Network, ObjectName, Peer, PeerPort, Placement, Requests,
-    Resources, Toleration, Way,
+    Resources, RouteKind, Toleration,
 };
 use vaultyard_model::{Cluster, Software, Version, Zone};
 
@@ -184,13 +184,13 @@ fn within() -> GoogleLoadBalancer {
 /// A cluster behind an Ingress or a Gateway.
 pub fn behind(
     replicas: u64,
-    way: Way,
+    way: RouteKind,
     tls: FrontTls,
     balancer: Option<GoogleLoadBalancer>,
 ) -> Cluster {
     let mut cluster = sample::cluster(replicas);
     let annotations = match way {
-        Way::SharedGateway { .. } => BTreeMap::new(),
+        RouteKind::SharedGateway { .. } => BTreeMap::new(),
         _ => BTreeMap::from([("example.com/team".to_owned(), "payments".to_owned())]),
     };
     cluster.ingress.front = Some(Front { way, tls, annotations, google: balancer });
@@ -198,16 +198,16 @@ pub fn behind(
 }
 
 /// An Ingress of this class.
-pub fn ingress(class: &str) -> Way {
-    Way::Ingress { class: object(class) }
+pub fn ingress(class: &str) -> RouteKind {
+    RouteKind::Ingress { class: object(class) }
 }
 
-fn gateway(class: &str) -> Way {
-    Way::Gateway { class: object(class) }
+fn gateway(class: &str) -> RouteKind {
+    RouteKind::Gateway { class: object(class) }
 }
 
-fn shared() -> Way {
-    Way::SharedGateway {
+fn shared() -> RouteKind {
+    RouteKind::SharedGateway {
         name: object("shared"),
         namespace: Some(object("infra")),
         listener: Some(object("secure")),

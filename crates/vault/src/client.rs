@@ -24,7 +24,7 @@ use zeroize::Zeroizing;
 
 use crate::Authorised;
 use crate::call::{Call, DEADLINE, VaultResponse};
-use crate::connection::{Carried, Connection, SendError, Way};
+use crate::connection::{Carried, Connection, SendError, Transport};
 
 /// The maximum response size, in bytes. The largest expected response is a list of accessors.
 const LARGEST_ANSWER: usize = 16 * 1024 * 1024;
@@ -43,7 +43,7 @@ pub struct Endpoint {
 
 /// A client of one server: keeps one connection alive and reuses it.
 pub struct Client {
-    way: Way,
+    way: Transport,
     software: Software,
     host: HeaderValue,
     idle: Mutex<Option<Connection>>,
@@ -58,7 +58,7 @@ impl Client {
         let mut config = ClientConfig::clone(&tls);
         // A resumed session reuses the first session's client certificate, which may have expired.
         config.resumption = Resumption::disabled();
-        Self::over(Way::Tls { address, name: tls_name, config: Arc::new(config) })
+        Self::over(Transport::Tls { address, name: tls_name, config: Arc::new(config) })
     }
 
     /// Sets the server software. The default is OpenBao.
@@ -75,10 +75,10 @@ impl Client {
     /// Creates a client for the server's Unix socket. It uses no TLS, because only the server's user can enter the
     /// socket's directory.
     pub fn unix(socket: PathBuf) -> Self {
-        Self::over(Way::Unix { socket })
+        Self::over(Transport::Unix { socket })
     }
 
-    fn over(way: Way) -> Self {
+    fn over(way: Transport) -> Self {
         let host = HeaderValue::from_str(&way.host())
             .unwrap_or_else(|_| HeaderValue::from_static("localhost"));
         let (idle, said) = (Mutex::new(None), std::sync::Mutex::default());

@@ -22,12 +22,12 @@ use vaultyard_model::Address;
 pub(crate) type Carried = UnsyncBoxBody<Bytes, io::Error>;
 
 /// The transport to a server.
-pub(crate) enum Way {
+pub(crate) enum Transport {
     Tls { address: Address, name: TlsName<'static>, config: Arc<ClientConfig> },
     Unix { socket: PathBuf },
 }
 
-impl Way {
+impl Transport {
     /// Returns the value of the `Host` header.
     pub(crate) fn host(&self) -> String {
         match self {

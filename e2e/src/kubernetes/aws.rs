@@ -30,7 +30,7 @@ pub struct Aws {
     key: String,
     endpoint: String,
     folder: TempDir,
-    door: JoinHandle<()>,
+    listener: JoinHandle<()>,
 }
 
 impl Aws {
@@ -54,8 +54,8 @@ impl Aws {
         let (_, made) = ask(&inside, &head, b"{}");
         let made: Value = serde_json::from_str(&made).unwrap();
         let key = made["KeyMetadata"]["Arn"].as_str().unwrap().to_owned();
-        let (endpoint, door) = runtime().block_on(open(&folder, inside));
-        Self { moto, key, endpoint, folder, door }
+        let (endpoint, listener) = runtime().block_on(open(&folder, inside));
+        Self { moto, key, endpoint, folder, listener }
     }
 
     /// Returns a `spec.keys` that uses the bucket and the key.
@@ -126,7 +126,7 @@ impl Aws {
 
 impl Drop for Aws {
     fn drop(&mut self) {
-        self.door.abort();
+        self.listener.abort();
     }
 }
 
@@ -143,7 +143,7 @@ async fn open(folder: &TempDir, inside: String) -> (String, JoinHandle<()>) {
     let tls = TlsAcceptor::from(Arc::new(tls));
     let listener = TcpListener::bind((BRIDGE, 0)).await.unwrap();
     let address = format!("https://{}", listener.local_addr().unwrap());
-    let door = tokio::spawn(async move {
+    let task = tokio::spawn(async move {
         while let Ok((stream, _)) = listener.accept().await {
             let (tls, inside) = (tls.clone(), inside.clone());
             tokio::spawn(async move {
@@ -153,5 +153,5 @@ async fn open(folder: &TempDir, inside: String) -> (String, JoinHandle<()>) {
             });
         }
     });
-    (address, door)
+    (address, task)
 }

@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 use super::registry::image;
 use super::{Kube, is_ready, kubectl};
 use crate::{Access, wait};
-pub use configuration::PATIENCE_OF_NGINX;
+pub use configuration::NGINX_TIMEOUT;
 use configuration::{Ports, Route};
 
 /// The ports that nginx listens on.
@@ -23,7 +23,7 @@ const PORTS: Ports = Ports { https: 443, http: 80, health: 8081 };
 /// The user that nginx runs as.
 const USER: u32 = 65532;
 /// Timeout for the image and the pod.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// An nginx pod in its own namespace, like a real controller. Dropping it deletes the namespace.
 #[derive(Debug)]
@@ -42,7 +42,7 @@ impl Kube {
     #[track_caller]
     pub fn front(&self) -> Front {
         let ingress =
-            wait("there is an Ingress", PATIENCE, || self.object(&["ingress", self.name()]));
+            wait("there is an Ingress", TIMEOUT, || self.object(&["ingress", self.name()]));
         let route = Route::of(&ingress);
         let service = self.object(&["service", &route.service]).expect("its Service is there");
         let treatment = if ingress["spec"]["ingressClassName"].is_string() {
@@ -70,7 +70,7 @@ impl Kube {
         let list = json!({"apiVersion": "v1", "kind": "List", "items": objects});
         let file = self.write("front.json", &list.to_string());
         let _ = self.kubectl_in(&front.namespace, &["apply", "-f", &file]);
-        let address = wait("nginx is ready", PATIENCE, || {
+        let address = wait("nginx is ready", TIMEOUT, || {
             let pod = self.pod_in(&front.namespace, "nginx")?;
             let said = || kubectl(&front.namespace, &["logs", "nginx", "--tail=20"]);
             let state = &pod["status"]["containerStatuses"][0];
@@ -119,7 +119,7 @@ impl Front {
     #[track_caller]
     fn ask(&self, port: u16, path: &str) -> String {
         let mut connection = TcpStream::connect((self.address.ip(), port)).unwrap();
-        connection.set_read_timeout(Some(PATIENCE)).unwrap();
+        connection.set_read_timeout(Some(TIMEOUT)).unwrap();
         let host = &self.host;
         let asked = format!("GET {path} HTTP/1.1\r\nHost: {host}\r\nConnection: close\r\n\r\n");
         connection.write_all(asked.as_bytes()).unwrap();

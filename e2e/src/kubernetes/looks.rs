@@ -11,7 +11,7 @@ use crate::Status;
 use crate::journal::runtime;
 
 /// Timeout for one request. The API server may be down.
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 /// The interval between polls of the status that the controller writes.
 const PAUSE: Duration = Duration::from_millis(200);
 /// How long to poll before running `vaultyard status` again, which alone detects a controller that has stopped.
@@ -102,7 +102,7 @@ fn text(path: &str) -> Option<String> {
     let request = http::Request::get(path).body(Vec::new()).unwrap();
     let client = client();
     runtime().block_on(async {
-        let answer = tokio::time::timeout(PATIENCE, client.request_text(request)).await;
+        let answer = tokio::time::timeout(TIMEOUT, client.request_text(request)).await;
         answer.ok()?.ok()
     })
 }

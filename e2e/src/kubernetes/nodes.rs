@@ -23,7 +23,7 @@ static LOOKING: Mutex<()> = Mutex::new(());
 const BESIDE: usize = 2;
 const REST: f64 = 0.25;
 /// How long CPU usage is sampled.
-const LOOK: Duration = Duration::from_secs(2);
+const POLL_INTERVAL: Duration = Duration::from_secs(2);
 
 /// Shared or exclusive use of the nodes.
 #[derive(Debug)]
@@ -100,7 +100,7 @@ fn processors_rest() -> f64 {
         (ticks.iter().skip(3).take(2).sum::<f64>(), ticks.iter().sum::<f64>())
     };
     let (rest, all) = look();
-    std::thread::sleep(LOOK);
+    std::thread::sleep(POLL_INTERVAL);
     let (rest_then, all_then) = look();
     (rest_then - rest) / (all_then - all).max(1.0)
 }

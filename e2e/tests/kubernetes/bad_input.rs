@@ -27,8 +27,8 @@ fn refuses(cluster: &Kube, words: &[&str]) {
 
 /// Asserts that `up` times out and prints each of `words`.
 #[track_caller]
-fn is_late(cluster: &Kube, patience: &str, flags: &[&str], words: &[&str]) {
-    let said = cluster.up_within(patience, flags);
+fn is_late(cluster: &Kube, time_limit: &str, flags: &[&str], words: &[&str]) {
+    let said = cluster.up_within(time_limit, flags);
     assert_eq!(said.code, LATE, "{said:#?}\n{}", cluster.all_there_is());
     for word in words {
         assert!(said.stderr.contains(word), "{word:?} is missing: {said:#?}");

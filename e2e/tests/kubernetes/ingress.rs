@@ -4,7 +4,7 @@
 use std::time::{Duration, Instant};
 
 use vaultyard_e2e::journal::{self, Journal, Pace};
-use vaultyard_e2e::kubernetes::{Front, Kube, Machines, PATIENCE_OF_NGINX, PATIENT};
+use vaultyard_e2e::kubernetes::{Front, Kube, Machines, NGINX_TIMEOUT, PATIENT};
 use vaultyard_e2e::{Access, wait};
 
 const PACE: Pace = Pace { writers: 4, every: Duration::from_millis(100) };
@@ -33,7 +33,7 @@ pub(crate) fn requests_through_an_ingress_outlast_leaders_and_the_patience_of_ng
     assert_whole(&access, &writing.stop());
 
     let journal = without_servers_for_longer_than_nginx_waits(cluster, &access);
-    assert!(journal.longest_gap > PATIENCE_OF_NGINX, "{:?}", journal.longest_gap);
+    assert!(journal.longest_gap > NGINX_TIMEOUT, "{:?}", journal.longest_gap);
     assert_whole(&access, &journal);
 
     // Removing the Ingress from the document deletes it. Objects of other owners remain.
@@ -127,8 +127,8 @@ fn without_servers_for_longer_than_nginx_waits(cluster: &Kube, access: &Access) 
     scale(name, &format!("statefulset/{name}"), "0");
     gone(name, "server");
     let (writing, began) = (journal::start(access, PACE), Instant::now());
-    wait("the default timeout of nginx has passed", PATIENCE_OF_NGINX * 2, || {
-        (began.elapsed() > PATIENCE_OF_NGINX).then_some(())
+    wait("the default timeout of nginx has passed", NGINX_TIMEOUT * 2, || {
+        (began.elapsed() > NGINX_TIMEOUT).then_some(())
     });
     scale(&operations, &controller, "2");
     let _ = cluster.wait_until_ready();

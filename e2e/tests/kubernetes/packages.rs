@@ -6,7 +6,7 @@ use std::process::Command;
 use vaultyard_e2e::kubernetes::{Kube, Machines, SINGLE, another_digest, own_image, server_image};
 use vaultyard_e2e::{Said, package, wait};
 
-const PATIENCE: std::time::Duration = std::time::Duration::from_secs(170);
+const TIMEOUT: std::time::Duration = std::time::Duration::from_secs(170);
 
 fn helm(cluster: &Kube, words: &[&str]) -> Said {
     let program = concat!(env!("CARGO_MANIFEST_DIR"), "/../target/test-parts/helm/helm");
@@ -84,7 +84,7 @@ fn one_manifest_brings_a_cluster_up_and_gives_its_rights_back() {
     let file = cluster.write("install.yaml", &manifest);
     let apply = || {
         let _ = cluster.kubectl_in("vaultyard-installer", &["apply", "-f", &file]);
-        wait("the job is done and gone", PATIENCE, || {
+        wait("the job is done and gone", TIMEOUT, || {
             let job = cluster.object_in("vaultyard-installer", &["job", "vaultyard"]);
             job.is_none().then_some(())
         });

@@ -11,7 +11,7 @@ use vaultyard_e2e::kubernetes::{BRIDGE, Kube, Machines, SINGLE};
 use vaultyard_e2e::{Access, Authority, Client, Said, wait};
 
 /// Allows for the half minute that a deleted object's records are retained.
-const PATIENCE: Duration = Duration::from_secs(90);
+const TIMEOUT: Duration = Duration::from_secs(90);
 
 /// Returns the zone's A record for this host.
 fn answered(host: &str, authority: &Authority) -> String {
@@ -38,7 +38,7 @@ fn others_are_published_too(cluster: &Kube, authority: &Authority) {
         let _ = cluster.kubectl(&words);
     };
     let becomes = |address: &str| {
-        wait("the name is published", PATIENCE, || {
+        wait("the name is published", TIMEOUT, || {
             (answered(&shop, authority) == address).then_some(())
         });
     };

@@ -8,14 +8,14 @@ use crate::cluster::programs::Programs;
 use crate::cluster::{control_plane, network, node, ownership, services};
 
 /// The grace period for stopping a component. The API server would otherwise wait too long for open watches.
-const PATIENCE: Duration = Duration::from_secs(2);
+const TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Stops a component. Does nothing if it is already stopped.
 pub(super) fn stop(layout: &Layout, programs: &Programs, part: &str) -> Result<(), String> {
     let daemon = named(layout, programs, part)?;
     let _held = ownership::lock()?;
     match process::running(layout, &daemon.name) {
-        Some(process) => process.end(PATIENCE),
+        Some(process) => process.end(TIMEOUT),
         None => Ok(()),
     }
 }

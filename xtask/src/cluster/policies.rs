@@ -10,7 +10,7 @@ use crate::go_build::Build;
 use crate::shell::remove;
 
 const PROGRAM: &str = "network-policies";
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 fn name(node: &Node) -> String {
     format!("{PROGRAM}:{}", node.name)
@@ -42,7 +42,7 @@ pub(super) fn enforce(layout: &Layout) -> Result<(), String> {
             Daemon { name: name(node), place: Place::Within(node), command: command.clone() };
         process::start(layout, &daemon)?;
         // The kernel lists a queue once a process is bound to it.
-        until_succeeds(PATIENCE, &daemon.name, || {
+        until_succeeds(TIMEOUT, &daemon.name, || {
             let mut look = within(&node.namespace(), "grep");
             look.args([".", "/proc/net/netfilter/nfnetlink_queue"]);
             look
@@ -57,7 +57,7 @@ pub(super) fn ignore(layout: &Layout) -> Result<(), String> {
     let _held = ownership::lock()?;
     for name in NODES.iter().map(name) {
         if let Some(process) = process::running(layout, &name) {
-            process.end(PATIENCE)?;
+            process.end(TIMEOUT)?;
         }
         remove(&layout.pid(&name))?;
     }

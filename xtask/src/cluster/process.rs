@@ -134,10 +134,10 @@ impl Process {
     }
 
     /// Sends SIGTERM, then SIGKILL if the process is still running after `patience`.
-    pub(super) fn end(self, patience: Duration) -> Result<(), String> {
+    pub(super) fn end(self, time_limit: Duration) -> Result<(), String> {
         self.signal("TERM");
         let gone = || Ok(!self.runs());
-        if until(patience, "", gone).is_err() {
+        if until(time_limit, "", gone).is_err() {
             self.signal("KILL");
         }
         until(Duration::from_secs(10), &format!("process {} to exit", self.id), gone)
@@ -174,7 +174,7 @@ fn parse(id: u32, stat: &str) -> Option<(Process, char)> {
 
 /// Waits for a condition. The timeout error includes `what`.
 pub(super) fn until(
-    patience: Duration,
+    time_limit: Duration,
     what: &str,
     is_so: impl Fn() -> Result<bool, String>,
 ) -> Result<(), String> {
@@ -185,11 +185,11 @@ pub(super) fn until(
         if last == Ok(true) {
             return Ok(());
         }
-        if began.elapsed() >= patience {
+        if began.elapsed() >= time_limit {
             let detail = last.err().map_or_else(String::new, |reason| format!("\n{reason}"));
             return Err(format!(
                 "timed out waiting for {what} after {} s{detail}",
-                patience.as_secs()
+                time_limit.as_secs()
             ));
         }
         std::thread::sleep(pause);
@@ -199,11 +199,11 @@ pub(super) fn until(
 
 /// Waits until a command succeeds. The error includes its last output.
 pub(super) fn until_succeeds(
-    patience: Duration,
+    time_limit: Duration,
     what: &str,
     command: impl Fn() -> Command,
 ) -> Result<(), String> {
-    until(patience, what, || shell::output(&mut command()).map(|_| true))
+    until(time_limit, what, || shell::output(&mut command()).map(|_| true))
 }
 
 #[cfg(test)]

@@ -15,7 +15,7 @@ use vaultyard_model::Cluster;
 use vaultyard_model::port::clock::Clock;
 use vaultyard_render::kubernetes::{Names, Object, Release, workload};
 use vaultyard_runtime::failure::{Failure, Kind, failed};
-use vaultyard_runtime::milestones::Told;
+use vaultyard_runtime::milestones::MilestoneTracker;
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::system::SystemClock;
 use vaultyard_target_kubernetes::cluster::ClusterObject;
@@ -162,7 +162,8 @@ async fn until_ready(
     progress: &Progress,
 ) -> Result<api::Status, Failure> {
     let (ClusterHandle { api, names }, object) = (handle, handle.object());
-    let (mut changes, mut milestones, mut ready) = (pin!(object.watch()), Told::default(), None);
+    let (mut changes, mut milestones, mut ready) =
+        (pin!(object.watch()), MilestoneTracker::default(), None);
     let next = async || {
         match timeout(POLL_INTERVAL, changes.next()).await {
             Ok(Some(Ok(Some(object)))) => {

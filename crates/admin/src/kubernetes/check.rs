@@ -14,7 +14,7 @@ use vaultyard_runtime::failure::{Failure, Kind, failed};
 use vaultyard_runtime::progress::Progress;
 use vaultyard_target_kubernetes::Api;
 
-use self::facts::{ExistingObject, Standing};
+use self::facts::{ExistingObject, ObjectOwnership};
 use self::finding::Finding;
 use super::{install, removed_plugins};
 
@@ -47,7 +47,7 @@ pub(super) async fn adopt(
 ) -> Result<(), Failure> {
     let seen = observe::standing(api, plan.cluster, plan.workload, false).await?;
     for (ExistingObject { reference, standing }, object) in seen.iter().zip(plan.workload) {
-        if let Standing::Foreign(whose) = standing {
+        if let ObjectOwnership::Foreign(whose) = standing {
             install::label(api, reference, object).await.map_err(failed)?;
             progress.done(format!("adopted {reference} from {whose}"));
         }
@@ -68,7 +68,7 @@ pub fn refuse(names: &Names, findings: &[Finding]) -> Result<(), Failure> {
     };
     let text = format!("cannot start {}: {what}", names.cluster());
     // Use the same exit codes as for a local cluster.
-    let kind = match reasons.iter().all(|finding| finding.is_refused_passage()) {
+    let kind = match reasons.iter().all(|finding| finding.is_refused_upgrade()) {
         true => Kind::Refused,
         false => Kind::BadInput,
     };

@@ -21,12 +21,12 @@ use super::port_forward;
 const ANSWER: Duration = Duration::from_secs(3);
 
 /// The response of each proxy, by pod name.
-type Told = BTreeMap<String, Waits>;
+type HeldByProxy = BTreeMap<String, Waits>;
 
 /// Returns the requests that the proxies held in the last `within`. Returns `None` rather than an error if one cannot
 /// be queried, for example without permission to connect to pods.
-pub(crate) async fn ask(api: &Api, names: &Names, within: Duration) -> Option<Told> {
-    let mut all = Told::new();
+pub(crate) async fn ask(api: &Api, names: &Names, within: Duration) -> Option<HeldByProxy> {
+    let mut all = HeldByProxy::new();
     for pod in port_forward::ready_proxies(api, names).await.ok()? {
         let told = ask_pod(api, &pod, &format!("{WAITS}{}", within.as_millis())).await?;
         all.insert(pod.name().to_owned(), told);
@@ -47,7 +47,7 @@ pub async fn ask_pod<T: DeserializeOwned>(api: &Api, pod: &Reference, question: 
 }
 
 /// Describes the impact on clients between two queries. Returns `None` if the set of proxies has changed.
-pub(crate) fn said(before: &Told, now: &Told) -> Option<String> {
+pub(crate) fn said(before: &HeldByProxy, now: &HeldByProxy) -> Option<String> {
     let same = before.keys().eq(now.keys());
     let held = before.values().map(|before| before.held);
     same.then(|| waits::said(held.zip(now.values().copied()))).flatten()

@@ -10,7 +10,7 @@ use vaultyard_api::operation::Work;
 use vaultyard_controllers::{declared, key_store};
 use vaultyard_keys::envelope::{Header, Keys};
 use vaultyard_keys::{stored, take_over};
-use vaultyard_model::port::custody::{KeyEncryption, KeyStore};
+use vaultyard_model::port::key_storage::{KeyEncryption, KeyStore};
 use vaultyard_render::kubernetes::Names;
 use vaultyard_runtime::failure::{Failure, Kind, cannot, failed};
 use vaultyard_runtime::progress::Progress;

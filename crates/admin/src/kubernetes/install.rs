@@ -17,7 +17,7 @@ use vaultyard_target_kubernetes::apply::{Applied, ApplyError, Options, Owner};
 use vaultyard_target_kubernetes::kind::NAMESPACE;
 use vaultyard_target_kubernetes::{Api, ApiError, Reason, Reference};
 
-use crate::kubernetes::{declare_again, exact_spec, prerequisites};
+use crate::kubernetes::{exact_spec, prerequisites, recreate};
 
 /// How long the API server may take to establish a new CRD.
 const DEFINITION_LASTS: Duration = Duration::from_secs(30);
@@ -101,7 +101,7 @@ pub async fn apply(
         }
     });
     if defines {
-        declare_again::others(api, objects, progress).await?;
+        recreate::others(api, objects, progress).await?;
     }
     Ok(())
 }

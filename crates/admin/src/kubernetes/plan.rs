@@ -15,7 +15,7 @@ use vaultyard_runtime::progress::Progress;
 use vaultyard_target_kubernetes::cluster::ClusterObject;
 use vaultyard_target_kubernetes::{Api, ApiError, Reason};
 
-use self::proposal::Standing;
+use self::proposal::CurrentState;
 use super::check::{self, Wanted, observe};
 use super::{connect, install, ports};
 use crate::{ApplyRequest, Plan, Result};
@@ -52,7 +52,7 @@ pub(super) async fn plan(
     let under_way =
         status.as_ref().and_then(Status::under_way).map(|condition| condition.message.clone());
     let before =
-        Standing { followed: followed.as_ref().map(|it| &it.cluster), status: status.as_ref() };
+        CurrentState { followed: followed.as_ref().map(|it| &it.cluster), status: status.as_ref() };
     let plan =
         KubernetesPlan { under_way, ..proposal::plan(cluster, before, *snapshot, changes, notes) };
     Ok(Plan {

@@ -41,10 +41,10 @@ pub(super) async fn copy(
     if !has_cluster(&original) {
         return Ok(false);
     }
-    let (known, custody) = keys::of_state(Some(&original)).await?;
+    let (known, key_storage) = keys::of_state(Some(&original)).await?;
     let document =
         rehearsal::copy_of(&known.document, wanted.cluster.namespace.as_str(), Target::Local)?;
-    let theirs = custody.load(&document.cluster.name).await?;
+    let theirs = key_storage.load(&document.cluster.name).await?;
     let keys = Left {
         cluster: document.cluster.name.clone(),
         software: document.cluster.servers.software,

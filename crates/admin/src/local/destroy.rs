@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use vaultyard_daemon as daemon;
 use vaultyard_daemon::control::client::AskError;
-use vaultyard_daemon::inheritance::Inheritance;
+use vaultyard_daemon::handover::HandoverState;
 use vaultyard_daemon::ownership;
 use vaultyard_model::Cluster;
 use vaultyard_model::cluster::{Dns, DnsProvider, Store};
@@ -60,7 +60,7 @@ pub(super) async fn destroy(local: &Local, progress: &Progress) -> Result<(), Fa
         withdraw(&cluster.dns, &state, progress).await;
     }
     let (state, lock) = daemon::state::take(&folder, state.cluster()).await.map_err(failed)?;
-    daemon::prepare::end_leftovers(state.paths(), &Inheritance::default(), progress).await?;
+    daemon::prepare::end_leftovers(state.paths(), &HandoverState::default(), progress).await?;
     let stores = cluster.and_then(|cluster| ownership::stores(&cluster, &state).ok());
     let owned = match &keys {
         Keys::Owned(directory) => Some(directory.as_path()),

@@ -4,8 +4,8 @@ use std::fs::File;
 use std::path::Path;
 
 use vaultyard_daemon::address::Address;
+use vaultyard_daemon::handover::HandoverState;
 use vaultyard_daemon::import;
-use vaultyard_daemon::inheritance::Inheritance;
 use vaultyard_daemon::prepare::{Site, prepare};
 use vaultyard_keys::envelope::{Header, Keys};
 use vaultyard_runtime::document::Document;
@@ -45,7 +45,7 @@ impl Local {
             folder,
             address,
             binaries: folder.join("binaries"),
-            inheritance: Inheritance::default(),
+            handover: HandoverState::default(),
             spawner: system::spawner().map_err(cannot("start", "a thread"))?,
         };
         let (prepared, _control) = prepare(document, site, progress).await?;

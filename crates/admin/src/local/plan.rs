@@ -7,13 +7,13 @@ use vaultyard_api::Status;
 use vaultyard_api::plan::{self as api, LocalPlan, VersionMove};
 use vaultyard_daemon::control::client::AskError;
 use vaultyard_daemon::program::{self, Program};
-use vaultyard_daemon::state::Known;
+use vaultyard_daemon::state::LocalState;
 use vaultyard_daemon::{change, plugins, removed, settings};
 use vaultyard_delivery::canonical::Digest;
 use vaultyard_model::Cluster;
 use vaultyard_model::cluster::ConfigurationChange;
 use vaultyard_plan::proposal::{Before, Expected, Proposal};
-use vaultyard_plan::versions::{self, Passage, Vulnerable};
+use vaultyard_plan::versions::{self, UpgradePath, Vulnerable};
 use vaultyard_runtime::failure::{Failure, failed};
 
 use super::Local;
@@ -61,10 +61,10 @@ fn describe(proposal: &Proposal, cluster: &Cluster, status: Option<&Status>) -> 
     let expected = expected.as_ref().filter(|_| proposal.replaces());
     let vulnerable = versions::vulnerable(cluster.servers.software, &cluster.servers.version);
     LocalPlan {
-        version: version.as_ref().map(|(from, to, passage)| VersionMove {
+        version: version.as_ref().map(|(from, to, upgrade_path)| VersionMove {
             from: from.to_string(),
             to: to.to_string(),
-            reversible: *passage == Passage::BothWays,
+            reversible: *upgrade_path == UpgradePath::BothWays,
         }),
         configuration: *configuration != ConfigurationChange::None,
         replaces: proposal.replaces(),
@@ -78,19 +78,19 @@ fn describe(proposal: &Proposal, cluster: &Cluster, status: Option<&Status>) -> 
 }
 
 /// Returns the differences, or an error if a running cluster cannot follow them.
-pub(super) fn propose(known: &Known, cluster: &Cluster) -> Result<Proposal> {
+pub(super) fn propose(known: &LocalState, cluster: &Cluster) -> Result<Proposal> {
     known.state.refuse_other(&cluster.name).map_err(failed)?;
     Ok(Proposal::between(&known.document.cluster, cluster, change::refuse(known, cluster)?))
 }
 
 /// Refuses a version that has removed a feature that the cluster uses.
-pub(super) async fn refuse_removed(known: &Known, cluster: &Cluster) -> Result<()> {
+pub(super) async fn refuse_removed(known: &LocalState, cluster: &Cluster) -> Result<()> {
     removed::refuse(known, &known.document.cluster.servers, &cluster.servers).await
 }
 
 /// Refuses settings that the servers could not read.
 pub(super) async fn refuse_unreadable(
-    known: &Known,
+    known: &LocalState,
     cluster: &Cluster,
     program: &Path,
 ) -> Result<()> {

@@ -25,17 +25,17 @@ impl Local {
     /// Generates and stores new shares, and returns their header.
     pub async fn rekey(&self, wanted: Wanted, progress: &Progress) -> Result<Header, Failure> {
         self.check_rekey().await?;
-        let (known, custody) = &vaultyard_daemon::keys::of_state(self.state.as_deref()).await?;
+        let (known, key_storage) = &vaultyard_daemon::keys::of_state(self.state.as_deref()).await?;
         let cluster = &known.document.cluster;
         progress.waiting("taking a snapshot first");
         // The snapshot allows recovery if a server crashes during the rekey.
         let (repository, moment) =
             (snapshots::repository(known)?, Moment::asked(SystemClock.now()));
-        let taken = snapshots::take(known, custody, &repository, moment).await?;
+        let taken = snapshots::take(known, key_storage, &repository, moment).await?;
         progress.done(format!("snapshot {}", taken.name));
         let LoggedIn { login, server, client } = login::log_in(known).await?;
         progress.waiting(format!("generating new shares on {server}"));
-        let ports = custody.ports(cluster, client.with_token(&login.token));
+        let ports = key_storage.ports(cluster, client.with_token(&login.token));
         let made = ports.leader.revoke_after(rekey(&ports, wanted, SystemClock.now())).await;
         made.map_err(|error| match error {
             RekeyError::Split { .. } => Failure::text(Kind::BadInput, error.to_string()),

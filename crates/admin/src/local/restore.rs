@@ -6,11 +6,11 @@ use std::time::{Duration, Instant};
 
 use vaultyard_api::Status;
 use vaultyard_daemon::control::client::{AskError, Control};
-use vaultyard_daemon::keys::Custody;
+use vaultyard_daemon::keys::KeyStorage;
 use vaultyard_daemon::login::{self, LoggedIn};
 use vaultyard_daemon::recovery;
 use vaultyard_daemon::snapshots::repository;
-use vaultyard_daemon::state::Known;
+use vaultyard_daemon::state::LocalState;
 use vaultyard_daemon::{keys, state};
 use vaultyard_keys::rekey::reinstate;
 use vaultyard_keys::stored::KeyRing;
@@ -19,7 +19,7 @@ use vaultyard_runtime::error::RuntimeError;
 use vaultyard_runtime::failure::{Failure, failed};
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::restore_test::candidates;
-use vaultyard_runtime::snapshots::{IN_PLACE, Leader, named, not_sound, put_in_place, sound};
+use vaultyard_runtime::snapshots::{IN_PLACE, Leader, named, not_intact, put_in_place, sound};
 use vaultyard_runtime::stops::Stops;
 use vaultyard_runtime::system::SystemClock;
 use vaultyard_snapshots::file::Unlocked;
@@ -40,7 +40,7 @@ pub(super) async fn plan(
 ) -> Result<RestorePlan, Failure> {
     local.guard()?;
     let snapshot = named(name)?;
-    let ((known, custody), control) =
+    let ((known, key_storage), control) =
         (keys::of_state(local.state.as_deref()).await?, local.control()?);
     let offline = match control.status().await {
         Ok(_) => is_lost(&known, &control).await?,
@@ -48,10 +48,10 @@ pub(super) async fn plan(
         Err(error) => return Err(failed(error)),
     };
     let (repository, cluster) = (repository(&known)?, &known.document.cluster.name);
-    let ring = custody.load_all(cluster).await?;
+    let ring = key_storage.load_all(cluster).await?;
     progress.waiting(format!("verifying the snapshot {snapshot}"));
     let taken =
-        sound(&snapshot, &repository, cluster, &ring, &*custody.encryption).await?.header.taken;
+        sound(&snapshot, &repository, cluster, &ring, &*key_storage.encryption).await?.header.taken;
     Ok(RestorePlan { cluster: cluster.to_string(), snapshot, taken: taken.to_string(), offline })
 }
 
@@ -61,16 +61,16 @@ pub(super) async fn restore(
     progress: &Progress,
 ) -> Result<(), Failure> {
     local.guard()?;
-    let ((known, custody), control) =
+    let ((known, key_storage), control) =
         (keys::of_state(local.state.as_deref()).await?, local.control()?);
     let (repository, cluster) = (repository(&known)?, &known.document.cluster.name);
-    let ring = custody.load_all(cluster).await?;
+    let ring = key_storage.load_all(cluster).await?;
     let keys = &ring.current().header.generation;
-    let opened = unlock(&repository, &plan.snapshot, cluster, keys, &*custody.encryption).await;
-    let (header, unlocked) = opened.map_err(not_sound)?;
+    let opened = unlock(&repository, &plan.snapshot, cluster, keys, &*key_storage.encryption).await;
+    let (header, unlocked) = opened.map_err(not_intact)?;
     let restored = format!("{cluster} has the data of {}", header.taken);
     if !plan.offline {
-        in_place((&known, &custody), &ring, header.rekey, unlocked, &control, progress).await?;
+        in_place((&known, &key_storage), &ring, header.rekey, unlocked, &control, progress).await?;
         progress.done(restored);
         return Ok(());
     }
@@ -79,8 +79,14 @@ pub(super) async fn restore(
     }
     // No `up` may start meanwhile.
     let _lock = state::take(&local.directory()?, cluster).await.map_err(failed)?;
-    recovery::run((&known, &custody), &ring, (header, unlocked), &mut Stops::listen()?, progress)
-        .await?;
+    recovery::run(
+        (&known, &key_storage),
+        &ring,
+        (header, unlocked),
+        &mut Stops::listen()?,
+        progress,
+    )
+    .await?;
     progress.done(format!("{restored}; run `vaultyard up` to start it"));
     Ok(())
 }
@@ -94,7 +100,7 @@ impl Local {
 }
 
 /// Returns whether no server has the cluster's data. This is known once unsealing has been tried on each.
-async fn is_lost(known: &Known, control: &Control) -> Result<bool, Failure> {
+async fn is_lost(known: &LocalState, control: &Control) -> Result<bool, Failure> {
     let began = Instant::now();
     loop {
         let status = control.status().await.map_err(failed)?;
@@ -110,7 +116,7 @@ async fn is_lost(known: &Known, control: &Control) -> Result<bool, Failure> {
 
 /// Restores the snapshot into the running cluster, replacing all data.
 async fn in_place(
-    (known, custody): (&Known, &Custody),
+    (known, key_storage): (&LocalState, &KeyStorage),
     ring: &KeyRing,
     rekey: Option<u32>,
     unlocked: Unlocked<BufReader<File>>,
@@ -125,8 +131,9 @@ async fn in_place(
     put_in_place(leader, ring, unlocked).await?;
     // The snapshot may predate a CA rotation.
     let paths = known.state.paths();
-    let way_in = login::way_in(known, paths.server(&server).admin_socket(), paths.root_tokens())?;
-    let token = way_in.log_in_soon(&client, &candidates(ring, rekey)).await?;
+    let admin_login =
+        login::admin_login(known, paths.server(&server).admin_socket(), paths.root_tokens())?;
+    let token = admin_login.log_in_soon(&client, &candidates(ring, rekey)).await?;
     client.with_token(&token).revoke_self().await.ok();
     let hint = "run `vaultyard why` to see what each server is waiting for; it is safe to run the command again";
     until_ready(
@@ -139,7 +146,7 @@ async fn in_place(
     if rekey != ring.current().header.rekey {
         progress.waiting("storing the snapshot's key shares as the newest");
         let LoggedIn { login, client, .. } = login::log_in(known).await?;
-        let ports = custody.ports(cluster, client.with_token(&login.token));
+        let ports = key_storage.ports(cluster, client.with_token(&login.token));
         let kept =
             ports.leader.revoke_after(reinstate(&ports, ring, rekey, SystemClock.now())).await;
         kept.map_err(|error| failed(RuntimeError::SharesNotKept(error)))?;

@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-use vaultyard_daemon::state::Known;
+use vaultyard_daemon::state::LocalState;
 use vaultyard_daemon::{keys, recovery, snapshots, state};
 use vaultyard_model::port::clock::Clock;
 use vaultyard_runtime::failure::{Failure, failed};
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::rollback::restore::{self, Decision, Restore};
-use vaultyard_runtime::snapshots::{Moment, named, not_sound};
+use vaultyard_runtime::snapshots::{Moment, named, not_intact};
 use vaultyard_runtime::stops::Stops;
 use vaultyard_runtime::system::SystemClock;
 use vaultyard_snapshots::verify::unlock;
@@ -47,7 +47,7 @@ pub(super) async fn finish(
     progress: &Progress,
 ) -> Result<(), Failure> {
     local.guard()?;
-    let Known { state, document, .. } = local.known()?;
+    let LocalState { state, document, .. } = local.known()?;
     let change = state.version_change().map_err(failed)?;
     if let Decision::Unfinished(restore) = restore::decide(change.as_ref(), &document.cluster)? {
         state.keep_version_change(&restore.record(None, SystemClock.now())).map_err(failed)?;
@@ -62,15 +62,15 @@ async fn replace_data(
     request: &ApplyRequest,
     progress: &Progress,
 ) -> Result<(), Failure> {
-    let (known, custody) = &keys::of_state(local.state.as_deref()).await?;
+    let (known, key_storage) = &keys::of_state(local.state.as_deref()).await?;
     let cluster = &known.document.cluster.name;
-    let (repository, ring) = (snapshots::repository(known)?, custody.load_all(cluster).await?);
+    let (repository, ring) = (snapshots::repository(known)?, key_storage.load_all(cluster).await?);
     let control = local.control()?;
     let mut backup = None;
     if control.status().await.is_ok() {
         progress.waiting("saving the current data");
         let moment = Moment::asked(SystemClock.now());
-        let taken = snapshots::take(known, custody, &repository, moment).await;
+        let taken = snapshots::take(known, key_storage, &repository, moment).await;
         backup = report_backup(taken.map(|taken| taken.name.to_string()), progress);
         // It may have been stopping already, for a command that was interrupted.
         if let Err(failure) = stop::stop(&control, progress).await
@@ -82,10 +82,11 @@ async fn replace_data(
     // No `up` may start meanwhile.
     let _lock = state::take(known.state.paths().root(), cluster).await.map_err(failed)?;
     let (name, keys) = (named(restore.snapshot_name())?, &ring.current().header.generation);
-    let opened = unlock(&repository, &name, cluster, keys, &*custody.encryption).await;
-    let old = Known { document: request.document.clone(), ..known.clone() };
+    let opened = unlock(&repository, &name, cluster, keys, &*key_storage.encryption).await;
+    let old = LocalState { document: request.document.clone(), ..known.clone() };
     let mut stops = Stops::listen()?;
-    recovery::run((&old, custody), &ring, opened.map_err(not_sound)?, &mut stops, progress).await?;
+    recovery::run((&old, key_storage), &ring, opened.map_err(not_intact)?, &mut stops, progress)
+        .await?;
     recovery::declare_rollback(&old, &restore.record(backup, SystemClock.now()))?;
     progress
         .done(format!("{cluster} has version {} and the data of {:.0}", restore.to, restore.taken));

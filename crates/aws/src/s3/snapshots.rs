@@ -7,7 +7,7 @@ use http::{HeaderName, Method};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
-use vaultyard_model::port::custody::CustodyError;
+use vaultyard_model::port::key_storage::KeyStorageError;
 use vaultyard_model::port::snapshots::{PIECE, Pieces, SnapshotStore, Stored};
 use zeroize::Zeroizing;
 
@@ -67,12 +67,16 @@ struct Upload<'a> {
 }
 
 impl S3 {
-    fn xml<T: DeserializeOwned>(&self, act: &str, answer: &AwsResponse) -> Result<T, CustodyError> {
+    fn xml<T: DeserializeOwned>(
+        &self,
+        act: &str,
+        answer: &AwsResponse,
+    ) -> Result<T, KeyStorageError> {
         let read = quick_xml::de::from_reader(&**answer.body);
         read.map_err(|_| self.service.odd(act, "the response is not valid S3 XML"))
     }
 
-    async fn begin<'a>(&self, act: String, path: &'a str) -> Result<Upload<'a>, CustodyError> {
+    async fn begin<'a>(&self, act: String, path: &'a str) -> Result<Upload<'a>, KeyStorageError> {
         let answer = self.ask(&act, Method::POST, &format!("{path}?uploads="), &[], b"").await?;
         if answer.status != 200 {
             return Err(self.refused(&act, &answer, NEEDS));
@@ -87,7 +91,7 @@ impl S3 {
         Upload { act, path, id }: &Upload<'_>,
         part_number: u32,
         bytes: Vec<u8>,
-    ) -> Result<Part, CustodyError> {
+    ) -> Result<Part, KeyStorageError> {
         let path = format!("{path}?partNumber={part_number}&uploadId={id}");
         let headers = [checksum(&bytes)?];
         let (method, body) = (Method::PUT, Zeroizing::new(bytes));
@@ -106,7 +110,7 @@ impl S3 {
         upload: &Upload<'_>,
         first: Vec<u8>,
         pieces: &mut dyn Pieces,
-    ) -> Result<Vec<Part>, CustodyError> {
+    ) -> Result<Vec<Part>, KeyStorageError> {
         let (mut parts, mut piece, mut number) = (Vec::new(), Some(first), 0);
         while let Some(bytes) = piece {
             number += 1;
@@ -121,9 +125,9 @@ impl S3 {
         &self,
         Upload { act, path, id }: &Upload<'_>,
         parts: &[Part],
-    ) -> Result<bool, CustodyError> {
+    ) -> Result<bool, KeyStorageError> {
         let body = quick_xml::se::to_string(&Complete { parts });
-        let body = body.map_err(|error| CustodyError::Fatal(error.to_string()))?;
+        let body = body.map_err(|error| KeyStorageError::Fatal(error.to_string()))?;
         let path = format!("{path}?uploadId={id}");
         // Assembling the parts can be slow, so use the long timeout.
         let (headers, body) = ([only_new()], Zeroizing::new(body.into_bytes()));
@@ -146,8 +150,8 @@ impl S3 {
     }
 }
 
-fn unread(error: std::io::Error) -> CustodyError {
-    CustodyError::Fatal(format!("cannot read the data to upload: {error}"))
+fn unread(error: std::io::Error) -> KeyStorageError {
+    KeyStorageError::Fatal(format!("cannot read the data to upload: {error}"))
 }
 
 #[async_trait]
@@ -156,7 +160,7 @@ impl SnapshotStore for S3 {
         format!("bucket s3://{}/{}", self.bucket, self.prefix)
     }
 
-    async fn list(&self) -> Result<Vec<Stored>, CustodyError> {
+    async fn list(&self) -> Result<Vec<Stored>, KeyStorageError> {
         let act = format!("list s3://{}/{}", self.bucket, self.prefix);
         let folder = format!("{}/", self.prefix);
         let encoded = |text: &str| utf8_percent_encode(text, NON_ALPHANUMERIC).to_string();
@@ -192,12 +196,12 @@ impl SnapshotStore for S3 {
         name: &str,
         from: u64,
         length: usize,
-    ) -> Result<Option<Vec<u8>>, CustodyError> {
+    ) -> Result<Option<Vec<u8>>, KeyStorageError> {
         let (place, path) = self.place(name);
         let act = format!("read {place}");
         let to = (from + length as u64).saturating_sub(1);
         let range = HeaderValue::try_from(format!("bytes={from}-{to}"));
-        let range = range.map_err(|error| CustodyError::Fatal(error.to_string()))?;
+        let range = range.map_err(|error| KeyStorageError::Fatal(error.to_string()))?;
         let headers: [(HeaderName, HeaderValue); 1] = [(header::RANGE, range)];
         let (method, body) = (Method::GET, Zeroizing::default());
         let call = Call { act: &act, method, path: &path, headers: &headers, body, piece: length };
@@ -211,7 +215,7 @@ impl SnapshotStore for S3 {
         }
     }
 
-    async fn create(&self, name: &str, pieces: &mut dyn Pieces) -> Result<bool, CustodyError> {
+    async fn create(&self, name: &str, pieces: &mut dyn Pieces) -> Result<bool, KeyStorageError> {
         let first = pieces.next().await.map_err(unread)?.unwrap_or_default();
         if pieces.length() <= PIECE as u64 {
             return self.put(name, &first).await;
@@ -236,7 +240,7 @@ impl SnapshotStore for S3 {
         created
     }
 
-    async fn remove(&self, name: &str) -> Result<(), CustodyError> {
+    async fn remove(&self, name: &str) -> Result<(), KeyStorageError> {
         self.delete(name).await
     }
 }

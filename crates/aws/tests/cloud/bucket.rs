@@ -1,5 +1,5 @@
 use vaultyard_emulators::moto::BUCKET;
-use vaultyard_model::port::custody::{Create, CustodyError, KeyStore, ObjectName};
+use vaultyard_model::port::key_storage::{Create, KeyStorageError, KeyStore, ObjectName};
 use vaultyard_testkit::contract;
 
 use crate::emulator::Emulator;
@@ -42,8 +42,8 @@ async fn two_folders_of_a_bucket_are_apart() {
 async fn a_bucket_that_is_not_there_is_an_error_and_not_an_empty_one() {
     let emulator = Emulator::start().await;
     let store = emulator.store("no-such-bucket", "vault");
-    let fatal = |result: Result<(), CustodyError>| {
-        let Err(CustodyError::Fatal(text)) = result else { panic!("{result:?}") };
+    let fatal = |result: Result<(), KeyStorageError>| {
+        let Err(KeyStorageError::Fatal(text)) = result else { panic!("{result:?}") };
         assert!(text.contains("no-such-bucket"), "{text}");
     };
     fatal(store.read(&ObjectName::Keys(1)).await.map(drop));

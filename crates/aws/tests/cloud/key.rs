@@ -1,6 +1,6 @@
 use serde_json::json;
 use vaultyard_model::Secret;
-use vaultyard_model::port::custody::{CustodyError, KeyEncryption};
+use vaultyard_model::port::key_storage::{KeyEncryption, KeyStorageError};
 use vaultyard_testkit::contract;
 
 use crate::emulator::Emulator;
@@ -34,7 +34,7 @@ async fn what_an_alias_encrypted_opens_when_it_names_another_key() {
 async fn a_key_that_is_missing_is_said() {
     let emulator = Emulator::start().await;
     let missing = emulator.key("alias/none").wrap_key(&data_key(), b"c").await;
-    let Err(CustodyError::Fatal(text)) = missing else { panic!("{missing:?}") };
+    let Err(KeyStorageError::Fatal(text)) = missing else { panic!("{missing:?}") };
     assert!(text.contains("NotFoundException") && text.contains("kms:Encrypt"), "{text}");
 }
 

@@ -10,8 +10,8 @@ use vaultyard_emulators::moto::BUCKET;
 use vaultyard_emulators::service::{Service, json};
 use vaultyard_model::Secret;
 use vaultyard_model::cluster::{AwsKey, Bucket, Prefix, Web};
-use vaultyard_model::port::custody::{
-    CustodyError, KeyEncryption, KeyStore, ObjectName, WrappedKey,
+use vaultyard_model::port::key_storage::{
+    KeyEncryption, KeyStorageError, KeyStore, ObjectName, WrappedKey,
 };
 use vaultyard_model::port::snapshots::{self, PIECE, Pieces};
 
@@ -70,7 +70,7 @@ async fn a_reader_who_may_not_see_the_bucket_cannot_take_an_object_for_missing()
     };
     let service = Service::serve(answer).await;
     let read = store(&service).read(&ObjectName::Keys(1)).await;
-    let Err(CustodyError::Fatal(text)) = read else { panic!("{read:?}") };
+    let Err(KeyStorageError::Fatal(text)) = read else { panic!("{read:?}") };
     assert!(text.contains("s3:ListBucket"), "{text}");
 }
 
@@ -85,7 +85,7 @@ async fn an_object_is_created_on_the_condition_that_there_is_none() {
     };
     let service = Service::serve(answer).await;
     let created = store(&service).create(&ObjectName::Keys(1), b"{}").await;
-    assert_eq!(created, Ok(vaultyard_model::port::custody::Create::Exists));
+    assert_eq!(created, Ok(vaultyard_model::port::key_storage::Create::Exists));
 }
 
 #[tokio::test]
@@ -112,7 +112,7 @@ async fn a_service_that_used_another_key_is_not_believed() {
     let answer = json!({"KeyId": format!("{ARN}5"), "Plaintext": "AAAA"});
     let service = Service::serve(move |_| json(200, &answer)).await;
     let wrapped = WrappedKey { key_id: ARN.to_owned(), bytes: vec![1] };
-    let Err(CustodyError::Fatal(text)) = key(&service).unwrap_key(&wrapped, b"c").await else {
+    let Err(KeyStorageError::Fatal(text)) = key(&service).unwrap_key(&wrapped, b"c").await else {
         panic!("another key is believed")
     };
     assert!(text.contains("it used"), "{text}");

@@ -13,13 +13,13 @@ use vaultyard_model::port::challenge::{ChallengeError, Challenges, Proof};
 use vaultyard_model::{DnsName, Secret};
 
 use super::renewal_info::identifier;
-use super::{Acme, AcmeError, Failed, Memory, Outcome, Record, Wish};
+use super::{Acme, AcmeError, CertificateOrder, Failed, Memory, Outcome, Record};
 use crate::authority::Issued;
 use crate::inspect::Certificate;
 use crate::tls;
 
 /// The policy for polling an order. The server's `Retry-After` takes precedence.
-const PATIENCE: RetryPolicy = RetryPolicy::new()
+const TIMEOUT: RetryPolicy = RetryPolicy::new()
     .initial_delay(Duration::from_millis(100))
     .backoff(1.5)
     .timeout(Duration::from_secs(180));
@@ -31,7 +31,7 @@ impl Acme {
     /// Returns [`AcmeError`], and records the failure for [`hold`](super::pace::hold).
     pub async fn obtain(
         &self,
-        wish: Wish<'_>,
+        wish: CertificateOrder<'_>,
         (kind, challenges): (Challenge, &dyn Challenges),
         memory: &dyn Memory,
         now: Timestamp,
@@ -68,7 +68,7 @@ impl Acme {
 
     async fn order(
         &self,
-        wish: Wish<'_>,
+        wish: CertificateOrder<'_>,
         (kind, challenges): (Challenge, &dyn Challenges),
         record: &mut Record,
         memory: &dyn Memory,
@@ -98,12 +98,12 @@ impl Acme {
             })?;
             self.ask_to_look(&mut order, &kind).await?;
         }
-        if order.poll_ready(&PATIENCE).await.map_err(failed)? != OrderStatus::Ready {
+        if order.poll_ready(&TIMEOUT).await.map_err(failed)? != OrderStatus::Ready {
             return Err(self.why_not(&mut order).await);
         }
         let (key, request) = request(wish.names).map_err(AcmeError::own)?;
         order.finalize_csr(&request).await.map_err(failed)?;
-        let chain = order.poll_certificate(&PATIENCE).await.map_err(failed)?;
+        let chain = order.poll_certificate(&TIMEOUT).await.map_err(failed)?;
         Ok(Issued { chain: self.preferred(chain, record, memory).await, key })
     }
 
@@ -143,7 +143,7 @@ impl Acme {
 
     async fn begin(
         &self,
-        Wish { names, replaces }: Wish<'_>,
+        CertificateOrder { names, replaces }: CertificateOrder<'_>,
         record: &mut Record,
         memory: &dyn Memory,
     ) -> Result<Order, AcmeError> {

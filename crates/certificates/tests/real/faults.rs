@@ -10,7 +10,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpListener;
 use tokio_rustls::TlsAcceptor;
 use vaultyard_certificates::acme::pace::hold;
-use vaultyard_certificates::acme::{Acme, Client, Failed, Record, Wish};
+use vaultyard_certificates::acme::{Acme, CertificateOrder, Client, Failed, Record};
 use vaultyard_model::DnsName;
 use vaultyard_model::cluster::Challenge;
 use vaultyard_model::port::challenge::Challenges;
@@ -81,7 +81,7 @@ async fn it_is_left_alone_for_as_long_as_it_says_and_by_what_is_wrong() {
         };
         let (acme, memory) = (Acme::new(&directory, client).unwrap(), Remembered::default());
         let (names, now) = ([DnsName::new("vault.example.test").unwrap()], Timestamp::now());
-        let wish = Wish { names: &names, replaces: None };
+        let wish = CertificateOrder { names: &names, replaces: None };
         let way = (Challenge::Dns01, &Nowhere as &dyn Challenges);
         let error = acme.obtain(wish, way, &memory, now).await.err().unwrap();
         assert_eq!(error.of, of, "{error}");

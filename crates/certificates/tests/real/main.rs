@@ -13,7 +13,7 @@ use base64::engine::general_purpose::STANDARD;
 use jiff::Timestamp;
 use serde_json::{Value, json};
 use vaultyard_certificates::Certificate;
-use vaultyard_certificates::acme::{Acme, Client, Memory, Wish};
+use vaultyard_certificates::acme::{Acme, CertificateOrder, Client, Memory};
 use vaultyard_emulators::cert_manager::would_issue_again;
 use vaultyard_emulators::pebble::Pebble;
 use vaultyard_model::DnsName;
@@ -62,7 +62,7 @@ fn client(pebble: &Pebble, preferred_chain: Option<String>) -> Acme {
 
 async fn obtained(acme: &Acme, memory: &Remembered, replaces: Option<&str>) -> String {
     let names = [DnsName::new("vault.example.test").unwrap()];
-    let wish = Wish { names: &names, replaces };
+    let wish = CertificateOrder { names: &names, replaces };
     let way = (Challenge::Dns01, &Nowhere as &dyn Challenges);
     acme.obtain(wish, way, memory, Timestamp::now()).await.unwrap().chain
 }
@@ -106,7 +106,7 @@ async fn cert_manager_takes_over_what_was_issued() {
     let memory = Remembered::default();
     let names = [DnsName::new("vault.example.test").unwrap()];
     let way = (Challenge::Dns01, &Nowhere as &dyn Challenges);
-    let wish = Wish { names: &names, replaces: None };
+    let wish = CertificateOrder { names: &names, replaces: None };
     let issued = client(&pebble, None).obtain(wish, way, &memory, Timestamp::now()).await.unwrap();
     let mut secret = json!({
         "type": "kubernetes.io/tls",

@@ -14,12 +14,12 @@ use rustls::pki_types::ServerName as TlsName;
 use vaultyard_api::ListedCertificate;
 use vaultyard_certificates::{Certificate, handshake, tls};
 use vaultyard_daemon as local;
-use vaultyard_daemon::state::Known;
+use vaultyard_daemon::state::LocalState;
 use vaultyard_model::access::Identity;
 use vaultyard_model::port::clock::Clock;
 use vaultyard_runtime::failure::{Failure, failed};
 use vaultyard_runtime::identities;
-use vaultyard_runtime::keepers::public_certificate::is_shown;
+use vaultyard_runtime::reconcilers::public_certificate::is_shown;
 use vaultyard_runtime::system::{self, SystemClock};
 
 use crate::arguments::{Common, Output};
@@ -48,7 +48,7 @@ pub(super) async fn run(common: &Common, arguments: &Output) -> Result<ExitCode,
 }
 
 /// Lists all certificates of a local cluster.
-async fn rows(known: &Known) -> Result<Vec<ListedCertificate>, Failure> {
+async fn rows(known: &LocalState) -> Result<Vec<ListedCertificate>, Failure> {
     let root = system::read_text(&known.state.paths().pki().join("ca/root.crt"))?;
     let trust = tls::client_config(root.as_bytes(), None, &[]).map_err(failed)?;
     let now = SystemClock.now();
@@ -69,7 +69,7 @@ async fn rows(known: &Known) -> Result<Vec<ListedCertificate>, Failure> {
 }
 
 /// Returns the public certificate for the host name, once the ACME server has issued it.
-async fn public(known: &Known, now: Timestamp) -> Result<Option<ListedCertificate>, Failure> {
+async fn public(known: &LocalState, now: Timestamp) -> Result<Option<ListedCertificate>, Failure> {
     let file = local::public_certificate::folder(known.state.paths()).join("tls.crt");
     let host = &known.document.cluster.dns.host;
     if known.document.cluster.acme().is_none() || !file.exists() {
@@ -105,7 +105,7 @@ fn listed(
     }
 }
 
-fn places(known: &Known) -> Vec<CertificateFile> {
+fn places(known: &LocalState) -> Vec<CertificateFile> {
     let paths = known.state.paths();
     let pki = paths.pki();
     let authorities = ["root", "servers", "clients"].map(|name| CertificateFile {

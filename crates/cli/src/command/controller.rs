@@ -4,8 +4,8 @@ use std::process::ExitCode;
 
 use rustix::process::{DumpableBehavior, set_dumpable_behavior};
 use vaultyard_controllers::{
-    certificates, cluster, images, key_store, prepare, prover, proxy, reads, receiving, unsealer,
-    with_keys,
+    certificates, cluster, images, key_commands, key_store, prepare, prover, proxy, reads,
+    receiving, unsealer,
 };
 use vaultyard_runtime::failure::{Failure, cannot};
 use vaultyard_runtime::logging;
@@ -22,9 +22,9 @@ pub(super) fn run(verbose: u8, controller: Controller) -> Result<ExitCode, Failu
     let ended = match controller {
         Controller::Prepare => wait(prepare::run()),
         Controller::Unsealer => wait(unsealer::run()),
-        Controller::GenerateRoot => wait(with_keys::generate_root()),
+        Controller::GenerateRoot => wait(key_commands::generate_root()),
         Controller::Adopt => wait(key_store::adopt()),
-        Controller::RepairLogin => wait(with_keys::repair_login()),
+        Controller::RepairLogin => wait(key_commands::repair_login()),
         Controller::ReceiveSnapshot { bytes } => wait(receiving::receive(bytes)),
         Controller::Reads => reads::print(),
         Controller::Prover => wait(prover::run()),

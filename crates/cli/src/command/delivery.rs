@@ -12,7 +12,9 @@ use vaultyard_admin::images::ImageOptions;
 use vaultyard_delivery::canonical::Digest;
 use vaultyard_delivery::release::Release;
 use vaultyard_model::pipeline::Pipeline;
-use vaultyard_pipeline::{Data, Folder, RealClusters, Way, Written, environment_of, pipeline_of};
+use vaultyard_pipeline::{
+    Data, DeliveryContext, Folder, PipelineFiles, RealClusters, environment_of, pipeline_of,
+};
 use vaultyard_runtime::failure::{Failure, Kind, bad_input, cannot};
 use vaultyard_runtime::stops::Stops;
 use vaultyard_runtime::system::{SystemClock, read_text};
@@ -25,7 +27,7 @@ use crate::output;
 use report::Report;
 
 /// The interval between checks of the files.
-const LOOK: Duration = Duration::from_secs(30);
+const POLL_INTERVAL: Duration = Duration::from_secs(30);
 
 /// `vaultyard deliver`
 pub(super) async fn deliver(common: &Common, arguments: &Deliver) -> Result<ExitCode, Failure> {
@@ -45,7 +47,7 @@ pub(super) async fn deliver(common: &Common, arguments: &Deliver) -> Result<Exit
         }
         told = wrong;
         tokio::select! {
-            () = tokio::time::sleep(LOOK) => {}
+            () = tokio::time::sleep(POLL_INTERVAL) => {}
             _ = stops.next() => return Ok(ExitCode::SUCCESS),
         }
     }
@@ -68,12 +70,12 @@ async fn once(
     let Images { image, server_image, .. } = &arguments.images;
     let images =
         (common.target == Target::Kubernetes).then(|| [image.clone(), server_image.clone()]);
-    let Written { pipeline, release } =
-        Written::read(&file, author.filter(|it| !it.is_empty()), images)?;
+    let PipelineFiles { pipeline, release } =
+        PipelineFiles::read(&file, author.filter(|it| !it.is_empty()), images)?;
     let folder = Folder::open(common.state.as_deref(), &pipeline, &file).await?;
     let of = (&pipeline, &folder, (release.digest().map_err(bad_input)?, release));
     let ending =
-        on_its_way(common, arguments.images.options(), of, vaultyard_pipeline::deliver_written)
+        with_context(common, arguments.images.options(), of, vaultyard_pipeline::deliver_written)
             .await?;
     report::end(ending, arguments.output.output, told)
 }
@@ -85,9 +87,9 @@ pub(super) async fn promote(common: &Common, arguments: &Promote) -> Result<Exit
     let pipeline = pipeline_of(&release.1, pipeline)?;
     let environment = environment_of(&pipeline, &arguments.environment)?;
     let images = arguments.registries.options(&arguments.advisories);
-    let ending = on_its_way(common, images, (&pipeline, &folder, release), async |way| {
-        vaultyard_pipeline::promote(way, environment, &arguments.reason).await?;
-        vaultyard_pipeline::deliver(way).await
+    let ending = with_context(common, images, (&pipeline, &folder, release), async |context| {
+        vaultyard_pipeline::promote(context, environment, &arguments.reason).await?;
+        vaultyard_pipeline::deliver(context).await
     });
     report::end(ending.await?, Format::Table, &mut None)
 }
@@ -111,10 +113,10 @@ pub(super) async fn roll_back(
         (|| arguments.change.images.options(), || (&pipeline, &folder, release.clone()));
     let mut data = Data::Keep;
     if arguments.restore {
-        let plan = async |way: &Way<'_>| {
-            vaultyard_pipeline::plan_restore(way, environment, to.clone()).await
+        let plan = async |context: &DeliveryContext<'_>| {
+            vaultyard_pipeline::plan_restore(context, environment, to.clone()).await
         };
-        let plan = on_its_way(common, images(), of(), plan).await?;
+        let plan = with_context(common, images(), of(), plan).await?;
         let text = plan.as_ref().map_or("No snapshot needs to be restored.", |(_, text)| text);
         if !output::ask::approve_restore(
             text,
@@ -125,10 +127,10 @@ pub(super) async fn roll_back(
         }
         data = Data::Restore(plan.map(|(restore, _)| restore));
     }
-    let back = async |way: &Way<'_>| {
-        vaultyard_pipeline::roll_back(way, environment, to, data, &arguments.reason).await
+    let back = async |context: &DeliveryContext<'_>| {
+        vaultyard_pipeline::roll_back(context, environment, to, data, &arguments.reason).await
     };
-    let release = on_its_way(common, images(), of(), back).await?;
+    let release = with_context(common, images(), of(), back).await?;
     output::data(format!("{environment} is rolled back to {release}"))?;
     Ok(ExitCode::SUCCESS)
 }
@@ -141,8 +143,8 @@ pub(super) async fn maintenance(
     let (pipeline, folder) = known(common, &arguments.pipeline).await?;
     let environment = environment_of(&pipeline, &arguments.environment)?;
     let of = (&pipeline, &folder, folder.running(environment)?);
-    let until = on_its_way(common, ImageOptions::default(), of, async |way| {
-        vaultyard_pipeline::begin_maintenance(way, environment).await
+    let until = with_context(common, ImageOptions::default(), of, async |context| {
+        vaultyard_pipeline::begin_maintenance(context, environment).await
     });
     output::data(format!("{environment} may be changed manually until {:.0}", until.await?))?;
     Ok(ExitCode::SUCCESS)
@@ -185,16 +187,16 @@ fn author(pipeline: &Path) -> Option<String> {
 }
 
 /// Runs `work` on a release, on the target that the release was created for.
-async fn on_its_way<T>(
+async fn with_context<T>(
     common: &Common,
     images: ImageOptions,
     (pipeline, folder, release): (&Pipeline, &Folder, (Digest, Release)),
-    work: impl AsyncFnOnce(&Way<'_>) -> Result<T, Failure>,
+    work: impl AsyncFnOnce(&DeliveryContext<'_>) -> Result<T, Failure>,
 ) -> Result<T, Failure> {
     let (kubernetes, images) = (&(&common.kubernetes).into(), &images);
     let run = async |progress: &_| {
         let (clusters, clock) = (&RealClusters, &SystemClock);
-        interruptible(work(&Way {
+        interruptible(work(&DeliveryContext {
             folder,
             pipeline,
             clusters,

@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 use vaultyard_admin::AdminSession;
 use vaultyard_daemon as local;
-use vaultyard_daemon::state::Known;
+use vaultyard_daemon::state::LocalState;
 use vaultyard_durable::{PRIVATE, replace};
 use vaultyard_model::duration::Short;
 use vaultyard_runtime::failure::{Failure, Kind, cannot};
@@ -49,7 +49,7 @@ pub(super) async fn run(common: &Common, print: bool) -> Result<ExitCode, Failur
 }
 
 /// Returns whether an address refers to this cluster: its proxy, one of its servers or a host name in its zone.
-fn leads_to(known: &Known, address: &str) -> bool {
+fn leads_to(known: &LocalState, address: &str) -> bool {
     let Some(host) = host(address) else { return false };
     let layout = &known.layout;
     let all = layout.servers.iter().map(|place| place.api).chain([layout.proxy]);

@@ -7,7 +7,7 @@ use vaultyard_api::ListedPlugin;
 use vaultyard_daemon as local;
 use vaultyard_plan::plugins::Seen;
 use vaultyard_runtime::failure::{Failure, failed};
-use vaultyard_runtime::keepers::plugins::observe;
+use vaultyard_runtime::reconcilers::plugins::observe;
 use vaultyard_vault::{Client, Login};
 
 use crate::arguments::{Common, Output, Target};

@@ -14,7 +14,7 @@ pub(super) async fn run(common: &Common) -> Result<ExitCode, Failure> {
     let control = local::state::control(common.state.as_deref())?;
     let before = control.program().await.map_err(failed)?;
     let began = Instant::now();
-    control.give_way().await?;
+    control.exec_new_binary().await?;
     let progress = output::progress(common.quiet);
     progress.waiting("restarting Vaultyard; the servers keep running");
     let now = until_restarted(&control, &before, &progress).await;

@@ -13,7 +13,7 @@ use vaultyard_daemon::snapshots::repository;
 use vaultyard_keys::record::Generation;
 use vaultyard_runtime::failure::{Failure, Kind, failed};
 use vaultyard_runtime::snapshots::{listed, named};
-use vaultyard_snapshots::folder::Kept;
+use vaultyard_snapshots::folder::StoredSnapshot;
 use vaultyard_snapshots::repository::SnapshotRepository;
 
 use super::with_progress;
@@ -59,7 +59,7 @@ async fn restore(common: &Common, name: &str, yes: Option<&str>) -> Result<ExitC
 pub(crate) async fn newest(
     repository: &SnapshotRepository,
     ours: &Generation,
-) -> Result<Kept, Failure> {
+) -> Result<StoredSnapshot, Failure> {
     let mut all = repository.list().await.map_err(failed)?;
     all.retain(|kept| kept.header.as_ref().map_or(true, |it| it.generation == *ours));
     let newest = all.pop();

@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use indicatif::BinaryBytes;
-use vaultyard_api::{Found, Listed, Restored};
+use vaultyard_api::{Listed, Restored, VerifiedSnapshot};
 use vaultyard_runtime::failure::Failure;
 use vaultyard_snapshots::folder::Name;
 
@@ -41,7 +41,7 @@ pub(crate) fn show_all(all: &Vec<Listed>, arguments: &Output) -> Result<ExitCode
 }
 
 /// Formats a verified snapshot.
-pub(crate) fn verified(found: &Found) -> String {
+pub(crate) fn verified(found: &VerifiedSnapshot) -> String {
     [
         format!("Snapshot     {} of the cluster {}", found.name, found.cluster),
         format!("Taken        {} from {} ({})", found.taken, found.server, found.version),

@@ -31,7 +31,7 @@ const TRY_AGAIN: Duration = Duration::from_secs(2);
 const FIRST_LEADER: Duration = Duration::from_secs(15);
 
 /// A managed object and its reconcile state.
-struct Kept {
+struct ManagedObject {
     object: Object,
     reference: Reference,
     /// Whether the cluster serves without it.
@@ -42,7 +42,7 @@ struct Kept {
     failed: Option<(String, Instant)>,
 }
 
-impl Kept {
+impl ManagedObject {
     /// Returns whether this is the servers' StatefulSet or the proxies' Deployment, which are applied in that order.
     fn makes_pods(&self) -> bool {
         ["StatefulSet", "Deployment"].contains(&self.reference.kind().kind)
@@ -50,7 +50,7 @@ impl Kept {
 }
 
 /// Returns the apply errors of either the optional or the required objects.
-fn refusals(all: &[Kept], optional: bool) -> impl Iterator<Item = &String> {
+fn refusals(all: &[ManagedObject], optional: bool) -> impl Iterator<Item = &String> {
     let these = all.iter().filter(move |kept| kept.optional == optional);
     these.filter_map(|kept| kept.failed.as_ref().map(|(why, _)| why))
 }
@@ -100,7 +100,7 @@ pub(super) async fn keep(
     let kept = |object: Object| {
         let reference = Reference::try_from(&object).map_err(failed)?;
         let optional = optional::includes(cluster, &object);
-        Ok(Kept { object, reference, optional, seen: None, failed: None })
+        Ok(ManagedObject { object, reference, optional, seen: None, failed: None })
     };
     let all = workload.into_iter().map(kept);
     let mut all = all.collect::<Result<Vec<_>, Failure>>()?;
@@ -113,14 +113,14 @@ pub(super) async fn keep(
         }
         settle(context, cluster, kept, outcomes.servers).await;
     }
-    let watched = |(index, kept): (usize, &Kept)| {
+    let watched = |(index, kept): (usize, &ManagedObject)| {
         let changes =
             vaultyard_target_kubernetes::watch::watch(context.api.clone(), kept.reference.clone());
         Box::pin(changes.map(move |change| (index, change)))
     };
     let mut changes: SelectAll<_> = all.iter().enumerate().map(watched).collect();
     loop {
-        context.hindrance.set(refusals(&all, false).next().cloned());
+        context.blocking_error.set(refusals(&all, false).next().cloned());
         let optional = all.iter().any(|kept| kept.optional);
         outcomes.optional.send_replace(optional.then(|| refusals(&all, true).cloned().collect()));
         let again = all.iter().filter_map(|kept| kept.failed.as_ref());
@@ -151,7 +151,7 @@ async fn first_leader(context: &Context) {
     timeout(FIRST_LEADER, context.status.subscribe().wait_for(leads)).await.ok();
 }
 
-async fn is_missing(context: &Context, kept: &Kept) -> bool {
+async fn is_missing(context: &Context, kept: &ManagedObject) -> bool {
     matches!(context.api.get(&kept.reference).await, Ok(None))
 }
 
@@ -164,10 +164,10 @@ async fn until(moment: Option<Instant>) {
 
 /// Returns the object if it has changed since it was last observed.
 fn changed(
-    all: &mut [Kept],
+    all: &mut [ManagedObject],
     index: usize,
     change: Result<Option<Value>, ApiError>,
-) -> Option<&mut Kept> {
+) -> Option<&mut ManagedObject> {
     let kept = all.get_mut(index)?;
     let now = match change {
         Ok(now) => now.as_ref().map(ObjectVersion::of),
@@ -187,7 +187,7 @@ fn changed(
 async fn settle(
     context: &Context,
     cluster: &Cluster,
-    kept: &mut Kept,
+    kept: &mut ManagedObject,
     servers: &watch::Sender<Option<i64>>,
 ) -> Option<String> {
     let owner = Owner::Cluster(cluster.name.as_str());
@@ -261,7 +261,7 @@ mod tests {
     fn what_the_cluster_serves_without_hinders_nobody() {
         let tls = vaultyard_model::cluster::FrontTls::OwnCertificate;
         let cluster = behind(3, ingress("gce"), tls, Some(PLAIN));
-        let refused = |object: Object| Kept {
+        let refused = |object: Object| ManagedObject {
             reference: Reference::try_from(&object).unwrap(),
             optional: optional::includes(&cluster, &object),
             failed: Some((object.kind.clone(), Instant::now())),

@@ -5,15 +5,15 @@ use std::collections::BTreeMap;
 use tokio::time::Instant;
 use vaultyard_api::report::Report;
 use vaultyard_model::observed::Observed;
-use vaultyard_model::port::keeper;
+use vaultyard_model::port::reconciler;
 use vaultyard_model::status::{Condition, Phase, Status};
 use vaultyard_model::{Cluster, ServerName};
 use vaultyard_plan::history::History;
-use vaultyard_plan::keepers::{self, ALL, Reports, Row, Told as Who};
+use vaultyard_plan::reconcilers::{self, ALL, ReportScope as Who, Reports, Row};
 use vaultyard_plan::status;
 
 use super::observe::Scene;
-use super::reports::Told;
+use super::reports::ServerReports;
 use super::status::Beside;
 
 /// The inputs of the status.
@@ -23,13 +23,13 @@ pub(super) struct Sources<'a> {
     pub(super) url: String,
     pub(super) scene: &'a Scene<'a>,
     /// The report of each unsealer.
-    pub(super) told: &'a Told,
+    pub(super) told: &'a ServerReports,
     pub(super) seen: &'a Observed,
     pub(super) history: &'a History,
     /// The rollout progress, or `None` if the servers are stopped.
-    pub(super) rollout: Option<keeper::Report>,
+    pub(super) rollout: Option<reconciler::Report>,
     /// Why the objects cannot be reconciled.
-    pub(super) hindrance: Option<String>,
+    pub(super) blocking_error: Option<String>,
     pub(super) beside: Beside<'a>,
 }
 
@@ -38,32 +38,32 @@ pub(super) fn status(sources: Sources<'_>) -> Status {
     let Sources { cluster, scene, told, seen, history, beside, .. } = sources;
     let reports: BTreeMap<&ServerName, &Report> =
         told.iter().filter_map(|(server, told)| Some((server, told.as_ref().ok()?))).collect();
-    let mut keepers = of_servers(cluster, told, seen);
+    let mut reconcilers = of_servers(cluster, told, seen);
     // Add the issuing controller's error to the reports of the unsealers, which check the served certificates.
-    if let Some(made) = scene.certificates.hindrance(Instant::now()) {
-        keepers.add(&keepers::CERTIFICATES, None, made);
+    if let Some(made) = scene.certificates.blocking_error(Instant::now()) {
+        reconcilers.add(&reconcilers::CERTIFICATES, None, made);
     }
-    let elsewhere = scene.certificates.keepers();
-    for row in [&keepers::PUBLIC_CERTIFICATE, &keepers::NAMES] {
+    let elsewhere = scene.certificates.reconcilers();
+    for row in [&reconcilers::PUBLIC_CERTIFICATE, &reconcilers::NAMES] {
         if (row.wanted)(cluster) {
-            keepers.add(row, None, elsewhere.of(row));
+            reconcilers.add(row, None, elsewhere.of(row));
         }
     }
     if cluster.images.watch.is_some() {
-        let (row, controller) = (&keepers::IMAGE_POLICY, &scene.image_watch);
-        let hindered = controller.hindrance(Instant::now());
-        keepers.add(row, None, hindered.unwrap_or_else(|| controller.keepers().of(row)));
+        let (row, controller) = (&reconcilers::IMAGE_POLICY, &scene.image_watch);
+        let hindered = controller.blocking_error(Instant::now());
+        reconcilers.add(row, None, hindered.unwrap_or_else(|| controller.reconcilers().of(row)));
     }
     if let Some(rollout) = sources.rollout {
-        keepers.add(&keepers::ROLLOUT, None, rollout);
+        reconcilers.add(&reconcilers::ROLLOUT, None, rollout);
     }
     let root_token = reports.values().find_map(|report| report.root_token.clone());
     let served =
         |(server, report): (&&ServerName, &&Report)| Some(((*server).clone(), report.served()?));
     let proxy = scene.proxy();
     let unreachable = proxy.last_error.clone();
-    let hindrance = beside.refused.map(str::to_owned);
-    let hindrance = hindrance.or(sources.hindrance);
+    let blocking_error = beside.refused.map(str::to_owned);
+    let blocking_error = blocking_error.or(sources.blocking_error);
     let mut status = status::compose(status::Input {
         cluster,
         target: "kubernetes",
@@ -72,8 +72,8 @@ pub(super) fn status(sources: Sources<'_>) -> Status {
         seen,
         history,
         stopped: beside.stopped,
-        hindrance: hindrance.as_deref(),
-        keepers: &keepers,
+        blocking_error: blocking_error.as_deref(),
+        reconcilers: &reconcilers,
         root_token: root_token.as_deref(),
         certificates: &reports.iter().filter_map(served).collect(),
         key_beside_data: reports.values().any(|report| report.key_beside_data),
@@ -102,7 +102,7 @@ fn optional_objects(refusals: &[String]) -> Condition {
 }
 
 /// Collects the reports of the reconcilers in the server pods. Cluster-wide ones come from the leader's pod.
-fn of_servers(cluster: &Cluster, told: &Told, seen: &Observed) -> Reports {
+fn of_servers(cluster: &Cluster, told: &ServerReports, seen: &Observed) -> Reports {
     let mut reports = Reports::default();
     for row in ALL.into_iter().filter(|row| (row.wanted)(cluster)) {
         match row.told {
@@ -111,10 +111,10 @@ fn of_servers(cluster: &Cluster, told: &Told, seen: &Observed) -> Reports {
             Who::OfEveryServer => {
                 for (server, report) in told {
                     let Ok(report) = report else { continue };
-                    reports.add(row, Some(server.clone()), report.keepers.of(row));
+                    reports.add(row, Some(server.clone()), report.reconcilers.of(row));
                 }
                 if reports.of(row).is_none() {
-                    reports.add(row, None, keeper::Report::default());
+                    reports.add(row, None, reconciler::Report::default());
                 }
             }
         }
@@ -123,9 +123,9 @@ fn of_servers(cluster: &Cluster, told: &Told, seen: &Observed) -> Reports {
 }
 
 /// Returns the report of this reconciler in the leader's pod.
-pub(super) fn of_leader(told: &Told, seen: &Observed, row: &Row) -> keeper::Report {
+pub(super) fn of_leader(told: &ServerReports, seen: &Observed, row: &Row) -> reconciler::Report {
     let leader = seen.leader().and_then(|leader| told.get(leader)?.as_ref().ok());
-    leader.map(|report| report.keepers.of(row)).unwrap_or_default()
+    leader.map(|report| report.reconcilers.of(row)).unwrap_or_default()
 }
 
 /// Returns the kstatus condition that distinguishes work in progress (`Reconciling`) from a state that needs an

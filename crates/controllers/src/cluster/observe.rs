@@ -26,7 +26,7 @@ use vaultyard_target_kubernetes::pods::{self, Waits};
 use vaultyard_target_kubernetes::{Api, ApiError, Reference};
 
 use super::other_controller::OtherController;
-use super::reports::Told;
+use super::reports::ServerReports;
 use super::revisions::{self, Pod};
 use crate::leader_election::Context;
 use crate::rollout::{NOT_CREATED, server_image};
@@ -159,7 +159,7 @@ impl<'a> Scene<'a> {
         sites.map(|site| (site.name.clone(), address(&site.name))).collect()
     }
 
-    pub(super) fn observed(&self, told: &Told, uptime: Duration) -> Observed {
+    pub(super) fn observed(&self, told: &ServerReports, uptime: Duration) -> Observed {
         let name = &self.cluster.name;
         let servers = told.iter().map(|(server, told)| (server.clone(), self.seen(server, told)));
         let mut seen = Observed {

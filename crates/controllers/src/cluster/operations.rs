@@ -11,7 +11,7 @@ use vaultyard_model::ServerName;
 use vaultyard_target_kubernetes::cluster::ClusterObject;
 
 use super::MANAGER;
-use super::reports::Told;
+use super::reports::ServerReports;
 
 /// The maximum number of snapshots listed in the status.
 const MOST_SNAPSHOTS: usize = 100;
@@ -36,7 +36,7 @@ impl Operations {
     }
 
     /// Writes the changes to the status.
-    pub(super) async fn write(&mut self, object: &ClusterObject, told: &Told) {
+    pub(super) async fn write(&mut self, object: &ClusterObject, told: &ServerReports) {
         let reports = told.iter().filter_map(|(server, told)| Some((server, told.as_ref().ok()?)));
         let reports: Vec<_> = reports.collect();
         for (server, report) in &reports {

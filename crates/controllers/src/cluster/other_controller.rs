@@ -4,8 +4,8 @@
 use jiff::Timestamp;
 use serde_json::Value;
 use tokio::time::Instant;
-use vaultyard_api::report::KeepersTold;
-use vaultyard_model::port::keeper::{Report, Waiting};
+use vaultyard_api::report::ReconcilerReports;
+use vaultyard_model::port::reconciler::{Report, Waiting};
 use vaultyard_target_kubernetes::{ApiError, lease};
 
 /// The last observed state of a controller's Lease.
@@ -57,7 +57,7 @@ impl OtherController {
             return;
         }
         let first = self.lease.is_none();
-        let says = lease.as_ref().and_then(lease::hindrance).map(str::to_owned);
+        let says = lease.as_ref().and_then(lease::blocking_error).map(str::to_owned);
         if first || says == self.says {
             self.told = says.clone();
         }
@@ -67,13 +67,13 @@ impl OtherController {
     }
 
     /// Returns the state of the controller's reconcilers.
-    pub(super) fn keepers(&self) -> KeepersTold {
-        let told = self.lease.as_ref().and_then(lease::keepers);
+    pub(super) fn reconcilers(&self) -> ReconcilerReports {
+        let told = self.lease.as_ref().and_then(lease::reconcilers);
         told.and_then(|told| serde_json::from_str(told).ok()).unwrap_or_default()
     }
 
     /// Returns the error that blocks the controller, if any.
-    pub(super) fn hindrance(&self, now: Instant) -> Option<Report> {
+    pub(super) fn blocking_error(&self, now: Instant) -> Option<Report> {
         let name = self.name;
         let silent = self.heard.is_none_or(|heard| now.duration_since(heard) > lease::DOUBTFUL);
         let reason = match (silent, &self.unseen) {
@@ -137,7 +137,7 @@ mod tests {
         }
 
         fn reason(&self, seconds: u64) -> Option<String> {
-            Some(self.controller.hindrance(self.at(seconds))?.waiting?.reason)
+            Some(self.controller.blocking_error(self.at(seconds))?.waiting?.reason)
         }
     }
 

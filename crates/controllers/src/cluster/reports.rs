@@ -24,10 +24,10 @@ use crate::probes;
 const DEADLINE: Duration = Duration::from_millis(800);
 
 /// The report of every server, or why there is none.
-pub(super) type Told = BTreeMap<ServerName, Result<Report, String>>;
+pub(super) type ServerReports = BTreeMap<ServerName, Result<Report, String>>;
 
 /// Fetches every server's report from its pod's address.
-pub(super) async fn all(addresses: BTreeMap<ServerName, Option<IpAddr>>) -> Told {
+pub(super) async fn all(addresses: BTreeMap<ServerName, Option<IpAddr>>) -> ServerReports {
     let each = addresses.into_iter().map(|(server, address)| async move {
         let Some(address) = address else {
             return (server, Err("its pod has no address".to_owned()));

@@ -16,19 +16,19 @@ use serde_json::Value;
 use tokio::sync::watch;
 use vaultyard_api::object::VaultCluster;
 use vaultyard_api::report::{self, AskedSnapshot};
-use vaultyard_engine::keeping;
+use vaultyard_engine::reconcile_loop;
 use vaultyard_engine::rollout::Roller;
 use vaultyard_model::observed::Observed;
-use vaultyard_model::port::keeper::Report;
+use vaultyard_model::port::reconciler::Report;
 use vaultyard_model::{Cluster, ServerName, Version};
-use vaultyard_plan::keepers::{ASKED_SNAPSHOTS, ROLLOUT};
+use vaultyard_plan::reconcilers::{ASKED_SNAPSHOTS, ROLLOUT};
 use vaultyard_runtime::faults;
 use vaultyard_runtime::system::SystemClock;
 use vaultyard_target_kubernetes::cluster::ClusterObject;
 
-use super::reports::Told;
+use super::reports::ServerReports;
 use super::revisions::Pod;
-use super::{MANAGER, Standing, status};
+use super::{MANAGER, Membership, status};
 use crate::declared::wants_snapshot;
 use crate::leader_election::Context;
 use crate::leaving::LEFT;
@@ -40,7 +40,7 @@ struct Pods {
     /// The pods that are not being deleted, and how they differ from the template.
     stay: BTreeMap<ServerName, Pod>,
     /// Why no pod may be replaced.
-    hindrance: Option<String>,
+    blocking_error: Option<String>,
     /// The expected number of servers.
     servers: usize,
     /// The version of each server, and of the leader.
@@ -69,7 +69,7 @@ pub(super) fn begin(
     cluster: &Cluster,
     object: &ClusterObject,
     declared: &Value,
-    stands: Standing,
+    stands: Membership,
 ) -> (Rolling, impl Future<Output = ()> + use<>) {
     let (observed, looks) = watch::channel(None);
     let (pods, of_pods) = watch::channel(None);
@@ -106,7 +106,7 @@ pub(super) fn begin(
         // Wait for the first observation, or the first reconcile would only report that there is none.
         of_pods.wait_for(Option::is_some).await.ok();
         let (clock, never) = (Arc::new(SystemClock), watch::channel(false).1);
-        keeping::keep(ROLLOUT.name, roller, of_pods, publish, clock, never).await;
+        reconcile_loop::keep(ROLLOUT.name, roller, of_pods, publish, clock, never).await;
     };
     (Rolling { observed, pods, report }, work)
 }
@@ -115,18 +115,18 @@ impl Rolling {
     /// Publishes an observation. If the pods are unknown, their last state is retained and none is replaced.
     pub(super) fn look(
         &self,
-        told: &Told,
+        told: &ServerReports,
         observed: &Observed,
         stay: Option<BTreeMap<ServerName, Pod>>,
-        hindrance: Option<String>,
+        blocking_error: Option<String>,
     ) {
         // Publish this first: a reader that sees a pod terminating must also see that its server is unavailable.
         self.observed.send_replace(Some(observed.clone()));
         self.pods.send_if_modified(|last| {
             let before = last.as_ref().map(|last| last.stay.clone());
             let put_back = || "the StatefulSet does not match the document".to_owned();
-            let hindrance = if stay.is_some() { hindrance } else { Some(put_back()) };
-            let next = stay.or(before).map(|it| Pods::of(told, observed, it, hindrance));
+            let blocking_error = if stay.is_some() { blocking_error } else { Some(put_back()) };
+            let next = stay.or(before).map(|it| Pods::of(told, observed, it, blocking_error));
             let news = *last != next;
             *last = next;
             news
@@ -141,10 +141,10 @@ impl Rolling {
 
 impl Pods {
     fn of(
-        told: &Told,
+        told: &ServerReports,
         observed: &Observed,
         stay: BTreeMap<ServerName, Pod>,
-        hindrance: Option<String>,
+        blocking_error: Option<String>,
     ) -> Self {
         let versions = observed.servers.iter();
         let versions: BTreeMap<_, _> = versions
@@ -159,7 +159,7 @@ impl Pods {
         let of_leader = leader.and_then(|leader| told.get(leader)?.as_ref().ok());
         Self {
             stay,
-            hindrance,
+            blocking_error,
             servers: observed.servers.len(),
             leads: leader.and_then(|leader| versions.get(leader).cloned()),
             versions,
@@ -176,7 +176,7 @@ impl Pods {
 }
 
 /// Returns the servers whose report failed with an error that matches `because`.
-fn those(told: &Told, because: impl Fn(&str) -> bool) -> BTreeSet<ServerName> {
+fn those(told: &ServerReports, because: impl Fn(&str) -> bool) -> BTreeSet<ServerName> {
     let of_them =
         |told: &Result<report::Report, String>| told.as_ref().is_err_and(|error| because(error));
     told.iter().filter(|(_, told)| of_them(told)).map(|(server, _)| server.clone()).collect()
@@ -184,7 +184,7 @@ fn those(told: &Told, because: impl Fn(&str) -> bool) -> BTreeSet<ServerName> {
 
 /// Returns why this unsealer cannot take a snapshot.
 fn no_snapshot(report: &report::Report) -> Option<String> {
-    let Report { waiting, begun, .. } = report.keepers.of(&ASKED_SNAPSHOTS);
+    let Report { waiting, begun, .. } = report.reconcilers.of(&ASKED_SNAPSHOTS);
     let earlier = "the leader's unsealer does not take snapshots and may be an older Vaultyard version; run `up` with the old document and the new --image first";
     waiting.map(|waiting| waiting.reason).or_else(|| (!begun).then(|| earlier.to_owned()))
 }

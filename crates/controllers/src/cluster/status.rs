@@ -13,11 +13,11 @@ use vaultyard_api::object::Field::{Absent, Valid};
 use vaultyard_api::object::{ClusterStatus, TimedCondition, VaultCluster};
 use vaultyard_model::Cluster;
 use vaultyard_model::port::clock::Clock;
-use vaultyard_model::port::keeper::Report;
-use vaultyard_model::port::keeper::Waiting;
+use vaultyard_model::port::reconciler::Report;
+use vaultyard_model::port::reconciler::Waiting;
 use vaultyard_model::status::Phase;
 use vaultyard_plan::history::History;
-use vaultyard_plan::keepers::KEY_CHECK;
+use vaultyard_plan::reconcilers::KEY_CHECK;
 use vaultyard_runtime::failure::{Failure, failed};
 use vaultyard_runtime::system::SystemClock;
 use vaultyard_target_kubernetes::ApiError;
@@ -28,21 +28,21 @@ use super::build_status::{self, Sources};
 use super::observe::{self, Scene};
 use super::operations::Operations;
 use super::rolling::{self, Rolling};
-use super::{MANAGER, Standing, reports};
+use super::{MANAGER, Membership, reports};
 use crate::error::ControllerError;
 use crate::leader_election::Context;
 use crate::sites;
 
 mod update_status;
 
-use update_status::Written;
+use update_status::LastStatus;
 pub(super) use update_status::frozen;
 
 /// The poll intervals while the cluster is ready, and while it is changing.
-const CALM: Duration = Duration::from_secs(1);
+const IDLE_INTERVAL: Duration = Duration::from_secs(1);
 const BUSY: Duration = Duration::from_millis(200);
 /// How long the first status waits for every watch to deliver, and then for the first rollout report.
-const FIRST_LOOK: Duration = Duration::from_secs(2);
+const STARTUP_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Writes why a `VaultCluster` was rejected when no earlier document is in effect.
 pub(super) async fn refused(
@@ -94,7 +94,7 @@ pub(super) async fn keep(
     cluster: &Cluster,
     object: &ClusterObject,
     declared: &Value,
-    standing: Standing,
+    standing: Membership,
     beside: Beside<'_>,
 ) -> Result<Infallible, Failure> {
     let (rolling, work) = rolling::begin(context, cluster, object, declared, standing);
@@ -118,11 +118,11 @@ async fn look(
     let phase = VaultCluster::new(declared).status().phase();
     let in_service = matches!(phase, Some(Phase::Ready | Phase::Degraded | Phase::Upgrading));
     let mut history = History { in_service, ..History::default() };
-    let mut written = Written::new(declared);
+    let mut written = LastStatus::new(declared);
     let mut operations = Operations::new(declared);
     let mut workloads = observe::workloads(&context.api, &context.names, &scene);
-    timeout(FIRST_LOOK, scene.look_once(&mut workloads)).await.ok();
-    let until = Instant::now() + FIRST_LOOK;
+    timeout(STARTUP_TIMEOUT, scene.look_once(&mut workloads)).await.ok();
+    let until = Instant::now() + STARTUP_TIMEOUT;
     loop {
         let told = reports::all(scene.addresses()).await;
         operations.write(object, &told).await;
@@ -151,7 +151,7 @@ async fn look(
                 seen: &seen,
                 history: &history,
                 rollout: (!beside.stopped).then(|| rollout.unwrap_or_else(|| not_known(context))),
-                hindrance: context.hindrance.get(),
+                blocking_error: context.blocking_error.get(),
                 beside,
             });
             history = history.after_phase(status.phase, false);
@@ -161,7 +161,7 @@ async fn look(
                 beside.events.tell(news.severity, &news.reason, &news.message, now).await;
             }
             if status.phase == Phase::Ready {
-                pause = CALM;
+                pause = IDLE_INTERVAL;
             }
         }
         let next = Instant::now() + pause;
@@ -181,6 +181,6 @@ async fn look(
 /// Returns the report for an unknown rollout state. It counts as stuck if the objects cannot be reconciled.
 fn not_known(context: &Context) -> Report {
     let reason = "it is not known yet which servers are up to date".to_owned();
-    let waiting = Some(Waiting { reason, stuck: context.hindrance.get().is_some() });
+    let waiting = Some(Waiting { reason, stuck: context.blocking_error.get().is_some() });
     Report { waiting, begun: true, ..Report::default() }
 }

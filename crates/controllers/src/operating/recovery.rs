@@ -17,15 +17,15 @@ use vaultyard_model::ServerName;
 use vaultyard_runtime::error::RuntimeError;
 use vaultyard_runtime::failure::{Failure, cannot, failed};
 use vaultyard_runtime::progress::Progress;
-use vaultyard_runtime::restore_test::{self, WayIn, logins};
+use vaultyard_runtime::restore_test::{self, AdminLogin, logins};
 use vaultyard_runtime::snapshots::pieces;
 use vaultyard_runtime::system;
 use vaultyard_snapshots::verify::Verified;
 
-use super::{LOOK, OperationKeeper};
+use super::{OperationReconciler, POLL_INTERVAL};
 use crate::declared;
 use crate::error::ControllerError;
-use crate::leader_access::{LeaderAccess, Sound};
+use crate::leader_access::{IntactSnapshot, LeaderAccess};
 use crate::throw_away::Asked;
 
 /// How long the pods of a new cluster may take to start.
@@ -33,7 +33,7 @@ const ALL_COME: Duration = Duration::from_secs(180);
 /// How long sealed servers may take to accept or reject the keys.
 const UNSEALED: Duration = Duration::from_secs(60);
 
-impl OperationKeeper {
+impl OperationReconciler {
     /// See [`loss::is_lost`].
     pub(super) fn is_lost(&self) -> bool {
         let told = declared::status(&self.declared.borrow());
@@ -57,7 +57,7 @@ impl OperationKeeper {
             if self.leader_access.leader().is_some() || began.elapsed() > UNSEALED {
                 return false;
             }
-            sleep(LOOK).await;
+            sleep(POLL_INTERVAL).await;
         }
         true
     }
@@ -67,14 +67,14 @@ impl OperationKeeper {
         let sound = self.leader_access.sound(name).await?;
         self.restore_tests.program_for(&sound.verified.header.version)?;
         let (bytes, unlocked) = (sound.bytes().await?, sound.unlock().await?);
-        let Sound { ring, verified: Verified { header, .. }, .. } = sound;
+        let IntactSnapshot { ring, verified: Verified { header, .. }, .. } = sound;
         let candidates = restore_test::candidates(&ring, header.rekey);
         let work = async |asked: &Asked| {
             let (client, stage) = (&asked.administrator, &self.restore_tests.stage);
             let temporary = stage.temporary(asked, stage.paths.root_tokens());
             let opened =
                 temporary.restore(&candidates, pieces(unlocked), &Progress::quiet()).await?;
-            let token = temporary.way_in.log_in(client, opened).await?;
+            let token = temporary.admin_login.log_in(client, opened).await?;
             let ports = self.ports(client, &token);
             if header.rekey != ring.current().header.rekey {
                 let kept = reinstate(&ports, &ring, header.rekey, now).await;
@@ -98,7 +98,7 @@ impl OperationKeeper {
             let temporary =
                 stage.temporary(asked, stage.paths.throw_away_folder().join("root-tokens.json"));
             temporary.restore(&[&keys], pieces(unlocked), &Progress::quiet()).await?;
-            let WayIn { socket, record, .. } = temporary.way_in;
+            let AdminLogin { socket, record, .. } = temporary.admin_login;
             let leader =
                 Leader { vaultyard: &asked.vaultyard, administrator: client, socket: &socket };
             logins::make(leader, stage.access.clone(), keys, record).await
@@ -118,7 +118,7 @@ impl OperationKeeper {
                     false => ControllerError::NotAllEmpty(ALL_COME),
                 }));
             }
-            sleep(LOOK).await;
+            sleep(POLL_INTERVAL).await;
         }
         Ok(())
     }

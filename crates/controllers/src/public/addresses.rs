@@ -18,13 +18,13 @@ use crate::error::ControllerError;
 use crate::leader_election::Context;
 
 /// The records of the host name, or why there are none yet. An empty status never removes a record.
-pub(super) type Known = watch::Receiver<Result<Vec<Wanted>, String>>;
+pub(super) type HostRecords = watch::Receiver<Result<Vec<Wanted>, String>>;
 
 /// Watches the addresses while the returned future runs.
 pub(super) fn follow(
     context: &Context,
     cluster: &Cluster,
-) -> Result<(Known, impl Future<Output = ()> + Send + use<>), Failure> {
+) -> Result<(HostRecords, impl Future<Output = ()> + Send + use<>), Failure> {
     let (resource, name) = entrance(cluster, &context.names)
         .ok_or_else(|| failed(ControllerError::NobodyWritesProofs))?;
     let namespace = Some(context.names.namespace());

@@ -24,7 +24,7 @@ use super::store::IN_A_ROW;
 /// The port of the Service.
 const PORT: u16 = 443;
 /// Kubelet takes up to two minutes to deliver the account to the proxy pods.
-const PATIENCE: Duration = Duration::from_secs(180);
+const TIMEOUT: Duration = Duration::from_secs(180);
 const PAUSE: Duration = Duration::from_millis(500);
 const ANSWER: Duration = Duration::from_secs(5);
 
@@ -49,7 +49,7 @@ impl Challenges for ByProxies {
             *known = account;
             news
         });
-        let until = Instant::now() + PATIENCE;
+        let until = Instant::now() + TIMEOUT;
         let mut right = 0;
         while right < IN_A_ROW {
             let answered = timeout(ANSWER, self.ask(&proof.token)).await;

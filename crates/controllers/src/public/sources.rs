@@ -9,7 +9,7 @@ use tokio::time::{Instant, sleep_until};
 use vaultyard_dns::plan::Wanted;
 use vaultyard_model::Cluster;
 use vaultyard_model::cluster::{Source, SourceKind};
-use vaultyard_runtime::keepers::names::Desired;
+use vaultyard_runtime::reconcilers::names::Desired;
 use vaultyard_target_kubernetes::collection::{self, Change};
 use vaultyard_target_kubernetes::{Api, ApiError, Kind};
 
@@ -42,14 +42,14 @@ impl Followed {
 }
 
 /// The cached state of an object.
-struct Kept {
-    says: Says,
+struct CachedSource {
+    says: SourceContent,
     /// When it was deleted.
     gone: Option<Instant>,
 }
 
 /// The relevant part of an object.
-enum Says {
+enum SourceContent {
     /// The records that a source requests.
     Asks(Vec<Asked>),
     /// The addresses of a Gateway.
@@ -59,7 +59,7 @@ enum Says {
 /// The cache of all watched objects.
 #[derive(Default)]
 struct Seen {
-    objects: BTreeMap<(Followed, Key), Kept>,
+    objects: BTreeMap<(Followed, Key), CachedSource>,
     /// Why a kind has not been listed. The entry is removed once it has.
     lacks: BTreeMap<Followed, String>,
 }
@@ -68,7 +68,7 @@ struct Seen {
 pub(super) async fn follow(
     api: Api,
     cluster: Cluster,
-    (mut own, mut leaves): (addresses::Known, watch::Receiver<bool>),
+    (mut own, mut leaves): (addresses::HostRecords, watch::Receiver<bool>),
     publish: watch::Sender<Desired>,
 ) {
     let sources = &cluster.dns.sources;
@@ -84,10 +84,11 @@ pub(super) async fn follow(
         let zone = cluster.dns.zone.clone();
         let all = collection::follow(api.clone(), kind, move |object| {
             let says = match followed {
-                Followed::Source(kind) => Says::Asks(asked::read(kind, &object, &zone)),
-                Followed::Gateway => {
-                    Says::Addresses(addresses::texts(&object["status"]["addresses"], &["value"]))
-                }
+                Followed::Source(kind) => SourceContent::Asks(asked::read(kind, &object, &zone)),
+                Followed::Gateway => SourceContent::Addresses(addresses::texts(
+                    &object["status"]["addresses"],
+                    &["value"],
+                )),
             };
             (asked::key(&object), says)
         });
@@ -129,7 +130,7 @@ impl Seen {
     fn take(
         &mut self,
         followed: Followed,
-        change: Result<Change<(Key, Says)>, ApiError>,
+        change: Result<Change<(Key, SourceContent)>, ApiError>,
         sources: &[Source],
     ) {
         match change {
@@ -157,25 +158,27 @@ impl Seen {
         }
     }
 
-    fn keep(&mut self, followed: Followed, (key, says): (Key, Says), sources: &[Source]) {
+    fn keep(&mut self, followed: Followed, (key, says): (Key, SourceContent), sources: &[Source]) {
         let is_meant = |source: &Source| {
             Followed::Source(source.kind) == followed
                 && (source.namespaces.is_empty()
                     || source.namespaces.iter().any(|name| name.as_str() == key.0))
         };
         if followed == Followed::Gateway || sources.iter().any(is_meant) {
-            self.objects.insert((followed, key), Kept { says, gone: None });
+            self.objects.insert((followed, key), CachedSource { says, gone: None });
         }
     }
 
     fn desired(&self, cluster: &Cluster) -> Desired {
         let gateway = |key: &Key| match self.objects.get(&(Followed::Gateway, key.clone())) {
-            Some(Kept { says: Says::Addresses(addresses), .. }) => &addresses[..],
+            Some(CachedSource { says: SourceContent::Addresses(addresses), .. }) => &addresses[..],
             _ => &[],
         };
-        let of = |kept: &Kept| match &kept.says {
-            Says::Asks(asked) => asked.iter().flat_map(|it| it.records(&gateway)).collect(),
-            Says::Addresses(_) => Vec::new(),
+        let of = |kept: &CachedSource| match &kept.says {
+            SourceContent::Asks(asked) => {
+                asked.iter().flat_map(|it| it.records(&gateway)).collect()
+            }
+            SourceContent::Addresses(_) => Vec::new(),
         };
         let host = vaultyard_model::port::zone::RecordName::of(&cluster.dns.host);
         // Sources cannot claim the cluster's own host name.

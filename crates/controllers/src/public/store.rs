@@ -12,15 +12,15 @@ use vaultyard_model::cluster::{Acme, Challenge};
 use vaultyard_model::port::zone::RecordKind;
 use vaultyard_model::{Cluster, DnsName, Secret};
 use vaultyard_render::kubernetes::labels::labels;
-use vaultyard_runtime::keepers::existing_certificate::Existing;
-use vaultyard_runtime::keepers::public_certificate::{PublicStore, is_shown};
+use vaultyard_runtime::reconcilers::existing_certificate::Existing;
+use vaultyard_runtime::reconcilers::public_certificate::{PublicStore, is_shown};
 use vaultyard_runtime::system::SystemRandom;
 use vaultyard_target_kubernetes::kind::SECRET;
 use vaultyard_target_kubernetes::secret_map::{Contents, SecretMap};
 use vaultyard_target_kubernetes::{Api, Reference};
 use zeroize::Zeroizing;
 
-use super::addresses::Known;
+use super::addresses::HostRecords;
 use crate::certificates::MANAGER;
 use crate::leader_election::Context;
 
@@ -42,14 +42,14 @@ pub(super) struct KubernetesStore {
     certificate: SecretMap,
     /// The proxies' private certificate, for HTTP-01: load balancers need a certificate before they serve port 80.
     first: Option<SecretMap>,
-    addresses: Known,
+    addresses: HostRecords,
     host: DnsName,
     /// The serial number of the certificate that every proxy is known to serve.
     everywhere: Mutex<String>,
 }
 
 impl KubernetesStore {
-    pub(super) fn new(context: &Context, cluster: &Cluster, addresses: Known) -> Self {
+    pub(super) fn new(context: &Context, cluster: &Cluster, addresses: HostRecords) -> Self {
         let names = &context.names;
         let secret = |namespace: &str, name: &str, kind| {
             let object = Reference::within(SECRET, namespace, name);
@@ -71,7 +71,7 @@ impl KubernetesStore {
 }
 
 /// Returns the address that the host name resolves to, or will once it is published.
-async fn address(addresses: &Known) -> Result<SocketAddr, String> {
+async fn address(addresses: &HostRecords) -> Result<SocketAddr, String> {
     let known = addresses.borrow().clone()?;
     let first = known.first().and_then(|one| Some((one.kind, one.values.first()?.clone())));
     let (kind, value) = first.ok_or("there is no address yet")?;
@@ -164,7 +164,7 @@ impl PublicStore for KubernetesStore {
 pub(super) struct ExistingSecret {
     pub(super) api: Api,
     pub(super) object: Reference,
-    pub(super) addresses: Known,
+    pub(super) addresses: HostRecords,
     pub(super) host: DnsName,
 }
 

@@ -36,7 +36,7 @@ pub enum End {
     /// Stop the servers too.
     Stop,
     /// Leave the servers running and hand over to a new binary.
-    GiveWay,
+    ExecNewBinary,
 }
 
 /// The servers that should run.

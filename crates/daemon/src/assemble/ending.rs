@@ -17,12 +17,12 @@ use super::channels::Channels;
 use super::target_ports::TargetPorts;
 use super::{Assembly, Tasks, end_of};
 use crate::error::DaemonError;
-use crate::inheritance::Sockets;
+use crate::handover::Sockets;
 
 /// How the proxy stops for a handover. Clients are asked to reconnect, and new connections wait for the next proxy.
 const HAND_OVER: Ending = Ending { linger: Duration::from_secs(2), grace: Duration::from_secs(10) };
 
-/// Stops everything in order: no new requests, then the keepers, then the servers, the leader
+/// Stops everything in order: no new requests, then the reconcilers, then the servers, the leader
 /// last.
 pub async fn stop(mut assembly: Assembly, progress: &Progress) {
     // Close the sockets, so that new connections are refused instead of hanging.
@@ -32,18 +32,18 @@ pub async fn stop(mut assembly: Assembly, progress: &Progress) {
 
 /// Replaces this process with the binary now at its path (`exec`). The servers keep running, and new connections wait
 /// in the listening sockets. Returns only on error, after stopping the servers.
-pub async fn give_way(mut assembly: Assembly, progress: &Progress) -> Failure {
+pub async fn exec_new_binary(mut assembly: Assembly, progress: &Progress) -> Failure {
     let sockets = assembly.sockets.take();
     let remains = assembly.come_to_rest(HAND_OVER, progress).await;
     progress.end();
-    let why = remains.give_way(sockets.as_ref()).await;
+    let why = remains.exec_new_binary(sockets.as_ref()).await;
     drop(sockets);
     remains.stop(progress).await;
     failed(DaemonError::NotReplaced(why))
 }
 
 /// An assembly in which only the servers are still running.
-struct Remains {
+struct RunningServers {
     target_ports: TargetPorts,
     servers: BTreeMap<ServerName, Supervised>,
     channels: Channels,
@@ -51,19 +51,19 @@ struct Remains {
 }
 
 impl Assembly {
-    async fn come_to_rest(self, ending: Ending, progress: &Progress) -> Remains {
+    async fn come_to_rest(self, ending: Ending, progress: &Progress) -> RunningServers {
         let Self { servers, channels, mut tasks, proxy, target_ports, .. } = self;
         progress.waiting("waiting for requests in flight");
         proxy.stop(ending).await;
         progress.done("the proxy has stopped accepting requests");
-        self.stop_server_keepers.send_replace(true);
-        self.cluster_keepers.running.stop.send_replace(true);
-        tokio::join!(end_of(&mut tasks.server_keepers), end_of(&mut tasks.cluster_keepers));
-        Remains { target_ports, servers, channels, tasks }
+        self.stop_server_reconcilers.send_replace(true);
+        self.cluster_reconcilers.running.stop.send_replace(true);
+        tokio::join!(end_of(&mut tasks.server_reconcilers), end_of(&mut tasks.cluster_reconcilers));
+        RunningServers { target_ports, servers, channels, tasks }
     }
 }
 
-impl Remains {
+impl RunningServers {
     async fn stop(self, progress: &Progress) {
         let Self { target_ports, servers, channels, tasks } = self;
         let seen = channels.observed.borrow().clone();
@@ -83,13 +83,13 @@ impl Remains {
     }
 
     /// Executes the new binary, which releases the lock. Returns only on error.
-    async fn give_way(&self, sockets: Option<&Sockets>) -> std::io::Error {
+    async fn exec_new_binary(&self, sockets: Option<&Sockets>) -> std::io::Error {
         let called = system::own_call().and_then(|mut call| {
             let left = sockets.map(|sockets| sockets.leave_to(&mut call)).transpose()?;
             Ok((call, left))
         });
         match called {
-            Ok((call, _left)) => self.target_ports.launcher.give_way(call).await,
+            Ok((call, _left)) => self.target_ports.launcher.exec_new_binary(call).await,
             Err(error) => error,
         }
     }

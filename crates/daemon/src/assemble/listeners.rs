@@ -17,7 +17,7 @@ use vaultyard_runtime::metrics;
 use vaultyard_runtime::proxy::{self, RunningProxy};
 
 use super::target_ports::TargetPorts;
-use crate::inheritance::Sockets;
+use crate::handover::Sockets;
 use crate::names;
 
 /// The bound listeners. Only the proxy is serving yet.

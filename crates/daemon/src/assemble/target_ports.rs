@@ -18,7 +18,7 @@ use vaultyard_target_local::{LocalLauncher, Paths};
 use vaultyard_vault::{Client, Session};
 
 use crate::document;
-use crate::keys::{self, Custody};
+use crate::keys::{self, KeyStorage};
 use crate::prepare::{self, Prepared};
 
 /// The ports of one cluster.
@@ -30,7 +30,7 @@ pub(super) struct TargetPorts {
     /// Randomness.
     pub(super) random: Arc<dyn Random>,
     /// The key store and encryption.
-    pub(super) custody: Custody,
+    pub(super) key_storage: KeyStorage,
     /// The server launcher.
     pub(super) launcher: Arc<LocalLauncher>,
     /// Vaultyard's own client certificate; replaced on renewal.
@@ -56,7 +56,7 @@ impl TargetPorts {
     pub(super) async fn lay(prepared: Prepared) -> Result<Self, Failure> {
         let clock: Arc<dyn Clock> = Arc::new(SystemClock);
         let paths = prepared.state.paths();
-        let custody = keys::open(prepared.cluster(), &prepared.state, Missing::Create).await?;
+        let key_storage = keys::open(prepared.cluster(), &prepared.state, Missing::Create).await?;
         let root = prepared.authority.root_pem();
         let own = Arc::new(identities::shown(&prepared.own)?);
         let (cluster, sites) = (prepared.cluster(), prepared.layout.sites());
@@ -78,7 +78,7 @@ impl TargetPorts {
             launcher: Arc::new(launcher),
             prepared,
             clock,
-            custody,
+            key_storage,
             own,
             clients,
         })

@@ -95,7 +95,7 @@ impl Control {
     }
 
     /// Makes the process hand over to the binary now at its path.
-    pub async fn give_way(&self) -> Result<(), Failure> {
+    pub async fn exec_new_binary(&self) -> Result<(), Failure> {
         let asked = self.ask(Method::POST, api::PROGRAM, Bytes::new());
         self.accepted(self.within(PROGRAM_ASKED, asked).await.map_err(failed)?)
     }

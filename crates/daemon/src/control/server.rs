@@ -24,7 +24,7 @@ use vaultyard_runtime::http1::{NO_ROOM, converse};
 use vaultyard_runtime::system::{self, SystemClock};
 
 use crate::assemble::channels::End;
-use crate::state::Known;
+use crate::state::LocalState;
 use crate::{change, prepare, rotation};
 
 /// The state behind the control socket.
@@ -40,7 +40,7 @@ pub(crate) struct Desk {
     /// Receives documents to apply; `None` while nothing runs yet.
     pub(crate) change: Option<mpsc::Sender<change::Request>>,
     /// The cluster whose CA can be rotated; `None` while nothing runs yet.
-    pub(crate) authority: Option<Known>,
+    pub(crate) authority: Option<LocalState>,
     /// The identity of this process.
     pub(crate) program: api::Program,
 }
@@ -128,7 +128,7 @@ async fn answer(request: Request<Incoming>, desk: &Desk) -> Response<Full<Bytes>
         (&Method::POST, "/v1/down") => end_by(&desk.end, End::Stop),
         (&Method::GET, PROGRAM) => json(&desk.program),
         (&Method::POST, PROGRAM) => match &desk.change {
-            Some(_) => give_way(&desk.end).await,
+            Some(_) => exec_new_binary(&desk.end).await,
             None => plain(StatusCode::SERVICE_UNAVAILABLE),
         },
         (&Method::POST, AUTHORITY) => match &desk.authority {
@@ -152,11 +152,11 @@ fn waits(proxy: &Handle, within: Option<&str>) -> Response<Full<Bytes>> {
 }
 
 /// Hands over to the new binary, if it can run.
-async fn give_way(end: &watch::Sender<Option<End>>) -> Response<Full<Bytes>> {
+async fn exec_new_binary(end: &watch::Sender<Option<End>>) -> Response<Full<Bytes>> {
     if let Err(failure) = system::own_program_runs().await {
         return refused(&failure);
     }
-    end_by(end, End::GiveWay)
+    end_by(end, End::ExecNewBinary)
 }
 
 /// Only the first kind of shutdown takes effect, so a caller that requests the other kind must retry.
@@ -169,7 +169,7 @@ fn end_by(end: &watch::Sender<Option<End>>, how: End) -> Response<Full<Bytes>> {
 /// Runs the requested rotation step, then re-executes to load the new set of trusted CAs.
 async fn replace_authority(
     request: Request<Incoming>,
-    known: &Known,
+    known: &LocalState,
     end: &watch::Sender<Option<End>>,
 ) -> Response<Full<Bytes>> {
     let body = Limited::new(request.into_body(), LONGEST_STEP).collect().await;
@@ -180,7 +180,7 @@ async fn replace_authority(
     let known = known.clone();
     let done = tokio::task::spawn_blocking(move || rotation::advance(&known, &asked)).await;
     match done.map_err(failed).and_then(|done| done) {
-        Ok(()) => give_way(end).await,
+        Ok(()) => exec_new_binary(end).await,
         Err(failure) => refused(&failure),
     }
 }

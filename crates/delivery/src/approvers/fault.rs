@@ -7,14 +7,14 @@ pub(super) const MOST_BYTES_OF_NAMES: usize = 1024;
 
 /// An error and its line number.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Fault {
+pub struct LineError {
     /// Its number, from 1.
     pub line: usize,
     /// What is wrong.
     pub what: LineFault,
 }
 
-impl fmt::Display for Fault {
+impl fmt::Display for LineError {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(formatter, "line {}: {}", self.line, self.what)
     }

@@ -78,7 +78,7 @@ fn next(pipeline: &Pipeline, situations: &[(ClusterName, Situation)]) -> Next {
 }
 
 fn stages(pipeline: &Pipeline, situations: &[(ClusterName, Situation)]) -> Vec<Stage> {
-    course(pipeline, &release("2"), &situations.iter().cloned().collect(), at(10))
+    next_steps(pipeline, &release("2"), &situations.iter().cloned().collect(), at(10))
 }
 
 fn two(production: Environment) -> Pipeline {
@@ -126,7 +126,7 @@ fn approvals_a_person_and_time_are_waited_for_in_this_order() {
     let (production, mut known) = situation("production", &[]);
     let asked = |known: &Situation, minute| {
         let situations = BTreeMap::from([acceptance.clone(), (production.clone(), known.clone())]);
-        course(&pipeline, &release("2"), &situations, at(minute)).pop().unwrap().next
+        next_steps(&pipeline, &release("2"), &situations, at(minute)).pop().unwrap().next
     };
 
     known.approvals = Err("1 of 2 is missing".to_owned());

@@ -15,7 +15,7 @@ use super::name_servers::NameServers;
 /// The TTL of a challenge record, in seconds. It is needed only once.
 const TTL: u32 = 60;
 /// The timeout for a record to propagate to all name servers.
-const PATIENCE: Duration = Duration::from_secs(120);
+const TIMEOUT: Duration = Duration::from_secs(120);
 /// The number of attempts when another client writes the same record concurrently.
 const TRIES: u32 = 5;
 /// The maximum length of a CNAME chain.
@@ -103,7 +103,7 @@ impl Challenges for DnsChallenges {
         for (name, texts) in &places {
             let agreed = self
                 .servers
-                .agree(name, RecordKind::Txt, PATIENCE, |values| texts.is_subset(values))
+                .agree(name, RecordKind::Txt, TIMEOUT, |values| texts.is_subset(values))
                 .await;
             agreed.map_err(|lacking| {
                 let says = match lacking.values {

@@ -67,10 +67,10 @@ impl NameServers {
         &self,
         name: &RecordName,
         kind: RecordKind,
-        patience: Duration,
+        time_limit: Duration,
         holds: impl Fn(&BTreeSet<String>) -> bool,
     ) -> Result<(), Answer> {
-        let (deadline, mut pause) = (Instant::now() + patience, FIRST_PAUSE);
+        let (deadline, mut pause) = (Instant::now() + time_limit, FIRST_PAUSE);
         loop {
             let answers = self.ask(name, kind).await;
             let lacks = |answer: &Answer| !answer.values.as_ref().is_ok_and(&holds);

@@ -61,7 +61,7 @@ impl Row<'_, '_> {
     }
 
     /// Describes the owner of an existing record, or returns `None` if it is ours.
-    fn keeper(&self, kind: RecordKind) -> Option<String> {
+    fn reconciler(&self, kind: RecordKind) -> Option<String> {
         match self.present.claim(self.name, kind, self.rules.naming) {
             Some((claim, _)) => match self.rules.title(&claim) {
                 Title::Ours | Title::Released => None,
@@ -111,8 +111,8 @@ impl Row<'_, '_> {
     fn create(&mut self, wanted: &Wanted) {
         for kind in KINDS {
             let Some(now) = self.present.get(self.name, kind) else { continue };
-            if let Some(keeper) = self.keeper(kind) {
-                let why = format!("a record of type {kind} already exists, and {keeper}");
+            if let Some(reconciler) = self.reconciler(kind) {
+                let why = format!("a record of type {kind} already exists, and {reconciler}");
                 return self.withhold(wanted.kind, why);
             }
             let excludes = [kind, wanted.kind].contains(&RecordKind::Cname);
@@ -152,8 +152,9 @@ impl Row<'_, '_> {
         if new.ttl == now.ttl && same(&new, now) {
             return self.restate(now);
         }
-        if let Some(keeper) = self.keeper(now.kind) {
-            return self.withhold(now.kind, format!("the existing record differs, and {keeper}"));
+        if let Some(reconciler) = self.reconciler(now.kind) {
+            return self
+                .withhold(now.kind, format!("the existing record differs, and {reconciler}"));
         }
         if self.rules.policy == DnsPolicy::CreateOnly {
             return self.withhold(

@@ -34,16 +34,16 @@ impl Scene {
     }
 
     /// Runs one round after a new observation, `later` than the last.
-    async fn round(&mut self, later: Duration) -> Round {
+    async fn reconcile(&mut self, later: Duration) -> ReconcileOutcome {
         self.seen.uptime += later;
         self.publish.send_replace(Some(self.seen.clone()));
-        self.roller.round(Timestamp::UNIX_EPOCH).await
+        self.roller.reconcile(Timestamp::UNIX_EPOCH).await
     }
 
     /// Runs rounds until there is nothing to do.
     async fn rounds(&mut self) {
         for _ in 0..20 {
-            if self.round(Duration::from_secs(1)).await.waiting.is_none() {
+            if self.reconcile(Duration::from_secs(1)).await.waiting.is_none() {
                 return;
             }
         }
@@ -68,12 +68,12 @@ async fn another_number_of_servers_is_come_to_one_at_a_time() {
     for standing in 3..=5 {
         scene.seen = Observed { uptime: scene.seen.uptime, ..sample::observed(standing) };
         for _ in 0..LOOKS {
-            scene.round(Duration::from_secs(1)).await;
+            scene.reconcile(Duration::from_secs(1)).await;
         }
     }
     assert_eq!(scene.port.asked(), [Asked::Add(name(3)), Asked::Add(name(4))]);
     scene.seen.servers.insert(name(5), scene.seen.servers[&name(4)].clone());
-    scene.round(Duration::from_secs(1)).await;
+    scene.reconcile(Duration::from_secs(1)).await;
     assert_eq!(scene.port.asked().last(), Some(&Asked::Remove(name(5))));
 }
 
@@ -85,22 +85,22 @@ async fn who_resumes_waits_for_what_was_brought() {
     let mut scene = Scene::with(port);
     scene.roller = Roller::new(scene.port.clone(), scene.publish.subscribe()).resuming();
     scene.seen.peers.as_mut().unwrap()[2].voter = false;
-    let waiting = scene.round(Duration::from_secs(1)).await.waiting.unwrap();
+    let waiting = scene.reconcile(Duration::from_secs(1)).await.waiting.unwrap();
     assert_eq!(waiting.reason, "every server was changed; vault-2: it is not a voter in raft yet");
     scene.seen = Observed { uptime: scene.seen.uptime, ..sample::observed(3) };
-    assert_eq!(scene.round(Duration::from_secs(1)).await.waiting, None);
+    assert_eq!(scene.reconcile(Duration::from_secs(1)).await.waiting, None);
 }
 
 #[tokio::test]
 async fn what_was_seen_before_a_server_was_replaced_does_not_count_after_it() {
     let mut scene = Scene::new(Stale::Configuration);
-    scene.round(Duration::from_secs(1)).await;
+    scene.reconcile(Duration::from_secs(1)).await;
     for _ in 0..5 {
-        scene.round(Duration::ZERO).await;
+        scene.reconcile(Duration::ZERO).await;
     }
-    scene.round(Duration::from_millis(100)).await;
+    scene.reconcile(Duration::from_millis(100)).await;
     assert_eq!(scene.port.asked(), [Asked::Replace(name(2), false)]);
-    scene.round(Duration::from_millis(100)).await;
+    scene.reconcile(Duration::from_millis(100)).await;
     assert_eq!(scene.port.asked().len(), 2);
 }
 
@@ -108,13 +108,13 @@ async fn what_was_seen_before_a_server_was_replaced_does_not_count_after_it() {
 #[tokio::test]
 async fn looks_that_end_while_a_server_is_replaced_do_not_count_either() {
     let mut scene = Scene::new(Stale::Configuration);
-    scene.round(Duration::from_secs(1)).await;
+    scene.reconcile(Duration::from_secs(1)).await;
     scene.seen.uptime += Duration::from_secs(9);
     scene.publish.send_replace(Some(scene.seen.clone()));
     scene.roller.look();
     scene.roller.blind = LOOKS;
-    scene.round(Duration::ZERO).await;
-    scene.round(Duration::from_millis(100)).await;
+    scene.reconcile(Duration::ZERO).await;
+    scene.reconcile(Duration::from_millis(100)).await;
     assert_eq!(scene.port.asked().len(), 1);
 }
 
@@ -122,16 +122,16 @@ async fn looks_that_end_while_a_server_is_replaced_do_not_count_either() {
 async fn the_last_server_is_waited_for_too() {
     let mut scene = Scene::new(Stale::Configuration);
     while scene.port.asked().len() < 3 {
-        scene.round(Duration::from_secs(1)).await;
+        scene.reconcile(Duration::from_secs(1)).await;
     }
     scene.seen.servers.get_mut(&name(0)).unwrap().health.as_mut().unwrap().state = State::Sealed;
-    let waiting = |round: Round| round.waiting.unwrap().reason;
+    let waiting = |round: ReconcileOutcome| round.waiting.unwrap().reason;
     for _ in 0..2 {
-        scene.round(Duration::from_secs(1)).await;
+        scene.reconcile(Duration::from_secs(1)).await;
     }
-    let reason = waiting(scene.round(Duration::from_secs(1)).await);
+    let reason = waiting(scene.reconcile(Duration::from_secs(1)).await);
     assert_eq!(reason, "every server was changed; vault-0: it is sealed");
-    let frozen = waiting(scene.round(PATIENCE).await);
+    let frozen = waiting(scene.reconcile(TIMEOUT).await);
     assert!(frozen.contains("frozen"), "{frozen}");
 }
 
@@ -139,13 +139,13 @@ async fn the_last_server_is_waited_for_too() {
 async fn who_goes_on_with_a_rollout_that_another_began_freezes_it_too() {
     let mut scene = Scene::new(Stale::Configuration);
     while scene.port.asked().is_empty() {
-        scene.round(Duration::from_secs(1)).await;
+        scene.reconcile(Duration::from_secs(1)).await;
     }
     let replaced = scene.seen.servers.get_mut(&name(2)).unwrap();
     replaced.health.as_mut().unwrap().state = State::Sealed;
     scene.roller = Roller::new(scene.port.clone(), scene.publish.subscribe());
-    assert!(!scene.round(Duration::from_secs(1)).await.waiting.unwrap().stuck);
-    assert!(scene.round(PATIENCE).await.waiting.unwrap().stuck);
+    assert!(!scene.reconcile(Duration::from_secs(1)).await.waiting.unwrap().stuck);
+    assert!(scene.reconcile(TIMEOUT).await.waiting.unwrap().stuck);
     assert_eq!(scene.port.asked().len(), 1);
 }
 
@@ -155,7 +155,7 @@ async fn who_takes_over_a_frozen_rollout_touches_nothing_either() {
     let why = "the rollout is frozen".to_owned();
     scene.roller = Roller::new(scene.port.clone(), scene.publish.subscribe()).frozen(why.clone());
     for _ in 0..2 {
-        let waiting = scene.round(Duration::from_secs(1)).await.waiting;
+        let waiting = scene.reconcile(Duration::from_secs(1)).await.waiting;
         assert_eq!(waiting, Some(Waiting { reason: why.clone(), stuck: true }));
     }
     assert_eq!(scene.port.asked(), []);
@@ -168,22 +168,22 @@ async fn who_takes_over_a_frozen_rollout_touches_nothing_either() {
 async fn a_frozen_rollout_ends_by_itself_when_all_is_as_it_should_be_after_all() {
     let mut scene = Scene::new(Stale::Configuration);
     while scene.port.asked().len() < 3 {
-        scene.round(Duration::from_secs(1)).await;
+        scene.reconcile(Duration::from_secs(1)).await;
     }
     scene.seen.peers.as_mut().unwrap()[0].voter = false;
     for later in [1, 1, 1, 300] {
-        scene.round(Duration::from_secs(later)).await;
+        scene.reconcile(Duration::from_secs(later)).await;
     }
-    assert!(scene.round(Duration::from_secs(1)).await.waiting.unwrap().stuck);
+    assert!(scene.reconcile(Duration::from_secs(1)).await.waiting.unwrap().stuck);
     scene.seen = Observed { uptime: scene.seen.uptime, ..sample::observed(3) };
-    assert_eq!(scene.round(Duration::from_secs(1)).await.waiting, None);
+    assert_eq!(scene.reconcile(Duration::from_secs(1)).await.waiting, None);
 }
 
 #[tokio::test]
 async fn what_holds_a_rollout_anew_has_its_own_time() {
     let mut scene = Scene::new(Stale::Configuration);
     while scene.port.asked().is_empty() {
-        scene.round(Duration::from_secs(1)).await;
+        scene.reconcile(Duration::from_secs(1)).await;
     }
     let seal = |scene: &mut Scene, state| {
         let server = scene.seen.servers.get_mut(&name(2)).unwrap();
@@ -191,14 +191,14 @@ async fn what_holds_a_rollout_anew_has_its_own_time() {
     };
     seal(&mut scene, State::Sealed);
     for later in [1, 1, 299] {
-        assert!(!scene.round(Duration::from_secs(later)).await.waiting.unwrap().stuck);
+        assert!(!scene.reconcile(Duration::from_secs(later)).await.waiting.unwrap().stuck);
     }
     scene.port.refuse_next();
     seal(&mut scene, State::Standby);
-    scene.round(Duration::from_secs(1)).await;
+    scene.reconcile(Duration::from_secs(1)).await;
     seal(&mut scene, State::Sealed);
     for later in [1, 1, 1] {
-        assert!(!scene.round(Duration::from_secs(later)).await.waiting.unwrap().stuck);
+        assert!(!scene.reconcile(Duration::from_secs(later)).await.waiting.unwrap().stuck);
     }
     assert_eq!(scene.port.asked().len(), 1);
 }
@@ -209,7 +209,7 @@ async fn where_nobody_is_left_who_can_lead_one_more_server_is_changed_and_then_w
     scene.port.unfit_but(&name(0));
     scene.seen.probe = Probe::Answered("permission denied".to_owned());
     for _ in 0..100 {
-        scene.round(Duration::from_secs(1)).await;
+        scene.reconcile(Duration::from_secs(1)).await;
     }
     assert_eq!(scene.port.asked(), [], "one leads that can, whatever is read");
     for server in scene.seen.servers.values_mut() {
@@ -217,18 +217,18 @@ async fn where_nobody_is_left_who_can_lead_one_more_server_is_changed_and_then_w
     }
     scene.seen.servers.get_mut(&name(0)).unwrap().health = Err("did not answer".to_owned());
     for _ in 0..=11 {
-        scene.round(Duration::from_secs(1)).await;
+        scene.reconcile(Duration::from_secs(1)).await;
     }
     assert_eq!(scene.port.asked(), [Asked::Replace(name(2), false)]);
     for _ in 0..50 {
-        scene.round(Duration::from_secs(1)).await;
+        scene.reconcile(Duration::from_secs(1)).await;
     }
     assert_eq!(scene.port.asked().len(), 1, "the new one may be elected");
     // This also applies to a frozen rollout.
     let why = "the rollout is frozen".to_owned();
     scene.roller = Roller::new(scene.port.clone(), scene.publish.subscribe()).frozen(why);
     for _ in 0..=61 {
-        assert!(scene.round(Duration::from_secs(1)).await.waiting.unwrap().stuck);
+        assert!(scene.reconcile(Duration::from_secs(1)).await.waiting.unwrap().stuck);
     }
     assert_eq!(scene.port.asked().last(), Some(&Asked::Replace(name(1), false)));
 }
@@ -236,17 +236,17 @@ async fn where_nobody_is_left_who_can_lead_one_more_server_is_changed_and_then_w
 #[tokio::test]
 async fn a_server_that_does_not_come_back_freezes_the_rollout_for_good() {
     let mut scene = Scene::new(Stale::Configuration);
-    scene.round(Duration::from_secs(1)).await;
+    scene.reconcile(Duration::from_secs(1)).await;
     let replaced = scene.seen.servers.get_mut(&name(2)).unwrap();
     replaced.health.as_mut().unwrap().state = State::Sealed;
     for later in [1, 1, 1, 298] {
-        let waiting = scene.round(Duration::from_secs(later)).await.waiting.unwrap();
+        let waiting = scene.reconcile(Duration::from_secs(later)).await.waiting.unwrap();
         assert!(!waiting.stuck && waiting.reason.contains("to be replaced"), "{waiting:?}");
     }
-    let frozen = scene.round(Duration::from_secs(1)).await.waiting.unwrap();
+    let frozen = scene.reconcile(Duration::from_secs(1)).await.waiting.unwrap();
     assert!(frozen.stuck && frozen.reason.contains("vault-2: it is sealed"), "{frozen:?}");
     scene.seen = Observed { uptime: scene.seen.uptime, ..sample::observed(3) };
-    assert_eq!(scene.round(Duration::from_secs(1)).await.waiting, Some(frozen));
+    assert_eq!(scene.reconcile(Duration::from_secs(1)).await.waiting, Some(frozen));
     assert_eq!(scene.port.asked(), [Asked::Replace(name(2), false)]);
     scene.port.ask_again();
     scene.rounds().await;

@@ -5,7 +5,7 @@ use async_trait::async_trait;
 use http::{HeaderName, Method, Uri, header};
 use percent_encoding::utf8_percent_encode;
 use serde::Deserialize;
-use vaultyard_model::port::custody::CustodyError;
+use vaultyard_model::port::key_storage::KeyStorageError;
 use vaultyard_model::port::snapshots::{PIECE, Pieces, SnapshotStore, Stored};
 use zeroize::Zeroizing;
 
@@ -37,7 +37,7 @@ struct Item {
 
 impl GoogleStorage {
     /// Starts a resumable upload and returns the path for its chunks, or `None` if the object already exists.
-    async fn begin(&self, act: &str, place: &str) -> Result<Option<String>, CustodyError> {
+    async fn begin(&self, act: &str, place: &str) -> Result<Option<String>, KeyStorageError> {
         let path = self.creation_path("resumable", place);
         let body = Body { kind: "application/json", bytes: Zeroizing::new(b"{}".to_vec()) };
         let answer = self.service.ask(act, Method::POST, &path, Some(body)).await?;
@@ -60,13 +60,13 @@ impl GoogleStorage {
         act: &str,
         answer: &GoogleResponse,
         sent: u64,
-    ) -> Result<(), CustodyError> {
+    ) -> Result<(), KeyStorageError> {
         let range = answer.headers.get(header::RANGE).and_then(|range| range.to_str().ok());
         let last = range.and_then(|range| range.rsplit_once('-')?.1.parse::<u64>().ok());
         if last.is_some_and(|last| last + 1 == sent) {
             return Ok(());
         }
-        Err(CustodyError::Retryable(format!(
+        Err(KeyStorageError::Retryable(format!(
             "cannot {act}: only part of the uploaded data was stored"
         )))
     }
@@ -77,7 +77,7 @@ impl GoogleStorage {
         path: &str,
         (from, whole): (u64, u64),
         bytes: Vec<u8>,
-    ) -> Result<GoogleResponse, CustodyError> {
+    ) -> Result<GoogleResponse, KeyStorageError> {
         let to = (from + bytes.len() as u64).saturating_sub(1);
         let range = [(header::CONTENT_RANGE, format!("bytes {from}-{to}/{whole}"))];
         let body = Some(Body { kind: BYTES, bytes: Zeroizing::new(bytes) });
@@ -93,7 +93,7 @@ impl SnapshotStore for GoogleStorage {
         format!("bucket gs://{}/{}", self.bucket, self.prefix)
     }
 
-    async fn list(&self) -> Result<Vec<Stored>, CustodyError> {
+    async fn list(&self) -> Result<Vec<Stored>, KeyStorageError> {
         let act = format!("list gs://{}/{}", self.bucket, self.prefix);
         let folder = self.place("");
         let (mut all, mut token) = (Vec::new(), None::<String>);
@@ -128,7 +128,7 @@ impl SnapshotStore for GoogleStorage {
         name: &str,
         from: u64,
         length: usize,
-    ) -> Result<Option<Vec<u8>>, CustodyError> {
+    ) -> Result<Option<Vec<u8>>, KeyStorageError> {
         let place = self.place(name);
         let act = format!("read gs://{}/{place}", self.bucket);
         let path = self.object_path(&place) + "?alt=media";
@@ -146,13 +146,13 @@ impl SnapshotStore for GoogleStorage {
         }
     }
 
-    async fn create(&self, name: &str, pieces: &mut dyn Pieces) -> Result<bool, CustodyError> {
+    async fn create(&self, name: &str, pieces: &mut dyn Pieces) -> Result<bool, KeyStorageError> {
         let place = self.place(name);
         let act = format!("create gs://{}/{place}", self.bucket);
         let Some(path) = self.begin(&act, &place).await? else { return Ok(false) };
         let (whole, mut from, mut sum) = (pieces.length(), 0, Growing::default());
         let unread =
-            |error| CustodyError::Fatal(format!("cannot read the data to upload: {error}"));
+            |error| KeyStorageError::Fatal(format!("cannot read the data to upload: {error}"));
         while let Some(piece) = pieces.next().await.map_err(unread)? {
             sum.add(&piece);
             let sent = piece.len() as u64;
@@ -176,7 +176,7 @@ impl SnapshotStore for GoogleStorage {
         Err(unread(std::io::ErrorKind::UnexpectedEof.into()))
     }
 
-    async fn remove(&self, name: &str) -> Result<(), CustodyError> {
+    async fn remove(&self, name: &str) -> Result<(), KeyStorageError> {
         self.delete_place(&self.place(name)).await
     }
 }

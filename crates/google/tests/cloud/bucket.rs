@@ -6,7 +6,7 @@ use vaultyard_emulators::google::{BUCKET, error};
 use vaultyard_emulators::service::{Service, json};
 use vaultyard_google::{Account, GoogleStorage};
 use vaultyard_model::cluster::{Bucket, Prefix, Web};
-use vaultyard_model::port::custody::{Create, CustodyError, KeyStore, ObjectName};
+use vaultyard_model::port::key_storage::{Create, KeyStorageError, KeyStore, ObjectName};
 use vaultyard_model::port::snapshots;
 use vaultyard_testkit::contract;
 
@@ -43,8 +43,8 @@ async fn two_folders_of_a_bucket_are_apart() {
 async fn a_bucket_that_is_not_there_is_an_error_and_not_an_empty_one() {
     let emulator = Emulator::start().await;
     let store = emulator.store("no-such-bucket", "vault");
-    let fatal = |result: Result<(), CustodyError>| {
-        let Err(CustodyError::Fatal(text)) = result else { panic!("{result:?}") };
+    let fatal = |result: Result<(), KeyStorageError>| {
+        let Err(KeyStorageError::Fatal(text)) = result else { panic!("{result:?}") };
         assert!(text.contains("no-such-bucket"), "{text}");
     };
     fatal(store.read(&ObjectName::Keys(1)).await.map(drop));
@@ -105,7 +105,7 @@ async fn a_reader_who_may_not_list_cannot_take_an_object_for_missing() {
     };
     let service = Service::serve(answer).await;
     let read = store_at(&Web::new(&service.url).unwrap()).read(&ObjectName::Keys(1)).await;
-    let Err(CustodyError::Fatal(text)) = read else { panic!("{read:?}") };
+    let Err(KeyStorageError::Fatal(text)) = read else { panic!("{read:?}") };
     assert!(text.contains("roles/storage.objectUser"), "{text}");
 }
 
@@ -118,7 +118,7 @@ async fn an_object_that_is_listed_is_never_missing() {
     };
     let service = Service::serve(answer).await;
     let read = store_at(&Web::new(&service.url).unwrap()).read(&ObjectName::Keys(1)).await;
-    assert!(matches!(read, Err(CustodyError::Retryable(_))), "{read:?}");
+    assert!(matches!(read, Err(KeyStorageError::Retryable(_))), "{read:?}");
 }
 
 /// The CRC32C of `data1` is seMjNg==.
@@ -138,7 +138,7 @@ async fn bytes_that_changed_on_the_way_are_not_taken() {
     assert_eq!((read.bytes.as_slice(), read.version), (b"data1".as_slice(), 7));
     let service = Service::serve(|_| download("seMjNw==")).await;
     let read = store_at(&Web::new(&service.url).unwrap()).read(&ObjectName::Keys(1)).await;
-    assert!(matches!(read, Err(CustodyError::Retryable(_))), "{read:?}");
+    assert!(matches!(read, Err(KeyStorageError::Retryable(_))), "{read:?}");
 
     let stored = |request: Request<Bytes>| {
         assert_eq!(request.method(), Method::POST);
@@ -147,7 +147,7 @@ async fn bytes_that_changed_on_the_way_are_not_taken() {
     let service = Service::serve(stored).await;
     let created =
         store_at(&Web::new(&service.url).unwrap()).create(&ObjectName::Keys(1), b"data1").await;
-    assert!(matches!(created, Err(CustodyError::Fatal(_))), "{created:?}");
+    assert!(matches!(created, Err(KeyStorageError::Fatal(_))), "{created:?}");
 }
 
 #[tokio::test]
@@ -158,7 +158,7 @@ async fn something_else_at_the_address_is_not_taken_for_a_store() {
         store.read(&ObjectName::Keys(1)).await.map(drop),
         store.create(&ObjectName::Keys(1), b"{}").await.map(drop),
     ] {
-        let Err(CustodyError::Fatal(text)) = failed else { panic!("{failed:?}") };
+        let Err(KeyStorageError::Fatal(text)) = failed else { panic!("{failed:?}") };
         assert!(text.contains("check that http://127.0.0.1"), "{text}");
     }
 }

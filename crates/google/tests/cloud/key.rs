@@ -7,7 +7,7 @@ use vaultyard_emulators::google_kms::{FakeKms, Fault, KEY};
 use vaultyard_emulators::service::{Service, json};
 use vaultyard_google::Account;
 use vaultyard_model::Secret;
-use vaultyard_model::port::custody::{CustodyError, KeyEncryption};
+use vaultyard_model::port::key_storage::{KeyEncryption, KeyStorageError};
 use vaultyard_testkit::contract;
 
 use crate::emulator::{key, key_for};
@@ -36,7 +36,7 @@ async fn an_older_version_of_the_key_still_decrypts() {
         assert!(key.unwrap_key(wrapped, b"c").await.unwrap().same_as(&data_key()));
     }
     kms.disable(1);
-    let Err(CustodyError::Fatal(text)) = key.unwrap_key(&old, b"c").await else { panic!() };
+    let Err(KeyStorageError::Fatal(text)) = key.unwrap_key(&old, b"c").await else { panic!() };
     assert!(text.contains("cryptoKeyVersions/1 is not enabled"), "{text}");
 }
 
@@ -46,14 +46,15 @@ async fn bytes_that_changed_on_the_way_are_not_taken() {
     let wrapped = key(&kms).wrap_key(&data_key(), b"c").await.unwrap();
     for fault in [Fault::ChangesBytes, Fault::VerifiesNothing] {
         kms.fail(fault);
-        let Err(CustodyError::Retryable(text)) = key(&kms).wrap_key(&data_key(), b"c").await else {
+        let Err(KeyStorageError::Retryable(text)) = key(&kms).wrap_key(&data_key(), b"c").await
+        else {
             panic!("{fault:?} is not seen")
         };
         assert!(text.contains("checksum"), "{text}");
     }
     kms.fail(Fault::ChangesBytes);
     let unwrapped = key(&kms).unwrap_key(&wrapped, b"c").await;
-    assert!(matches!(unwrapped, Err(CustodyError::Retryable(_))));
+    assert!(matches!(unwrapped, Err(KeyStorageError::Retryable(_))));
 }
 
 #[tokio::test]
@@ -61,7 +62,7 @@ async fn a_service_that_uses_another_key_is_not_believed() {
     let kms = FakeKms::start().await;
     kms.fail(Fault::UsesAnotherKey);
     let wrapped = key(&kms).wrap_key(&data_key(), b"c").await;
-    assert!(matches!(wrapped, Err(CustodyError::Fatal(_))), "{wrapped:?}");
+    assert!(matches!(wrapped, Err(KeyStorageError::Fatal(_))), "{wrapped:?}");
 }
 
 /// A metadata server whose account has this token; counts how often it is asked for one.
@@ -97,7 +98,7 @@ async fn the_account_of_the_platform_is_shown_and_its_token_kept() {
     assert!(known.unwrap_key(&wrapped, b"c").await.unwrap().same_as(&data_key()));
     assert_eq!(asked.load(Ordering::SeqCst), 1, "a token serves for more than one call");
 
-    let Err(CustodyError::Fatal(text)) = key(&kms).unwrap_key(&wrapped, b"c").await else {
+    let Err(KeyStorageError::Fatal(text)) = key(&kms).unwrap_key(&wrapped, b"c").await else {
         panic!("an anonymous client must not be able to use the key")
     };
     assert!(text.contains("cryptoKeyEncrypterDecrypter"), "{text}");

@@ -17,7 +17,7 @@ const TOLD: usize = 20;
 pub(super) struct Build {
     /// The number of advisories that affect any package.
     count: usize,
-    found: BTreeMap<Source, Found>,
+    found: BTreeMap<Source, SourceEntries>,
     pub(super) skipped: Skipped,
     size: usize,
 }
@@ -32,7 +32,7 @@ pub struct Skipped {
 }
 
 #[derive(Default)]
-struct Found {
+struct SourceEntries {
     count: usize,
     newest: Option<i64>,
     texts: BTreeMap<String, Vec<u8>>,
@@ -129,14 +129,14 @@ impl Build {
         skipped: usize,
         brought: i64,
     ) -> Vec<Contents> {
-        let is_of_all = |found: &Found| found.count == self.count;
+        let is_of_all = |found: &SourceEntries| found.count == self.count;
         let is_whole = self.found.values().any(is_of_all);
-        let wanted = |source: Source, found: &Found| match only {
+        let wanted = |source: Source, found: &SourceEntries| match only {
             Some(only) => source == only,
             None => !is_whole || is_of_all(found),
         };
         let found = self.found.into_iter().filter(|(source, found)| wanted(*source, found));
-        let contents = found.map(|(source, Found { count, newest, texts })| Contents {
+        let contents = found.map(|(source, SourceEntries { count, newest, texts })| Contents {
             source,
             count,
             skipped,

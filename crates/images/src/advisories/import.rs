@@ -14,7 +14,7 @@ use super::build::{Build, Skipped, TooMany};
 use super::merge::merge;
 use super::source::Source;
 use super::table::{About, Contents, Table, TableError};
-use read::{Found, read};
+use read::{ImportContent, read};
 
 /// The result of an import.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -131,9 +131,9 @@ pub(super) fn take(
     let mut build = Build::default();
     let brought = now.as_second();
     let (contents, skipped) = match read(file, folder, brought, &mut build)? {
-        Found::Exported(files) => return restore(folder, files, existing),
-        Found::Exploits(contents) => (vec![contents], Skipped::default()),
-        Found::Advisories => {
+        ImportContent::Exported(files) => return restore(folder, files, existing),
+        ImportContent::Exploits(contents) => (vec![contents], Skipped::default()),
+        ImportContent::Advisories => {
             let skipped = std::mem::take(&mut build.skipped);
             (build.finish(only, skipped.count, brought), skipped)
         }

@@ -8,7 +8,7 @@ use jiff::Timestamp;
 use super::Database;
 use super::exploits;
 use super::group::{self, Match};
-use super::opinion;
+use super::missing_severity;
 use super::reach::{is_here, reachable};
 use super::record::{self, Notice, Record};
 use super::source::Source;
@@ -81,7 +81,7 @@ impl Database {
             search.run(&packages, &mut findings)?;
         }
         findings.found.sort_by(|one, two| (&one.package, &one.id).cmp(&(&two.package, &two.id)));
-        opinion::join(self, &mut findings.found)?;
+        missing_severity::join(self, &mut findings.found)?;
         let asked = exploits::join(self, &mut findings.found)?;
         findings.asked.extend(asked);
         Ok(findings)

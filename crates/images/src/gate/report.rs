@@ -6,7 +6,7 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use vaultyard_model::cluster::AllowedVulnerability;
 
-use super::{Excess, Excuse, Note, Refusal, Verdict};
+use super::{Excess, Exemption, Note, Refusal, Verdict};
 use crate::finding::Finding;
 use vaultyard_registry::digest::Digest;
 
@@ -165,19 +165,19 @@ impl From<&Refusal> for Reason {
     }
 }
 
-impl From<&Excuse> for Reason {
-    fn from(excuse: &Excuse) -> Self {
-        let new = |kind| Self::new(kind, excuse);
-        match excuse {
-            Excuse::NotInProgram => new("notInProgram"),
-            Excuse::Stated { document, .. } => {
+impl From<&Exemption> for Reason {
+    fn from(exemption: &Exemption) -> Self {
+        let new = |kind| Self::new(kind, exemption);
+        match exemption {
+            Exemption::NotInProgram => new("notInProgram"),
+            Exemption::Stated { document, .. } => {
                 Self { statement: Some(document.clone()), ..new("stated") }
             }
-            Excuse::WithinLimit { limit } => {
+            Exemption::WithinLimit { limit } => {
                 Self { limit: Some(limit.to_string()), ..new("withinLimit") }
             }
-            Excuse::Allowed(by) => new("allowed").allowed(by),
-            Excuse::Grace { until } => Self { until: Some(*until), ..new("grace") },
+            Exemption::Allowed(by) => new("allowed").allowed(by),
+            Exemption::Grace { until } => Self { until: Some(*until), ..new("grace") },
         }
     }
 }

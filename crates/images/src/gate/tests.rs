@@ -36,7 +36,7 @@ fn a_new_vulnerability_refuses_nothing_until_its_grace_period_ends() {
     };
     let until = at("2026-12-24T12:00:01Z");
     let verdict = judged(&policy(), &[new("2026-12-10T12:00:01Z")]);
-    assert_eq!(verdict.passed[0].why, Excuse::Grace { until });
+    assert_eq!(verdict.passed[0].why, Exemption::Grace { until });
     assert_eq!(verdict.again, Some(until));
     assert!(!judged(&policy(), &[new("2026-12-10T12:00:00Z")]).is_allowed());
     // An unknown or future publication time gets no grace period.
@@ -55,7 +55,7 @@ fn what_is_known_to_be_exploited_is_refused_unless_it_is_allowed_by_name() {
     let by = allowed("ghsa-cve-2026-1", "2027-03-01T00:00:00Z");
     let policy = ImagePolicy { allowed: vec![by.clone()], ..policy() };
     let verdict = judged(&policy, &[exploited]);
-    assert_eq!(verdict.passed[0].why, Excuse::Allowed(by));
+    assert_eq!(verdict.passed[0].why, Exemption::Allowed(by));
     assert_eq!(verdict.notes, []);
 }
 
@@ -84,7 +84,7 @@ fn a_function_that_is_not_in_the_program_harms_nobody() {
         exploited: true,
         ..finding("CVE-2026-1", Severity::Critical)
     };
-    assert_eq!(judged(&policy(), &[absent]).passed[0].why, Excuse::NotInProgram);
+    assert_eq!(judged(&policy(), &[absent]).passed[0].why, Exemption::NotInProgram);
     let present = Finding { reachable: Some(true), ..finding("CVE-2026-1", Severity::Critical) };
     assert!(!judged(&policy(), &[present]).is_allowed());
 }

@@ -2,7 +2,7 @@
 
 use std::io::{self, Read};
 
-use super::found::Found;
+use super::file_findings::FileFindings;
 use super::lines::MOST_PACKAGES;
 use super::window::Window;
 use super::{apk, dpkg, os_release, program, rpm};
@@ -26,24 +26,29 @@ enum Database {
 }
 
 /// Scans one file.
-pub(super) fn read(path: &str, size: u64, sparse: bool, mut input: impl Read) -> io::Result<Found> {
+pub(super) fn read(
+    path: &str,
+    size: u64,
+    sparse: bool,
+    mut input: impl Read,
+) -> io::Result<FileFindings> {
     let database = database(path);
     // In a sparse file, the sparse map may precede the content.
     let mut first = Vec::new();
     input.by_ref().take(if sparse { 64 << 10 } else { 4 }).read_to_end(&mut first)?;
     if database.is_none() && !first.chunks(512).any(|it| it.starts_with(program::MAGIC)) {
-        return Ok(Found::default());
+        return Ok(FileFindings::default());
     }
     if sparse {
-        return Ok(Found::unread("sparse files are not supported"));
+        return Ok(FileFindings::unread("sparse files are not supported"));
     }
     let mut window = Window::new(first.chain(input));
     let Some(database) = database else { return program::read(&mut window, size) };
     let largest = if database == Database::Rpm { LARGEST_RPM } else { LARGEST_DATABASE };
     if size > largest {
-        return Ok(Found::unread("the package database is too large"));
+        return Ok(FileFindings::unread("the package database is too large"));
     }
-    let mut found = Found::default();
+    let mut found = FileFindings::default();
     let packages = match database {
         Database::OsRelease => {
             found.distribution = os_release::read(&mut window)?;
@@ -51,18 +56,18 @@ pub(super) fn read(path: &str, size: u64, sparse: bool, mut input: impl Read) ->
         }
         Database::Rpm => match rpm::read(&mut window)? {
             Some(packages) => packages,
-            None => return Ok(Found::unread("damaged rpm database")),
+            None => return Ok(FileFindings::unread("damaged rpm database")),
         },
         Database::RpmChanges if size == 0 => return Ok(found),
         Database::RpmChanges => {
-            return Ok(Found::unread("the rpm database's write-ahead log is not supported"));
+            return Ok(FileFindings::unread("the rpm database's write-ahead log is not supported"));
         }
         Database::Apk => apk::read(&mut window)?,
         Database::Dpkg | Database::DpkgPart => dpkg::read(&mut window)?,
     };
     // A fresh Debian image has an empty database file.
     if packages.is_empty() && size > 0 {
-        return Ok(Found::unread("damaged database: it lists no packages"));
+        return Ok(FileFindings::unread("damaged database: it lists no packages"));
     }
     if packages.len() >= MOST_PACKAGES {
         found.unread.push("too many packages; only the first 20000 were read".to_owned());

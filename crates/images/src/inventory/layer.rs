@@ -7,7 +7,7 @@ use std::io::{self, Read};
 use super::archive::{Archive, Kind};
 use super::compression::Unpacked;
 use super::file;
-use super::found::Found;
+use super::file_findings::FileFindings;
 use super::refused::{LayerError, Limits};
 
 const LIMITS: Limits = Limits { unpacked: 8 << 30, entries: 2_000_000, kept: 64 << 20 };
@@ -20,7 +20,7 @@ const HIDDEN: &str = ".wh..wh..opq";
 /// The scan result for one layer.
 #[derive(Debug, Default)]
 pub struct Layer {
-    pub(super) files: Vec<Found>,
+    pub(super) files: Vec<FileFindings>,
     /// The index into `files` for each path. A file may have several paths.
     pub(super) names: BTreeMap<String, usize>,
     /// The sorted hashes of the paths that this layer replaces or deletes in lower layers.
@@ -62,7 +62,7 @@ pub(super) fn read_limited(
     while let Some(entry) = archive.next()? {
         let name = String::from_utf8_lossy(&entry.name);
         let Some(path) = inside(&name) else {
-            let found = Found::unread("its path is outside the image, so it was skipped");
+            let found = FileFindings::unread("its path is outside the image, so it was skipped");
             keep(layer.add(name.into_owned(), found))?;
             continue;
         };
@@ -111,12 +111,12 @@ impl Layer {
     /// Returns a layer that could not be scanned.
     fn unread(why: &str) -> Self {
         let mut layer = Self::default();
-        layer.add(String::new(), Found::unread(why));
+        layer.add(String::new(), FileFindings::unread(why));
         layer
     }
 
     /// Adds a file, and returns its approximate memory use.
-    fn add(&mut self, path: String, found: Found) -> usize {
+    fn add(&mut self, path: String, found: FileFindings) -> usize {
         let size = NAME + path.len() + found.size();
         self.names.insert(path, self.files.len());
         self.files.push(found);

@@ -8,7 +8,7 @@ use memchr::memmem;
 
 use super::build_info::{self, BuildInfo};
 use super::crates;
-use super::found::Found;
+use super::file_findings::FileFindings;
 use super::function_names::Names;
 use super::numbers::Numbers;
 use super::window::Window;
@@ -37,8 +37,8 @@ struct Head {
 }
 
 /// Scans a binary of `size` bytes.
-pub(super) fn read<R: Read>(window: &mut Window<R>, size: u64) -> io::Result<Found> {
-    let mut found = Found::default();
+pub(super) fn read<R: Read>(window: &mut Window<R>, size: u64) -> io::Result<FileFindings> {
+    let mut found = FileFindings::default();
     let first = window.look(4096)?;
     let Some(head) = head(first) else {
         found.unread.push("damaged binary: its header is truncated".to_owned());
@@ -89,7 +89,7 @@ pub(super) fn read<R: Read>(window: &mut Window<R>, size: u64) -> io::Result<Fou
     Ok(found)
 }
 
-fn add_go(found: &mut Found, info: BuildInfo, names: Option<Names>) {
+fn add_go(found: &mut FileFindings, info: BuildInfo, names: Option<Names>) {
     let functions = names.and_then(|names| names.finish(&info.path));
     found.unread.extend(info.unread);
     if functions.is_none() && !info.packages.is_empty() {

@@ -12,7 +12,7 @@ use vaultyard_registry::digest::Digest;
 
 /// A product in the document, with one or more identifiers of different kinds.
 #[derive(Deserialize)]
-pub(super) struct Written {
+pub(super) struct RawProduct {
     #[serde(rename = "@id")]
     id: Option<String>,
     #[serde(default)]
@@ -20,7 +20,7 @@ pub(super) struct Written {
     #[serde(default)]
     hashes: BTreeMap<String, String>,
     #[serde(default)]
-    subcomponents: Vec<Written>,
+    subcomponents: Vec<RawProduct>,
 }
 
 /// A product and the subcomponents that a statement covers.
@@ -37,9 +37,9 @@ enum Software {
     Package(PackageUrl<'static>),
 }
 
-impl From<Written> for Product {
-    fn from(written: Written) -> Self {
-        let parts = written.subcomponents.iter().flat_map(Written::software).collect();
+impl From<RawProduct> for Product {
+    fn from(written: RawProduct) -> Self {
+        let parts = written.subcomponents.iter().flat_map(RawProduct::software).collect();
         Self {
             itself: written.software(),
             parts: (!written.subcomponents.is_empty()).then_some(parts),
@@ -47,7 +47,7 @@ impl From<Written> for Product {
     }
 }
 
-impl Written {
+impl RawProduct {
     /// Returns the supported identifiers. Other kinds (CPE) are inexact and match nothing.
     fn software(&self) -> Vec<Software> {
         let names = self.id.iter().chain(self.identifiers.get("purl"));

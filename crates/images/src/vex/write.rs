@@ -34,11 +34,11 @@ struct Document<'a> {
     timestamp: Timestamp,
     version: u32,
     tooling: &'a str,
-    statements: Vec<Written<'a>>,
+    statements: Vec<VexOutput<'a>>,
 }
 
 #[derive(Serialize)]
-struct Written<'a> {
+struct VexOutput<'a> {
     vulnerability: Vulnerability<'a>,
     products: [Product<'a>; 1],
     status: Status,
@@ -85,7 +85,7 @@ pub fn write(origin: &Origin<'_>, findings: &[Finding]) -> Option<Vec<u8>> {
             packages.sort_unstable();
             packages.dedup();
             let subcomponents = packages.into_iter().map(|id| Part { id }).collect();
-            Some(Written {
+            Some(VexOutput {
                 vulnerability: Vulnerability { name: &finding.id, aliases: &finding.aliases },
                 products: [Product { id: &product, subcomponents }],
                 status: Status::NotAffected,

@@ -14,7 +14,7 @@ use super::policy::{policy, role, service_policies, service_roles};
 use super::roots::{BEING_MADE, root_accessors};
 use super::step::Step;
 use super::{Access, Leader, MARKER_PATH, ServiceAccounts};
-use crate::generate_root::{GenerateRootError, Ways, generate_root};
+use crate::generate_root::{GenerateRootError, RootTokenClients, generate_root};
 
 pub(super) const LOGIN: Duration = Duration::from_secs(5);
 /// Matches the name of the device that the server configuration declares.
@@ -33,7 +33,7 @@ pub(super) enum Failure {
     #[error(
         "the initial root token is revoked and the administrator cannot log in: the server {0}"
     )]
-    NoWayIn(CallError),
+    NoAdminLogin(CallError),
     #[error("cannot generate a root token from the stored shares: {0}")]
     WayBack(#[from] GenerateRootError),
     #[error(
@@ -80,7 +80,7 @@ impl Access {
             Step::WriteProbe => write_probe(root, now).await,
             Step::MountSecret => mount(root, SECRET_MOUNT).await,
             Step::ProveLogins => prove_logins(leader, self.settings.raft).await,
-            Step::ProveWayBack => self.prove_way_back(leader, now).await,
+            Step::ProveWayBack => self.verify_rollback_path(leader, now).await,
             Step::RevokeRoot => self.revoke_root(leader).await,
             Step::Sweep => self.sweep(leader).await,
             Step::RenewRoles => renew_roles(leader, &self.settings.client_authorities).await,
@@ -92,9 +92,13 @@ impl Access {
         }
     }
 
-    async fn prove_way_back(&self, leader: Leader<'_>, now: Timestamp) -> Result<(), Failure> {
-        let ways = Ways { socket: leader.socket, tls: leader.vaultyard };
-        let made = generate_root(ways, &self.keys, &self.record, now).await?;
+    async fn verify_rollback_path(
+        &self,
+        leader: Leader<'_>,
+        now: Timestamp,
+    ) -> Result<(), Failure> {
+        let server_clients = RootTokenClients { socket: leader.socket, tls: leader.vaultyard };
+        let made = generate_root(server_clients, &self.keys, &self.record, now).await?;
         made.revoke(leader.vaultyard, &self.record).await?;
         if made.is_root { Ok(()) } else { Err(Failure::NotRoot) }
     }
@@ -112,7 +116,7 @@ impl Access {
     async fn sweep(&mut self, leader: Leader<'_>) -> Result<(), Failure> {
         let client = leader.administrator;
         let known = self.record.tokens()?;
-        let token = log_in(client, Identity::Administrator).await.map_err(Failure::NoWayIn)?;
+        let token = log_in(client, Identity::Administrator).await.map_err(Failure::NoAdminLogin)?;
         let administrator = client.with_token(&token);
         let swept = self.sweep_as(administrator).await;
         // Revoke even after a failure, because each retry logs in again.

@@ -13,7 +13,7 @@ use vaultyard_vault::{Authorised, Client};
 use super::execute::{Failure, LOGIN, log_in};
 use super::step::Step;
 use super::{Access, Leader, Settings};
-use crate::generate_root::{Ways, generate_root};
+use crate::generate_root::{RootTokenClients, generate_root};
 
 /// The steps that restore everything. `Sweep` is not among them: other root tokens are not ours to
 /// revoke.
@@ -134,8 +134,8 @@ impl Access {
     /// [`RepairError`]. The call can be repeated.
     pub async fn repair(mut self, leader: Leader<'_>, now: Timestamp) -> Result<(), RepairError> {
         let failed = |error: Failure| RepairError(error.to_string());
-        let ways = Ways { socket: leader.socket, tls: leader.vaultyard };
-        let root = generate_root(ways, &self.keys, &self.record, now).await;
+        let server_clients = RootTokenClients { socket: leader.socket, tls: leader.vaultyard };
+        let root = generate_root(server_clients, &self.keys, &self.record, now).await;
         let root = root.map_err(|error| failed(error.into()))?;
         let restored = self.restore(leader, &root.token, now).await;
         let revoked = root.revoke(leader.vaultyard, &self.record).await;

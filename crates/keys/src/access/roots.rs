@@ -51,11 +51,11 @@ async fn roots_of(
 }
 
 /// The result of a lookup: whether the token is a root token, or `None` if it does not exist.
-type Found = Result<Option<bool>, CallError>;
+type TokenLookup = Result<Option<bool>, CallError>;
 
 /// Selects the root tokens. A server killed while creating or revoking a token can leave an orphaned accessor, whose
 /// lookup returns 403. A 403 is therefore ignored if any other lookup succeeded, such as that of the calling token.
-fn roots_among(found: Vec<(String, Found)>) -> Result<Vec<String>, CallError> {
+fn roots_among(found: Vec<(String, TokenLookup)>) -> Result<Vec<String>, CallError> {
     let allowed = found.iter().any(|(_, token)| matches!(token, Ok(Some(_))));
     let mut roots = Vec::new();
     for (accessor, token) in found {
@@ -73,7 +73,7 @@ fn roots_among(found: Vec<(String, Found)>) -> Result<Vec<String>, CallError> {
 mod tests {
     use super::*;
 
-    fn found(all: &[(&str, Found)]) -> Vec<(String, Found)> {
+    fn found(all: &[(&str, TokenLookup)]) -> Vec<(String, TokenLookup)> {
         all.iter().map(|(accessor, token)| ((*accessor).to_owned(), token.clone())).collect()
     }
 

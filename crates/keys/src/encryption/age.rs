@@ -9,7 +9,7 @@ use aws_lc_rs::digest::{SHA256, digest};
 use tokio::task::spawn_blocking;
 use vaultyard_model::Secret;
 use vaultyard_model::cluster::AgeRecipient;
-use vaultyard_model::port::custody::{Custody, CustodyError, KeyEncryption, WrappedKey};
+use vaultyard_model::port::key_storage::{KeyEncryption, KeyStorage, KeyStorageError, WrappedKey};
 use zeroize::Zeroizing;
 
 use super::file::{FileError, read_private};
@@ -72,16 +72,16 @@ fn binding(key_id: &str, context: &[u8]) -> Vec<u8> {
     digest(&SHA256, &[&length, key_id.as_bytes(), context].concat()).as_ref().to_vec()
 }
 
-fn failed(error: FileError) -> CustodyError {
+fn failed(error: FileError) -> KeyStorageError {
     let text = format!("spec.keys.encryption.age.identityFile: {error}");
-    if error.passes() { CustodyError::Retryable(text) } else { CustodyError::Fatal(text) }
+    if error.passes() { KeyStorageError::Retryable(text) } else { KeyStorageError::Fatal(text) }
 }
 
 /// Reads an age identity file: one identity per line, ignoring comments.
-fn identities(path: &Path) -> Result<Vec<x25519::Identity>, CustodyError> {
+fn identities(path: &Path) -> Result<Vec<x25519::Identity>, KeyStorageError> {
     let bytes = read_private(path).map_err(failed)?;
     let none = || {
-        CustodyError::Fatal(format!(
+        KeyStorageError::Fatal(format!(
             "{} does not contain an age identity (a line AGE-SECRET-KEY-1..., as written by `age-keygen`)",
             path.display()
         ))
@@ -95,18 +95,18 @@ fn identities(path: &Path) -> Result<Vec<x25519::Identity>, CustodyError> {
 
 #[async_trait]
 impl KeyEncryption for AgeEncryption {
-    fn describe(&self) -> Custody {
+    fn describe(&self) -> KeyStorage {
         let (count, file) = (self.recipients.len(), self.identity_file.display());
         let location = format!("age (recipients: {count}), identity file {file}");
-        Custody { location, key_beside_data: false }
+        KeyStorage { location, key_beside_data: false }
     }
 
-    async fn wrap_key(&self, key: &Secret, context: &[u8]) -> Result<WrappedKey, CustodyError> {
+    async fn wrap_key(&self, key: &Secret, context: &[u8]) -> Result<WrappedKey, KeyStorageError> {
         let mut plain = Zeroizing::new(Vec::with_capacity(ROOM));
         plain.extend_from_slice(key.expose());
         plain.extend_from_slice(&binding(&self.key_id, context));
         let refused = |why: &dyn std::fmt::Display| {
-            CustodyError::Fatal(format!("cannot encrypt a data key with age: {why}"))
+            KeyStorageError::Fatal(format!("cannot encrypt a data key with age: {why}"))
         };
         let recipients = self.recipients.iter().map(|recipient| recipient as &dyn Recipient);
         let encryptor = Encryptor::with_recipients(recipients).map_err(|why| refused(&why))?;
@@ -117,9 +117,13 @@ impl KeyEncryption for AgeEncryption {
         Ok(WrappedKey { key_id: self.key_id.clone(), bytes })
     }
 
-    async fn unwrap_key(&self, key: &WrappedKey, context: &[u8]) -> Result<Secret, CustodyError> {
+    async fn unwrap_key(
+        &self,
+        key: &WrappedKey,
+        context: &[u8],
+    ) -> Result<Secret, KeyStorageError> {
         if !key.key_id.starts_with(KIND) {
-            return Err(CustodyError::Fatal(format!(
+            return Err(KeyStorageError::Fatal(format!(
                 "it was encrypted with the key {}, which is not an age key; restore the previous \
                  spec.keys.encryption",
                 key.key_id
@@ -127,8 +131,8 @@ impl KeyEncryption for AgeEncryption {
         }
         let (file, wrapped) = (self.identity_file.clone(), key.bytes.clone());
         let opened = spawn_blocking(move || decrypt(&file, &wrapped)).await;
-        let opened = opened.map_err(|error| CustodyError::Retryable(error.to_string()))??;
-        let changed = || CustodyError::Fatal("the encrypted data key was changed".to_owned());
+        let opened = opened.map_err(|error| KeyStorageError::Retryable(error.to_string()))??;
+        let changed = || KeyStorageError::Fatal("the encrypted data key was changed".to_owned());
         let end = opened.len().checked_sub(DIGEST).ok_or_else(changed)?;
         if opened[end..] != binding(&key.key_id, context) {
             return Err(changed());
@@ -137,21 +141,22 @@ impl KeyEncryption for AgeEncryption {
     }
 }
 
-fn decrypt(file: &Path, wrapped: &[u8]) -> Result<Zeroizing<Vec<u8>>, CustodyError> {
+fn decrypt(file: &Path, wrapped: &[u8]) -> Result<Zeroizing<Vec<u8>>, KeyStorageError> {
     let identities = identities(file)?;
     let refused = |why: DecryptError| match why {
-        DecryptError::NoMatchingKeys => CustodyError::Fatal(format!(
+        DecryptError::NoMatchingKeys => KeyStorageError::Fatal(format!(
             "the identity in {} matches none of the recipients it was encrypted to; restore the correct identity file",
             file.display()
         )),
-        why => CustodyError::Fatal(format!("age reports: {why}")),
+        why => KeyStorageError::Fatal(format!("age reports: {why}")),
     };
     let decryptor = Decryptor::new(wrapped).map_err(refused)?;
     let identities = identities.iter().map(|identity| identity as &dyn Identity);
     let mut reader = decryptor.decrypt(identities).map_err(refused)?;
     let mut plain = Zeroizing::new(Vec::with_capacity(ROOM));
-    std::io::Read::read_to_end(&mut reader, &mut plain)
-        .map_err(|why| CustodyError::Fatal(format!("the encrypted data key was changed: {why}")))?;
+    std::io::Read::read_to_end(&mut reader, &mut plain).map_err(|why| {
+        KeyStorageError::Fatal(format!("the encrypted data key was changed: {why}"))
+    })?;
     Ok(plain)
 }
 
@@ -195,7 +200,7 @@ mod tests {
             |identity| AgeEncryption::new(&both, identity_file(folder.path(), identity)).unwrap();
         let wrapped = open(&one).wrap_key(&key, b"c").await.unwrap();
         assert!(open(&two).unwrap_key(&wrapped, b"c").await.unwrap().same_as(&key));
-        let Err(CustodyError::Fatal(text)) = open(&stranger).unwrap_key(&wrapped, b"c").await
+        let Err(KeyStorageError::Fatal(text)) = open(&stranger).unwrap_key(&wrapped, b"c").await
         else {
             panic!("a stranger opens it")
         };
@@ -212,7 +217,7 @@ mod tests {
         let after = AgeEncryption::new(&recipients(&[&one, &two]), file).unwrap();
         assert!(after.unwrap_key(&wrapped, b"c").await.is_ok());
         let renamed = WrappedKey { key_id: after.key_id.clone(), ..wrapped };
-        assert!(matches!(after.unwrap_key(&renamed, b"c").await, Err(CustodyError::Fatal(_))));
+        assert!(matches!(after.unwrap_key(&renamed, b"c").await, Err(KeyStorageError::Fatal(_))));
     }
 
     #[tokio::test]

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use vaultyard_model::Secret;
-use vaultyard_model::port::custody::{Custody, CustodyError, KeyEncryption, WrappedKey};
+use vaultyard_model::port::key_storage::{KeyEncryption, KeyStorage, KeyStorageError, WrappedKey};
 
 /// Encrypts with the current backend and decrypts with either.
 pub struct WithFormer {
@@ -16,20 +16,24 @@ pub struct WithFormer {
 
 #[async_trait]
 impl KeyEncryption for WithFormer {
-    fn describe(&self) -> Custody {
+    fn describe(&self) -> KeyStorage {
         let (current, former) = (self.current.describe(), self.former.describe());
-        Custody {
+        KeyStorage {
             location: format!("{}, formerly {}", current.location, former.location),
             // Keys encrypted by the former backend remain in the store and unseal the same servers.
             key_beside_data: current.key_beside_data || former.key_beside_data,
         }
     }
 
-    async fn wrap_key(&self, key: &Secret, context: &[u8]) -> Result<WrappedKey, CustodyError> {
+    async fn wrap_key(&self, key: &Secret, context: &[u8]) -> Result<WrappedKey, KeyStorageError> {
         self.current.wrap_key(key, context).await
     }
 
-    async fn unwrap_key(&self, key: &WrappedKey, context: &[u8]) -> Result<Secret, CustodyError> {
+    async fn unwrap_key(
+        &self,
+        key: &WrappedKey,
+        context: &[u8],
+    ) -> Result<Secret, KeyStorageError> {
         let current = match self.current.unwrap_key(key, context).await {
             Ok(opened) => return Ok(opened),
             Err(current) => current,
@@ -40,10 +44,12 @@ impl KeyEncryption for WithFormer {
         };
         // A backend that is temporarily unavailable may hold the right key.
         Err(match (current, former) {
-            (CustodyError::Fatal(current), CustodyError::Fatal(former)) => {
-                CustodyError::Fatal(format!("{current}; with spec.keys.formerEncryption: {former}"))
+            (KeyStorageError::Fatal(current), KeyStorageError::Fatal(former)) => {
+                KeyStorageError::Fatal(format!(
+                    "{current}; with spec.keys.formerEncryption: {former}"
+                ))
             }
-            (passing @ CustodyError::Retryable(_), _) | (_, passing) => passing,
+            (passing @ KeyStorageError::Retryable(_), _) | (_, passing) => passing,
         })
     }
 }
@@ -81,7 +87,7 @@ mod tests {
 
     #[tokio::test]
     async fn it_may_pass_as_long_as_one_of_them_is_away() {
-        let away = || Some(CustodyError::Retryable("away".to_owned()));
+        let away = || Some(KeyStorageError::Retryable("away".to_owned()));
         for is_current in [true, false] {
             let (current, former) = (FakeEncryption::called("new"), FakeEncryption::called("old"));
             let opens = if is_current { &current } else { &former };

@@ -16,8 +16,8 @@ use base64::engine::general_purpose::STANDARD;
 use vaultyard_durable as durable;
 use vaultyard_model::Secret;
 use vaultyard_model::port::clock::Random;
-use vaultyard_model::port::custody::{
-    Custody, CustodyError, KeyEncryption, KeyStore, KeyText, WrappedKey,
+use vaultyard_model::port::key_storage::{
+    KeyEncryption, KeyStorage, KeyStorageError, KeyStore, KeyText, WrappedKey,
 };
 use zeroize::Zeroizing;
 
@@ -84,7 +84,7 @@ pub enum KeyFileError {
     },
     /// The store cannot be checked for existing keys.
     #[error("cannot check whether it is safe to generate a key-encryption key: {0}")]
-    Store(CustodyError),
+    Store(KeyStorageError),
     /// The operating system's random number generator failed.
     #[error("cannot generate a key-encryption key: {0}")]
     Random(String),
@@ -147,16 +147,16 @@ impl LocalEncryption {
 
     /// Returns the key if it is still stored. Data encrypted with a key that exists only in memory would be lost when
     /// the process exits.
-    async fn standing(&self) -> Result<Arc<LoadedKey>, CustodyError> {
+    async fn standing(&self) -> Result<Arc<LoadedKey>, KeyStorageError> {
         let (held, text) = (self.held(), self.kept.read().await?);
         match text.map(|text| parse(text.expose()).map(|there| there.key_id)) {
             Some(Some(key_id)) if key_id == held.key_id => Ok(held),
-            None => Err(CustodyError::Fatal(format!(
+            None => Err(KeyStorageError::Fatal(format!(
                 "{} was deleted after this process read it; restore it, or restart this process if \
                  nothing was ever encrypted with it",
                 self.kept.location()
             ))),
-            Some(_) => Err(CustodyError::Fatal(format!(
+            Some(_) => Err(KeyStorageError::Fatal(format!(
                 "{} no longer holds the key {} that this process read from it; restore it, or restart \
                  this process if nothing was ever encrypted with it",
                 self.kept.location(),
@@ -166,7 +166,7 @@ impl LocalEncryption {
     }
 
     /// Returns the key with this fingerprint. A key that was restored after startup replaces the one in memory.
-    async fn key(&self, key_id: &str) -> Result<Arc<LoadedKey>, CustodyError> {
+    async fn key(&self, key_id: &str) -> Result<Arc<LoadedKey>, KeyStorageError> {
         let held = self.held();
         if held.key_id == key_id {
             return Ok(held);
@@ -181,7 +181,7 @@ impl LocalEncryption {
             Some(there) => format!("holds the key {}", there.key_id),
             None => "holds no key".to_owned(),
         };
-        Err(CustodyError::Fatal(format!(
+        Err(KeyStorageError::Fatal(format!(
             "it was encrypted with the key {key_id}, but {} {holds}; restore the correct key",
             self.kept.location()
         )))
@@ -210,8 +210,8 @@ impl KeyText for KeyFile {
         format!("file {}", self.0.display())
     }
 
-    async fn read(&self) -> Result<Option<Secret>, CustodyError> {
-        let text = read(&self.0).map_err(|error| CustodyError::Fatal(error.to_string()))?;
+    async fn read(&self) -> Result<Option<Secret>, KeyStorageError> {
+        let text = read(&self.0).map_err(|error| KeyStorageError::Fatal(error.to_string()))?;
         Ok(text.map(Secret::from))
     }
 }
@@ -251,14 +251,14 @@ fn create(path: &Path, random: &dyn Random) -> Result<(), KeyFileError> {
 
 #[async_trait]
 impl KeyEncryption for LocalEncryption {
-    fn describe(&self) -> Custody {
-        Custody { location: self.kept.location(), key_beside_data: true }
+    fn describe(&self) -> KeyStorage {
+        KeyStorage { location: self.kept.location(), key_beside_data: true }
     }
 
-    async fn wrap_key(&self, key: &Secret, context: &[u8]) -> Result<WrappedKey, CustodyError> {
+    async fn wrap_key(&self, key: &Secret, context: &[u8]) -> Result<WrappedKey, KeyStorageError> {
         let held = self.standing().await?;
         let mut nonce = [0; NONCE_LEN];
-        self.random.fill(&mut nonce).map_err(CustodyError::Retryable)?;
+        self.random.fill(&mut nonce).map_err(KeyStorageError::Retryable)?;
         let mut sealed = Zeroizing::new(key.expose().to_vec());
         let tag = held
             .key
@@ -267,18 +267,26 @@ impl KeyEncryption for LocalEncryption {
                 Aad::from(context),
                 &mut sealed,
             )
-            .map_err(|_| CustodyError::Fatal("cannot encrypt a data key".to_owned()))?;
+            .map_err(|_| KeyStorageError::Fatal("cannot encrypt a data key".to_owned()))?;
         let bytes = [&nonce, sealed.as_slice(), tag.as_ref()].concat();
         Ok(WrappedKey { key_id: held.key_id.clone(), bytes })
     }
 
-    async fn unwrap_key(&self, key: &WrappedKey, context: &[u8]) -> Result<Secret, CustodyError> {
+    async fn unwrap_key(
+        &self,
+        key: &WrappedKey,
+        context: &[u8],
+    ) -> Result<Secret, KeyStorageError> {
         decrypt(&self.key(&key.key_id).await?.key, key, context)
     }
 }
 
-fn decrypt(with: &LessSafeKey, key: &WrappedKey, context: &[u8]) -> Result<Secret, CustodyError> {
-    let changed = || CustodyError::Fatal("the encrypted data key was changed".to_owned());
+fn decrypt(
+    with: &LessSafeKey,
+    key: &WrappedKey,
+    context: &[u8],
+) -> Result<Secret, KeyStorageError> {
+    let changed = || KeyStorageError::Fatal("the encrypted data key was changed".to_owned());
     let (nonce, sealed) = key.bytes.split_at_checked(NONCE_LEN).ok_or_else(changed)?;
     let nonce = Nonce::try_assume_unique_for_key(nonce).map_err(|_| changed())?;
     let mut opened = Zeroizing::new(sealed.to_vec());
@@ -291,7 +299,7 @@ fn decrypt(with: &LessSafeKey, key: &WrappedKey, context: &[u8]) -> Result<Secre
 mod tests {
     use std::fs;
 
-    use vaultyard_model::port::custody::ObjectName;
+    use vaultyard_model::port::key_storage::ObjectName;
     use vaultyard_testkit::fake_store::FakeStore;
     use vaultyard_testkit::fixed::SeededRandom;
 

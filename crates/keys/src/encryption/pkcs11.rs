@@ -17,7 +17,7 @@ use tokio::task::spawn_blocking;
 use vaultyard_model::Secret;
 use vaultyard_model::cluster::Label;
 use vaultyard_model::port::clock::Random;
-use vaultyard_model::port::custody::{Custody, CustodyError, KeyEncryption, WrappedKey};
+use vaultyard_model::port::key_storage::{KeyEncryption, KeyStorage, KeyStorageError, WrappedKey};
 
 use super::file::read_private;
 use crate::text::hex;
@@ -98,11 +98,11 @@ impl Pkcs11Encryption {
 
     async fn blocking<T: Send + 'static>(
         &self,
-        work: impl FnOnce(&Module) -> Result<T, CustodyError> + Send + 'static,
-    ) -> Result<T, CustodyError> {
+        work: impl FnOnce(&Module) -> Result<T, KeyStorageError> + Send + 'static,
+    ) -> Result<T, KeyStorageError> {
         let module = self.module.clone();
         let done = spawn_blocking(move || work(&module)).await;
-        done.unwrap_or_else(|error| Err(CustodyError::Retryable(error.to_string())))
+        done.unwrap_or_else(|error| Err(KeyStorageError::Retryable(error.to_string())))
     }
 }
 
@@ -110,8 +110,8 @@ impl Module {
     /// Runs `work` in a user session, passing the handle and ID of every key with the configured label.
     fn with_keys<T>(
         &self,
-        work: impl FnOnce(&Session, Vec<(ObjectHandle, String)>) -> Result<T, CustodyError>,
-    ) -> Result<T, CustodyError> {
+        work: impl FnOnce(&Session, Vec<(ObjectHandle, String)>) -> Result<T, KeyStorageError>,
+    ) -> Result<T, KeyStorageError> {
         let mut refused_pin = self.refused_pin.lock().unwrap_or_else(PoisonError::into_inner);
         let slot = self.slot()?;
         // Nothing is written, but AWS CloudHSM supports only read-write sessions.
@@ -122,7 +122,7 @@ impl Module {
         work(&session, keys)
     }
 
-    fn slot(&self) -> Result<Slot, CustodyError> {
+    fn slot(&self) -> Result<Slot, KeyStorageError> {
         let wanted = self.place.token.as_str();
         let act = "look up its token";
         let slots = self.library.get_slots_with_token().map_err(|why| self.failed(act, &why))?;
@@ -135,12 +135,12 @@ impl Module {
         }
         match found.as_slice() {
             [slot] => Ok(*slot),
-            [] => Err(CustodyError::Retryable(format!(
+            [] => Err(KeyStorageError::Retryable(format!(
                 "{} has no token with the label {wanted:?}; check that the module is connected and that \
                  spec.keys.encryption.pkcs11.tokenLabel is correct",
                 self.place.module.display()
             ))),
-            several => Err(CustodyError::Fatal(format!(
+            several => Err(KeyStorageError::Fatal(format!(
                 "{} has {} tokens with the label {wanted:?}; give each its own label",
                 self.place.module.display(),
                 several.len()
@@ -148,17 +148,25 @@ impl Module {
         }
     }
 
-    fn log_in(&self, session: &Session, refused: &mut Option<Vec<u8>>) -> Result<(), CustodyError> {
+    fn log_in(
+        &self,
+        session: &Session,
+        refused: &mut Option<Vec<u8>>,
+    ) -> Result<(), KeyStorageError> {
         let file = self.place.pin_file.display();
         let bytes = read_private(&self.place.pin_file).map_err(|error| {
             let text = format!("spec.keys.encryption.pkcs11.pinFile: {error}");
-            if error.passes() { CustodyError::Retryable(text) } else { CustodyError::Fatal(text) }
+            if error.passes() {
+                KeyStorageError::Retryable(text)
+            } else {
+                KeyStorageError::Fatal(text)
+            }
         })?;
-        let no_text = |_| CustodyError::Fatal(format!("{file} does not contain a PIN"));
+        let no_text = |_| KeyStorageError::Fatal(format!("{file} does not contain a PIN"));
         let pin = std::str::from_utf8(bytes.trim_ascii()).map_err(no_text)?;
         let fingerprint = digest(&SHA256, pin.as_bytes()).as_ref().to_vec();
         let wrong = || {
-            CustodyError::Fatal(format!(
+            KeyStorageError::Fatal(format!(
                 "the token {} refuses the PIN in {file}; write the correct PIN to that file. A rejected \
                  PIN is not retried, to avoid locking the token",
                 self.place.token
@@ -183,7 +191,7 @@ impl Module {
         }
     }
 
-    fn keys(&self, session: &Session) -> Result<Vec<(ObjectHandle, String)>, CustodyError> {
+    fn keys(&self, session: &Session) -> Result<Vec<(ObjectHandle, String)>, KeyStorageError> {
         let act = "look up the key";
         let wanted = [
             Attribute::Class(ObjectClass::SECRET_KEY),
@@ -205,14 +213,14 @@ impl Module {
         Ok(keys)
     }
 
-    fn failed(&self, act: &str, why: &Error) -> CustodyError {
+    fn failed(&self, act: &str, why: &Error) -> KeyStorageError {
         let text = format!("the module {} cannot {act}: {why}", self.place.module.display());
-        if passes(why) { CustodyError::Retryable(text) } else { CustodyError::Fatal(text) }
+        if passes(why) { KeyStorageError::Retryable(text) } else { KeyStorageError::Fatal(text) }
     }
 
     /// Returns the error for an unknown nonce. The ciphertext is discarded, because nonce reuse would expose data keys.
-    fn without_nonce(&self) -> CustodyError {
-        CustodyError::Fatal(format!(
+    fn without_nonce(&self) -> KeyStorageError {
+        KeyStorageError::Fatal(format!(
             "cannot encrypt safely: the module {} neither accepts a nonce nor returns its own; use another module",
             self.place.module.display()
         ))
@@ -223,11 +231,11 @@ impl Module {
         mut nonce: [u8; NONCE],
         key: &Secret,
         context: &[u8],
-    ) -> Result<WrappedKey, CustodyError> {
+    ) -> Result<WrappedKey, KeyStorageError> {
         self.with_keys(|session, keys| {
             let [(handle, key_id)] = keys.as_slice() else {
                 let ModuleKey { token, key, .. } = &self.place;
-                return Err(CustodyError::Fatal(format!(
+                return Err(KeyStorageError::Fatal(format!(
                     "the token {token} has {} AES keys with the label {key}; exactly one is required",
                     keys.len()
                 )));
@@ -255,18 +263,18 @@ impl Module {
         })
     }
 
-    fn decrypt(&self, wrapped: &WrappedKey, context: &[u8]) -> Result<Secret, CustodyError> {
+    fn decrypt(&self, wrapped: &WrappedKey, context: &[u8]) -> Result<Secret, KeyStorageError> {
         self.with_keys(|session, keys| {
             let named = keys.iter().find(|(_, key_id)| *key_id == wrapped.key_id);
             let Some((handle, _)) = named else {
                 let ModuleKey { token, key, .. } = &self.place;
-                return Err(CustodyError::Fatal(format!(
+                return Err(KeyStorageError::Fatal(format!(
                     "it was encrypted with {}, but the token {token} has no such key with the label \
                      {key}; restore the correct key",
                     wrapped.key_id
                 )));
             };
-            let changed = || CustodyError::Fatal("the encrypted data key was changed".to_owned());
+            let changed = || KeyStorageError::Fatal("the encrypted data key was changed".to_owned());
             let (nonce, sealed) =
                 wrapped.bytes.split_first_chunk::<NONCE>().ok_or_else(changed)?;
             let mut iv = *nonce;
@@ -299,20 +307,24 @@ fn passes(why: &Error) -> bool {
 
 #[async_trait]
 impl KeyEncryption for Pkcs11Encryption {
-    fn describe(&self) -> Custody {
+    fn describe(&self) -> KeyStorage {
         let ModuleKey { module, token, key, .. } = &self.module.place;
         let location = format!("key {key} of the token {token} ({})", module.display());
-        Custody { location, key_beside_data: false }
+        KeyStorage { location, key_beside_data: false }
     }
 
-    async fn wrap_key(&self, key: &Secret, context: &[u8]) -> Result<WrappedKey, CustodyError> {
+    async fn wrap_key(&self, key: &Secret, context: &[u8]) -> Result<WrappedKey, KeyStorageError> {
         let mut nonce = [0; NONCE];
-        self.random.fill(&mut nonce).map_err(CustodyError::Retryable)?;
+        self.random.fill(&mut nonce).map_err(KeyStorageError::Retryable)?;
         let (key, context) = (key.duplicate(), context.to_vec());
         self.blocking(move |module| module.encrypt(nonce, &key, &context)).await
     }
 
-    async fn unwrap_key(&self, key: &WrappedKey, context: &[u8]) -> Result<Secret, CustodyError> {
+    async fn unwrap_key(
+        &self,
+        key: &WrappedKey,
+        context: &[u8],
+    ) -> Result<Secret, KeyStorageError> {
         let (key, context) = (key.clone(), context.to_vec());
         self.blocking(move |module| module.decrypt(&key, &context)).await
     }

@@ -17,7 +17,7 @@ use tokio::time::Instant;
 use vaultyard_model::Secret;
 use vaultyard_model::address::Host;
 use vaultyard_model::cluster::{EnginePath, Transit, TransitLogin};
-use vaultyard_model::port::custody::{Custody, CustodyError, KeyEncryption, WrappedKey};
+use vaultyard_model::port::key_storage::{KeyEncryption, KeyStorage, KeyStorageError, WrappedKey};
 use vaultyard_model::port::server::CallError;
 use vaultyard_vault::{Client, Endpoint, Login};
 
@@ -91,7 +91,7 @@ impl TransitEncryption {
     }
 
     /// Returns a token, and whether it is cached from an earlier login.
-    async fn token(&self) -> Result<(Arc<Secret>, bool), CustodyError> {
+    async fn token(&self) -> Result<(Arc<Secret>, bool), KeyStorageError> {
         let (mount, role, token_file) = match &self.transit.login {
             TransitLogin::TokenFile(file) => return Ok((Arc::new(from_file(file)?), false)),
             TransitLogin::Kubernetes { mount, role, token_file } => (mount, role, token_file),
@@ -118,7 +118,11 @@ impl TransitEncryption {
     }
 
     /// Runs a call, and retries it with a new token if the cached token is rejected.
-    async fn run<T, F>(&self, act: &str, call: impl Fn(Arc<Secret>) -> F) -> Result<T, CustodyError>
+    async fn run<T, F>(
+        &self,
+        act: &str,
+        call: impl Fn(Arc<Secret>) -> F,
+    ) -> Result<T, KeyStorageError>
     where
         F: Future<Output = Result<T, CallError>>,
     {
@@ -140,15 +144,17 @@ impl TransitEncryption {
     }
 
     /// Converts a failed call into an error. `needs` states what the call requires.
-    fn failed(&self, act: &str, error: &CallError, needs: &str) -> CustodyError {
+    fn failed(&self, act: &str, error: &CallError, needs: &str) -> KeyStorageError {
         let address = &self.transit.address;
         let text = format!("cannot {act}: the transit engine at {address} {error}");
         match error {
-            CallError::Unreachable(_) | CallError::NoAnswer(_) => CustodyError::Retryable(text),
+            CallError::Unreachable(_) | CallError::NoAnswer(_) => KeyStorageError::Retryable(text),
             // Sealed or without a leader, throttled, not yet replicated.
-            CallError::Refused { status: 412 | 429 | 500.., .. } => CustodyError::Retryable(text),
+            CallError::Refused { status: 412 | 429 | 500.., .. } => {
+                KeyStorageError::Retryable(text)
+            }
             CallError::Refused { .. } | CallError::Malformed(_) => {
-                CustodyError::Fatal(format!("{text}; {needs}"))
+                KeyStorageError::Fatal(format!("{text}; {needs}"))
             }
         }
     }
@@ -175,10 +181,10 @@ fn authorities(path: &Path) -> Result<RootCertStore, TransitError> {
 }
 
 /// Reads a token from a file, trimming whitespace such as a trailing newline.
-fn from_file(path: &Path) -> Result<Secret, CustodyError> {
+fn from_file(path: &Path) -> Result<Secret, KeyStorageError> {
     let bytes = read(path).map_err(|error| {
         let text = format!("cannot read the token for the transit engine: {error}");
-        if error.passes() { CustodyError::Retryable(text) } else { CustodyError::Fatal(text) }
+        if error.passes() { KeyStorageError::Retryable(text) } else { KeyStorageError::Fatal(text) }
     })?;
     Ok(Secret::new(bytes.trim_ascii().to_vec()))
 }
@@ -191,13 +197,13 @@ fn split(cipher: &str) -> Option<(&str, Vec<u8>)> {
 
 #[async_trait]
 impl KeyEncryption for TransitEncryption {
-    fn describe(&self) -> Custody {
+    fn describe(&self) -> KeyStorage {
         let Transit { address, mount, key, .. } = &self.transit;
         let location = format!("transit key {mount}/{key} at {address}");
-        Custody { location, key_beside_data: false }
+        KeyStorage { location, key_beside_data: false }
     }
 
-    async fn wrap_key(&self, key: &Secret, context: &[u8]) -> Result<WrappedKey, CustodyError> {
+    async fn wrap_key(&self, key: &Secret, context: &[u8]) -> Result<WrappedKey, KeyStorageError> {
         let (mount, name) = (path(&self.transit.mount), path(&self.transit.key));
         let act = format!("encrypt with {name}");
         let encrypted = self.run(&act, |token| async move {
@@ -210,12 +216,16 @@ impl KeyEncryption for TransitEncryption {
         Ok(WrappedKey { key_id: self.key_id(version), bytes })
     }
 
-    async fn unwrap_key(&self, key: &WrappedKey, context: &[u8]) -> Result<Secret, CustodyError> {
+    async fn unwrap_key(
+        &self,
+        key: &WrappedKey,
+        context: &[u8],
+    ) -> Result<Secret, KeyStorageError> {
         let (mount, name) = (path(&self.transit.mount), path(&self.transit.key));
         let version = key.key_id.strip_prefix(&self.key_prefix());
         let version = version.filter(|text| text.chars().all(|c| c.is_ascii_digit()));
         let Some(version) = version else {
-            return Err(CustodyError::Fatal(format!(
+            return Err(KeyStorageError::Fatal(format!(
                 "it was encrypted with {}, but spec.keys.encryption.transit specifies {mount}/{name}; \
                  restore the previous setting",
                 key.key_id

@@ -50,7 +50,7 @@ fn the_envelope_of_another_cluster_or_attempt_is_refused() {
     // Changing the header to match does not help.
     let text = String::from_utf8(bytes).unwrap();
     let forged = text.replace("\"vault\"", "\"other\"");
-    assert!(matches!(opened(forged.as_bytes(), "other", 2), Err(OpenError::Custody(_))));
+    assert!(matches!(opened(forged.as_bytes(), "other", 2), Err(OpenError::KeyStorage(_))));
 }
 
 #[test]

@@ -11,7 +11,7 @@ use vaultyard_model::port::server::Server;
 
 /// How long followers get to catch up. A follower learns of a commit with the next write, or after up to 100 ms
 /// (`CommitTimeout` of hashicorp/raft), so under write load it is nearly always behind the leader.
-const PATIENCE: Duration = Duration::from_millis(500);
+const TIMEOUT: Duration = Duration::from_millis(500);
 const PAUSE: Duration = Duration::from_millis(50);
 
 type Asked<'a> = (&'a ServerName, &'a Arc<dyn Server>);
@@ -33,7 +33,7 @@ pub(super) async fn caught_up<'a, F: Future<Output = Logs<'a>>>(
     let mut logs = ask().await;
     let Some(goal) = committed(&logs) else { return Vec::new() };
     let began = Instant::now();
-    while logs.iter().any(|(_, log)| log.applied < goal) && began.elapsed() < PATIENCE {
+    while logs.iter().any(|(_, log)| log.applied < goal) && began.elapsed() < TIMEOUT {
         sleep(PAUSE).await;
         logs = ask().await;
     }

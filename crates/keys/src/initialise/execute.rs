@@ -1,7 +1,7 @@
 //! Executes the unsealer's steps. Makes no decisions.
 
 use jiff::Timestamp;
-use vaultyard_model::port::custody::{Create, ObjectName};
+use vaultyard_model::port::key_storage::{Create, ObjectName};
 use vaultyard_model::port::server::CallError;
 use vaultyard_model::port::volume::Record;
 

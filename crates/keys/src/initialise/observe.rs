@@ -10,7 +10,7 @@ use serde::de::DeserializeOwned;
 use vaultyard_model::ServerName;
 use vaultyard_model::access::{REKEY_FIELD, REKEY_PATH};
 use vaultyard_model::observed::State;
-use vaultyard_model::port::custody::CustodyError;
+use vaultyard_model::port::key_storage::KeyStorageError;
 use vaultyard_model::port::server::{CallError, KeyKind, Server};
 use vaultyard_model::port::volume::Record;
 use vaultyard_model::usage::Meter;
@@ -26,8 +26,8 @@ use crate::last_unsealed::UnsealLog;
 use crate::record::{self, Generation, Intent, Released};
 use crate::stored::{self, KeyRing, LoadError};
 
-impl From<CustodyError> for Trouble {
-    fn from(error: CustodyError) -> Self {
+impl From<KeyStorageError> for Trouble {
+    fn from(error: KeyStorageError) -> Self {
         Self { passes: error.is_retryable(), text: error.to_string() }
     }
 }

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use async_trait::async_trait;
 use tokio::task::spawn_blocking;
-use vaultyard_model::port::custody::{Create, CustodyError, KeyStore, Object, ObjectName};
+use vaultyard_model::port::key_storage::{Create, KeyStorageError, KeyStore, Object, ObjectName};
 
 use vaultyard_durable as durable;
 
@@ -34,23 +34,23 @@ impl DirectoryStore {
         &self,
         name: &ObjectName,
         work: impl FnOnce(&Path) -> io::Result<T> + Send + 'static,
-    ) -> Result<T, CustodyError> {
+    ) -> Result<T, KeyStorageError> {
         let path = self.folder.join(name.to_string());
         let done = spawn_blocking(move || work(&path).map_err(|error| failed(&path, &error))).await;
-        done.unwrap_or_else(|error| Err(CustodyError::Retryable(error.to_string())))
+        done.unwrap_or_else(|error| Err(KeyStorageError::Retryable(error.to_string())))
     }
 }
 
 /// Classifies an I/O error. Most are permanent; a few, such as a full disk, are retryable.
-pub(crate) fn failed(path: &Path, error: &io::Error) -> CustodyError {
+pub(crate) fn failed(path: &Path, error: &io::Error) -> KeyStorageError {
     let text = format!("{}: {error}", path.display());
     match error.kind() {
         io::ErrorKind::StorageFull
         | io::ErrorKind::QuotaExceeded
         | io::ErrorKind::Interrupted
         | io::ErrorKind::TimedOut
-        | io::ErrorKind::ResourceBusy => CustodyError::Retryable(text),
-        _ => CustodyError::Fatal(text),
+        | io::ErrorKind::ResourceBusy => KeyStorageError::Retryable(text),
+        _ => KeyStorageError::Fatal(text),
     }
 }
 
@@ -60,18 +60,18 @@ impl KeyStore for DirectoryStore {
         format!("directory {}", self.folder.display())
     }
 
-    async fn create(&self, name: &ObjectName, bytes: &[u8]) -> Result<Create, CustodyError> {
+    async fn create(&self, name: &ObjectName, bytes: &[u8]) -> Result<Create, KeyStorageError> {
         let bytes = bytes.to_vec();
         let created = self.with(name, move |path| durable::create(path, &bytes)).await?;
         Ok(if created { Create::Created(1) } else { Create::Exists })
     }
 
-    async fn read(&self, name: &ObjectName) -> Result<Option<Object>, CustodyError> {
+    async fn read(&self, name: &ObjectName) -> Result<Option<Object>, KeyStorageError> {
         let bytes = self.with(name, durable::read_from_standing_folder).await?;
         Ok(bytes.map(|bytes| Object { bytes, version: 1 }))
     }
 
-    async fn discard_probe(&self, probe: &str) -> Result<(), CustodyError> {
+    async fn discard_probe(&self, probe: &str) -> Result<(), KeyStorageError> {
         self.with(&ObjectName::Probe(probe.to_owned()), durable::remove).await
     }
 }
@@ -104,6 +104,6 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let store = DirectoryStore::open(folder.path().join("keys")).unwrap();
         std::fs::remove_dir(folder.path().join("keys")).unwrap();
-        assert!(matches!(store.read(&ObjectName::Keys(1)).await, Err(CustodyError::Fatal(_))));
+        assert!(matches!(store.read(&ObjectName::Keys(1)).await, Err(KeyStorageError::Fatal(_))));
     }
 }

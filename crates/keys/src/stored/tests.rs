@@ -124,7 +124,7 @@ async fn keys_that_may_open_in_a_moment_are_waited_for() {
     let place = KeyStoreFixture::initialised().await;
     place.rekey(1).await;
     place.prove(1).await;
-    place.encryption.fail(Some(CustodyError::Retryable("throttled".to_owned())));
+    place.encryption.fail(Some(KeyStorageError::Retryable("throttled".to_owned())));
     let late = load_all(&place.cluster, &place.store, &place.encryption).await;
     assert!(late.is_err_and(|error| error.is_retryable()));
 }
@@ -166,7 +166,7 @@ async fn shares_that_are_kept_once_more_leave_nothing_open() {
     assert_eq!((rekeys(&ring), ring.is_unsettled()), (vec![Some(2)], false));
     let lacks = ring.lacks().unwrap();
     assert!(lacks.contains("keys-0001"), "those of the rekey are there all the same: {lacks}");
-    place.encryption.fail(Some(CustodyError::Retryable("throttled".to_owned())));
+    place.encryption.fail(Some(KeyStorageError::Retryable("throttled".to_owned())));
     let late = load_all(&place.cluster, &place.store, &place.encryption).await;
     assert!(late.is_err_and(|error| error.is_retryable()));
 }

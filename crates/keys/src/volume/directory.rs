@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use async_trait::async_trait;
 use tokio::task::spawn_blocking;
-use vaultyard_model::port::custody::CustodyError;
+use vaultyard_model::port::key_storage::KeyStorageError;
 use vaultyard_model::port::volume::{Record, Volume};
 
 use crate::store::directory::failed;
@@ -31,25 +31,25 @@ impl DirectoryVolume {
         &self,
         record: Record,
         work: impl FnOnce(&Path) -> io::Result<T> + Send + 'static,
-    ) -> Result<T, CustodyError> {
+    ) -> Result<T, KeyStorageError> {
         let path = self.folder.join(record.file_name());
         let done = spawn_blocking(move || work(&path).map_err(|error| failed(&path, &error))).await;
-        done.unwrap_or_else(|error| Err(CustodyError::Retryable(error.to_string())))
+        done.unwrap_or_else(|error| Err(KeyStorageError::Retryable(error.to_string())))
     }
 }
 
 #[async_trait]
 impl Volume for DirectoryVolume {
-    async fn read(&self, record: Record) -> Result<Option<Vec<u8>>, CustodyError> {
+    async fn read(&self, record: Record) -> Result<Option<Vec<u8>>, KeyStorageError> {
         self.with(record, durable::read_from_standing_folder).await
     }
 
-    async fn write(&self, record: Record, bytes: &[u8]) -> Result<(), CustodyError> {
+    async fn write(&self, record: Record, bytes: &[u8]) -> Result<(), KeyStorageError> {
         let bytes = bytes.to_vec();
         self.with(record, move |path| durable::replace(path, &bytes, PRIVATE)).await
     }
 
-    async fn remove(&self, record: Record) -> Result<(), CustodyError> {
+    async fn remove(&self, record: Record) -> Result<(), KeyStorageError> {
         self.with(record, durable::remove).await
     }
 }

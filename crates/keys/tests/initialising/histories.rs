@@ -6,7 +6,7 @@ use std::sync::Arc;
 use proptest::prelude::*;
 use vaultyard_keys::fault::points;
 use vaultyard_keys::initialise::step::Step;
-use vaultyard_model::port::custody::{CustodyError, ObjectName};
+use vaultyard_model::port::key_storage::{KeyStorageError, ObjectName};
 use vaultyard_model::port::server::KeyKind;
 use vaultyard_testkit::fake_cluster::Initialising;
 use vaultyard_testkit::fake_store::{Contents, Lie};
@@ -95,7 +95,8 @@ async fn play(kind: KeyKind, events: Vec<Event>, process_lives_on: bool) {
     let mut world = World::of(kind);
     let mut process = world.process(Arc::new(Deaths::default()));
     let mut remembered = Contents::nothing();
-    let failure = |fails: bool| fails.then(|| CustodyError::Retryable("no connection".to_owned()));
+    let failure =
+        |fails: bool| fails.then(|| KeyStorageError::Retryable("no connection".to_owned()));
     let disaster = events.iter().any(is_disaster);
     for event in events {
         match event {
@@ -104,7 +105,7 @@ async fn play(kind: KeyKind, events: Vec<Event>, process_lives_on: bool) {
                     process = world.process(Deaths::at(&point));
                 }
                 for _ in 0..rounds {
-                    if !world.round(&mut process).await {
+                    if !world.reconcile(&mut process).await {
                         process = world.process(Arc::new(Deaths::default()));
                     }
                     world.check();

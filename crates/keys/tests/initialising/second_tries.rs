@@ -5,7 +5,7 @@ use std::sync::Arc;
 use vaultyard_keys::fault::NoFaults;
 use vaultyard_keys::initialise::reason::Stuck;
 use vaultyard_keys::initialise::step::Step;
-use vaultyard_model::port::custody::ObjectName;
+use vaultyard_model::port::key_storage::ObjectName;
 use vaultyard_testkit::fake_cluster::Initialising;
 use vaultyard_testkit::fake_store::Contents;
 
@@ -31,7 +31,7 @@ async fn an_initialisation_that_always_fails_is_tried_more_and_more_slowly_and_t
     let mut process = world.process(Arc::new(NoFaults));
     for _ in 0..120 {
         world.cluster.next_initialisation(Initialising::GetsStuck);
-        world.round(&mut process).await;
+        world.reconcile(&mut process).await;
     }
     let wipes = world.cluster.wipes().len();
     assert!((7..12).contains(&wipes), "{wipes} wipes in a minute");
@@ -56,7 +56,7 @@ async fn an_intent_that_vanishes_on_its_way_to_the_volume_is_recorded_anew() {
         let mut world = World::new();
         let mut process = world.process(Arc::new(NoFaults));
         while !matches!(process.did.last(), Some(Step::RecordIntentInStore { .. })) {
-            world.round(&mut process).await;
+            world.reconcile(&mut process).await;
         }
         world.store.roll_back(other);
         assert_eq!(world.settle(&mut process).await, Some(End::Works));
@@ -76,7 +76,7 @@ async fn the_store_that_fits_is_used_as_soon_as_it_is_back() {
     assert!(matches!(stuck, Some(End::Stuck(Stuck::OtherGeneration { .. }))), "{stuck:?}");
     world.store.roll_back(own);
     for _ in 0..5 {
-        world.round(&mut process).await;
+        world.reconcile(&mut process).await;
     }
     assert!(world.works(), "{:?}", process.held);
     world.check();

@@ -6,7 +6,7 @@ use vaultyard_keys::fault::NoFaults;
 use vaultyard_keys::initialise::LEAST_FREE_BYTES;
 use vaultyard_keys::initialise::reason::{Reason, Stuck, Waiting};
 use vaultyard_keys::initialise::step::Step;
-use vaultyard_model::port::custody::{CustodyError, ObjectName};
+use vaultyard_model::port::key_storage::{KeyStorageError, ObjectName};
 use vaultyard_model::port::volume::Record;
 use vaultyard_testkit::fake_cluster::Initialising;
 use vaultyard_testkit::fake_store::{Contents, Lie};
@@ -66,7 +66,7 @@ async fn a_sealed_server_is_unsealed_again_without_store_and_encryption() {
     let mut process = world.process(Arc::new(NoFaults));
     assert_eq!(world.settle(&mut process).await, Some(End::Works));
     world.store.roll_back(Contents::nothing());
-    let gone = CustodyError::Retryable("no connection".to_owned());
+    let gone = KeyStorageError::Retryable("no connection".to_owned());
     world.store.fail(Some(gone.clone()));
     world.encryption.fail(Some(gone));
     world.restart_all();
@@ -170,12 +170,12 @@ async fn keys_reach_the_store_although_the_volume_takes_nothing() {
     let mut world = World::new();
     let mut process = world.process(Arc::new(NoFaults));
     while world.cluster.data(0).is_none() {
-        world.round(&mut process).await;
+        world.reconcile(&mut process).await;
     }
-    world.volumes[0].refuse_writes(Some(CustodyError::Retryable("no space".to_owned())));
+    world.volumes[0].refuse_writes(Some(KeyStorageError::Retryable("no space".to_owned())));
     assert!(!world.volumes[0].has(Record::Answer), "the only copy is in memory");
     for _ in 0..10 {
-        world.round(&mut process).await;
+        world.reconcile(&mut process).await;
     }
     assert!(world.store.names().contains(&ObjectName::Keys(1)));
     assert!(world.cluster.unsealed_ever().is_empty(), "not before it is released");
@@ -291,7 +291,7 @@ async fn a_server_that_somebody_has_taken_out_of_raft_joins_anew() {
         if world.cluster.wipes().is_empty() {
             world.cluster.take_out(2);
         }
-        assert!(world.round(&mut process).await);
+        assert!(world.reconcile(&mut process).await);
     }
     let names: Vec<_> = process.did.iter().map(Step::name).collect();
     assert_eq!(names, ["restart", "unseal", "wipe", "join", "unseal"]);

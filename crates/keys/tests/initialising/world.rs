@@ -17,7 +17,7 @@ use vaultyard_keys::initialise::{Ports, Subject, Unsealer};
 use vaultyard_keys::last_unsealed::UnsealLog;
 use vaultyard_keys::record::Generation;
 use vaultyard_model::observed::Peer;
-use vaultyard_model::port::custody::{KeyStore, ObjectName};
+use vaultyard_model::port::key_storage::{KeyStore, ObjectName};
 use vaultyard_model::port::server::{CallError, KeyKind, Operator, Server};
 use vaultyard_model::port::volume::{Record, Volume};
 use vaultyard_model::{ClusterName, ServerName, Software};
@@ -218,10 +218,10 @@ impl World {
     }
 
     /// One round of every unsealer. `false` when the process died in it.
-    pub(crate) async fn round(&mut self, process: &mut Process) -> bool {
+    pub(crate) async fn reconcile(&mut self, process: &mut Process) -> bool {
         self.now = self.now.checked_add(SignedDuration::from_millis(500)).unwrap();
         for (ordinal, unsealer) in (0..).zip(&mut process.unsealers) {
-            let round = AssertUnwindSafe(unsealer.round(self.now)).catch_unwind().await;
+            let round = AssertUnwindSafe(unsealer.reconcile(self.now)).catch_unwind().await;
             let round = match round {
                 Ok(round) => round,
                 Err(death) => return died(death),
@@ -245,7 +245,7 @@ impl World {
         let mut stuck_for = 0;
         for _ in 0..LONG {
             let before = process.did.len();
-            if !self.round(process).await {
+            if !self.reconcile(process).await {
                 return None;
             }
             let quiet = process.did.len() == before && process.held.is_empty();

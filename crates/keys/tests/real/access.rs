@@ -12,7 +12,7 @@ use vaultyard_keys::access::step::Step;
 use vaultyard_keys::access::{Access, Leader, ServiceAccounts, Settings};
 use vaultyard_keys::fault::{FaultHook, NoFaults, points};
 use vaultyard_keys::generate_root::record::RootRecord;
-use vaultyard_keys::generate_root::{GeneratedRoot, Ways, generate_root};
+use vaultyard_keys::generate_root::{GeneratedRoot, RootTokenClients, generate_root};
 use vaultyard_keys::last_unsealed::UnsealLog;
 use vaultyard_keys::stored::load;
 use vaultyard_keys::verify::verify;
@@ -87,7 +87,7 @@ impl Cluster {
                 administrator: &self.administrator,
                 socket: &self.socket,
             };
-            let round = access.round(leader, Timestamp::now()).await;
+            let round = access.reconcile(leader, Timestamp::now()).await;
             did.extend(round.did.map(Step::name));
             if round.established.is_some() {
                 return did;
@@ -99,8 +99,8 @@ impl Cluster {
 
     /// A new root token.
     pub(crate) async fn generate_root(&self) -> GeneratedRoot {
-        let ways = Ways { socket: &self.socket, tls: &self.vaultyard };
-        generate_root(ways, &self.keys, &self.record, Timestamp::now()).await.unwrap()
+        let server_clients = RootTokenClients { socket: &self.socket, tls: &self.vaultyard };
+        generate_root(server_clients, &self.keys, &self.record, Timestamp::now()).await.unwrap()
     }
 
     /// Runs the server's CLI with the initial root token.
@@ -263,8 +263,10 @@ async fn a_quota_for_all_requests_is_in_nobodys_way_and_a_server_without_tls_mak
     made.revoke(&cluster.vaultyard, &cluster.record).await.unwrap();
     assert_eq!(cluster.roots().await, 0);
 
-    let ways = Ways { socket: &cluster.socket, tls: &Client::unix("nowhere".into()) };
-    let made = generate_root(ways, &cluster.keys, &cluster.record, Timestamp::now()).await;
+    let server_clients =
+        RootTokenClients { socket: &cluster.socket, tls: &Client::unix("nowhere".into()) };
+    let made =
+        generate_root(server_clients, &cluster.keys, &cluster.record, Timestamp::now()).await;
     assert!(made.is_err() && cluster.record.tokens().unwrap().is_empty());
     assert_eq!(cluster.roots().await, 0);
 }

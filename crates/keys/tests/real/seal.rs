@@ -115,7 +115,7 @@ async fn a_server_that_was_sealed_by_hand_is_given_no_recovery_keys_and_opens_wh
     cluster.operate(&["operator", "seal"]);
     let begun = Instant::now();
     loop {
-        let round = unsealers[0].round(Timestamp::now()).await;
+        let round = unsealers[0].reconcile(Timestamp::now()).await;
         assert_eq!(round.did, None);
         if round.held == Some(Reason::Waiting(Waiting::Seal)) {
             break;

@@ -17,7 +17,7 @@ use vaultyard_emulators::port::reserve;
 use vaultyard_keys::encryption::transit::TransitEncryption;
 use vaultyard_model::Secret;
 use vaultyard_model::cluster::{EnginePath, Transit, TransitLogin, Web};
-use vaultyard_model::port::custody::{CustodyError, KeyEncryption};
+use vaultyard_model::port::key_storage::{KeyEncryption, KeyStorageError};
 use vaultyard_testkit::contract;
 use vaultyard_testkit::openbao::program;
 
@@ -146,7 +146,7 @@ async fn an_older_version_of_a_transit_key_still_decrypts() {
 async fn what_passes_at_the_other_cluster_is_retryable_and_what_lasts_is_fatal() {
     let other = Other::start();
     let stranger = other.with_token("s.nobody").wrap_key(&data_key(), b"c").await;
-    let Err(CustodyError::Fatal(text)) = stranger else { panic!("{stranger:?}") };
+    let Err(KeyStorageError::Fatal(text)) = stranger else { panic!("{stranger:?}") };
     assert!(text.contains("transit/encrypt/unseal") && !text.contains("s.nobody"), "{text}");
 
     let transit = other.with_token(ROOT);
@@ -200,7 +200,7 @@ async fn a_service_account_logs_in_and_logs_in_anew_when_its_token_is_gone() {
     assert!(transit.unwrap_key(&wrapped, b"c").await.unwrap().same_as(&data_key()));
 
     let stranger = TransitEncryption::new(other.transit(login("no-such-role"))).unwrap();
-    let Err(CustodyError::Fatal(text)) = stranger.wrap_key(&data_key(), b"c").await else {
+    let Err(KeyStorageError::Fatal(text)) = stranger.wrap_key(&data_key(), b"c").await else {
         panic!()
     };
     assert!(text.contains("log in as no-such-role at auth/jwt"), "{text}");

@@ -19,7 +19,7 @@ use crate::servers::{LONG, RealHost, Servers};
 pub(crate) async fn until_unsealed(unsealer: &mut Unsealer) -> Vec<&'static str> {
     let mut did = Vec::new();
     loop {
-        let round = unsealer.round(Timestamp::now()).await;
+        let round = unsealer.reconcile(Timestamp::now()).await;
         match (&round.did, &round.held) {
             (None, None) => return did,
             (Some(step), _) => did.push(step.name()),
@@ -68,7 +68,7 @@ async fn three_servers_become_one_cluster_and_a_killed_one_comes_back() {
         let begun = Instant::now();
         servers.hosts[2].start();
         while !client.health().await.is_ok_and(|health| health.state == State::Standby) {
-            let round = unsealers[2].round(Timestamp::now()).await;
+            let round = unsealers[2].reconcile(Timestamp::now()).await;
             tokio::time::sleep(round.next.min(Duration::from_millis(10))).await;
             assert!(begun.elapsed() < LONG);
         }

@@ -1,7 +1,7 @@
 //! Converts `spec.ingress` and `spec.monitoring` to the model.
 
 use vaultyard_model::cluster::{
-    self, Collector, Front, GoogleLoadBalancer, GoogleName, Guarded, Network, Way,
+    self, Collector, Front, GoogleLoadBalancer, GoogleName, Guarded, Network, RouteKind,
 };
 
 use super::{optional, values};
@@ -25,18 +25,18 @@ pub(super) fn ingress(ingress: &Ingress) -> Result<cluster::Ingress, Misread> {
 }
 
 /// Returns the Ingress or Gateway in front of the proxies, if any.
-pub(crate) fn way(ingress: &Ingress) -> Result<Option<Way>, Misread> {
+pub(crate) fn way(ingress: &Ingress) -> Result<Option<RouteKind>, Misread> {
     if let Some(class) = &ingress.class_name {
-        return Ok(Some(Way::Ingress { class: class.value()? }));
+        return Ok(Some(RouteKind::Ingress { class: class.value()? }));
     }
     let Some(gateway_api) = &ingress.gateway_api else {
         return Ok(None);
     };
     if let Some(class) = &gateway_api.gateway_class_name {
-        return Ok(Some(Way::Gateway { class: class.value()? }));
+        return Ok(Some(RouteKind::Gateway { class: class.value()? }));
     }
     let shared = |gateway: &SharedGateway| {
-        Ok(Way::SharedGateway {
+        Ok(RouteKind::SharedGateway {
             name: gateway.name.value()?,
             namespace: optional(&gateway.namespace)?,
             listener: optional(&gateway.listener)?,
@@ -58,7 +58,7 @@ pub(crate) fn front_tls(tls: &FrontTls) -> Result<cluster::FrontTls, Misread> {
     })
 }
 
-fn front(ingress: &Ingress, way: Way) -> Result<Front, Misread> {
+fn front(ingress: &Ingress, way: RouteKind) -> Result<Front, Misread> {
     let google = way.is_of_google() || ingress.gce.is_some();
     let default = Gce::default();
     let gce = ingress.gce.as_ref().unwrap_or(&default);

@@ -7,7 +7,7 @@ use vaultyard_model::cluster::{self, Encryption, Prefix, Store, TransitLogin};
 
 use super::{optional, values};
 use crate::document::keys::{self as document, Keys};
-use crate::scalar::{Misread, Written};
+use crate::scalar::{FormattedString, Misread};
 
 pub(super) fn keys(keys: &Keys, name: &ClusterName) -> Result<cluster::Keys, Misread> {
     Ok(cluster::Keys {
@@ -49,7 +49,7 @@ pub(crate) fn encryption(encryption: &document::Encryption) -> Result<Encryption
 }
 
 fn transit(transit: &document::Transit) -> Result<cluster::Transit, Misread> {
-    let file = |file: &Option<Written<PathBuf>>| optional(file);
+    let file = |file: &Option<FormattedString<PathBuf>>| optional(file);
     let document::TransitAuth { token_file, kubernetes } = &transit.auth;
     let login = match (file(token_file)?, kubernetes) {
         (Some(token_file), _) => TransitLogin::TokenFile(token_file),
@@ -100,5 +100,5 @@ fn store(store: &document::Store, name: &ClusterName) -> Result<Store, Misread> 
         return Ok(Store::KubernetesSecret);
     }
     let path = store.directory.as_ref().and_then(|directory| directory.path.as_ref());
-    Ok(Store::Directory { path: path.map(Written::value).transpose()? })
+    Ok(Store::Directory { path: path.map(FormattedString::value).transpose()? })
 }

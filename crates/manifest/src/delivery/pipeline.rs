@@ -14,7 +14,7 @@ use crate::cluster::bucket;
 use crate::document::{self, Day};
 use crate::format::{File, Period};
 use crate::order::ordered;
-use crate::scalar::{Misread, Written};
+use crate::scalar::{FormattedString, Misread};
 
 /// The default time limit of a rehearsal.
 const TIME_LIMIT: Duration = Duration::from_secs(3_600);
@@ -73,7 +73,7 @@ fn environment(written: &document::Environment) -> Result<Environment, Misread> 
     Ok(Environment {
         name: written.name.value()?,
         overlay: optional(&written.overlay)?.map(|File(path)| path),
-        after: written.after.iter().map(Written::value).collect::<Result<_, _>>()?,
+        after: written.after.iter().map(FormattedString::value).collect::<Result<_, _>>()?,
         rehearsal,
         promotion: match written.promotion {
             document::Promotion::Automatic => Promotion::Automatic,

@@ -7,7 +7,7 @@ use vaultyard_model::verification::{
 
 use super::optional;
 use crate::document::verification::{self as document, Login, Method, Request};
-use crate::scalar::{Misread, Written};
+use crate::scalar::{FormattedString, Misread};
 
 /// Converts the checks, preserving their order.
 pub(crate) fn verification(document: &document::Verification) -> Result<Verification, Misread> {
@@ -21,7 +21,11 @@ fn check(written: &document::Check) -> Result<Check, Misread> {
         login: written.login.as_ref().map(login).transpose()?,
         probe: probe(written)?,
         within: written.within.value()?.0,
-        environments: written.environments.iter().map(Written::value).collect::<Result<_, _>>()?,
+        environments: written
+            .environments
+            .iter()
+            .map(FormattedString::value)
+            .collect::<Result<_, _>>()?,
     })
 }
 

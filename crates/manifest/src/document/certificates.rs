@@ -7,7 +7,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use vaultyard_model::cluster::{ObjectName, Page};
 
-use crate::scalar::Written;
+use crate::scalar::FormattedString;
 
 /// The certificate issuers.
 #[derive(Debug, Default, Deserialize, Serialize, JsonSchema)]
@@ -61,7 +61,7 @@ pub(crate) struct Existing {
     /// A `kubernetes.io/tls` Secret in the servers' namespace, for example from cert-manager.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-support" = "kubernetes"))]
-    pub(crate) secret_name: Option<Written<ObjectName>>,
+    pub(crate) secret_name: Option<FormattedString<ObjectName>>,
 }
 
 /// A certificate and its key.
@@ -70,10 +70,10 @@ pub(crate) struct Existing {
 pub(crate) struct CertificateFiles {
     /// A file with the certificate, followed by its issuer chain (PEM).
     #[schemars(extend("x-vaultyard-stand-in" = "/tls.crt"))]
-    pub(crate) certificate: Written<PathBuf>,
+    pub(crate) certificate: FormattedString<PathBuf>,
     /// A file with the private key (PEM).
     #[schemars(extend("x-vaultyard-stand-in" = "/tls.key"))]
-    pub(crate) key: Written<PathBuf>,
+    pub(crate) key: FormattedString<PathBuf>,
 }
 
 impl Default for Issuer {
@@ -87,7 +87,7 @@ impl Default for Issuer {
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 pub(crate) struct Acme {
     /// The ACME directory URL.
-    pub(crate) directory: Written<Page>,
+    pub(crate) directory: FormattedString<Page>,
     /// The contact address for certificate expiry notices.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "none"))]
@@ -102,7 +102,7 @@ pub(crate) struct Acme {
     /// internal ACME server.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "none"))]
-    pub(crate) authority_file: Option<Written<PathBuf>>,
+    pub(crate) authority_file: Option<FormattedString<PathBuf>>,
     /// External account binding (EAB) credentials, if the ACME server requires them.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "none"))]
@@ -120,7 +120,7 @@ pub(crate) struct Acme {
 impl Default for Acme {
     fn default() -> Self {
         Self {
-            directory: Written::new("https://acme-v02.api.letsencrypt.org/directory"),
+            directory: FormattedString::new("https://acme-v02.api.letsencrypt.org/directory"),
             email: None,
             challenge: Challenge::Http01,
             http_port: 80,
@@ -154,7 +154,7 @@ pub(crate) struct ExternalAccount {
     /// The key ID.
     pub(crate) key_id: String,
     /// A file with the HMAC key (base64url), as provided by the CA.
-    pub(crate) key_file: Written<PathBuf>,
+    pub(crate) key_file: FormattedString<PathBuf>,
 }
 
 /// The cluster's own certificate authority.
@@ -164,11 +164,11 @@ pub(crate) struct PrivateCa {
     /// How long a certificate is valid; on Kubernetes at least 10m. It is renewed after two
     /// thirds of this time, without a restart.
     #[schemars(extend("x-vaultyard-least" = "30s", "x-vaultyard-most" = "8760h"))]
-    pub(crate) lifetime: Written<Duration>,
+    pub(crate) lifetime: FormattedString<Duration>,
 }
 
 impl Default for PrivateCa {
     fn default() -> Self {
-        Self { lifetime: Written::new("720h") }
+        Self { lifetime: FormattedString::new("720h") }
     }
 }

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use vaultyard_model::DnsName;
 use vaultyard_model::cluster::{GooglePart, NameServer, ObjectName, Web};
 
-use crate::scalar::Written;
+use crate::scalar::FormattedString;
 
 /// DNS names of the cluster.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
@@ -15,11 +15,11 @@ use crate::scalar::Written;
 #[schemars(extend("x-vaultyard-rules" = RULES))]
 pub(crate) struct Dns {
     /// The DNS zone of the cluster's records.
-    pub(crate) zone: Written<DnsName>,
+    pub(crate) zone: FormattedString<DnsName>,
     /// The host name that clients use. It must be in `zone`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "the cluster name, followed by the zone"))]
-    pub(crate) host: Option<Written<DnsName>>,
+    pub(crate) host: Option<FormattedString<DnsName>>,
     /// The DNS provider that hosts the zone.
     pub(crate) provider: Provider,
     /// Which DNS changes are applied automatically.
@@ -42,7 +42,7 @@ pub(crate) struct Source {
     /// The namespaces of the objects.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-vaultyard-default" = "all"))]
-    pub(crate) namespaces: Vec<Written<ObjectName>>,
+    pub(crate) namespaces: Vec<FormattedString<ObjectName>>,
 }
 
 /// A kind of object to publish DNS records for.
@@ -68,7 +68,7 @@ const RULES: [[&str; 2]; 1] = [[
 impl Default for Dns {
     fn default() -> Self {
         Self {
-            zone: Written::new("vault.test"),
+            zone: FormattedString::new("vault.test"),
             host: None,
             provider: Provider::default(),
             policy: DnsPolicy::UpsertOnly,
@@ -95,7 +95,7 @@ pub(crate) struct Ownership {
     /// A file with the key that encrypts the TXT records (`--txt-encrypt-aes-key`): 32 bytes, raw or base64.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "no encryption"))]
-    pub(crate) encryption_key_file: Option<Written<PathBuf>>,
+    pub(crate) encryption_key_file: Option<FormattedString<PathBuf>>,
 }
 
 /// The DNS provider that hosts the zone.
@@ -141,15 +141,15 @@ pub(crate) struct Embedded {}
 pub(crate) struct Rfc2136 {
     /// The primary server of the zone: HOST or HOST:PORT.
     #[schemars(extend("x-vaultyard-stand-in" = "ns1.example.com"))]
-    pub(crate) server: Written<NameServer>,
+    pub(crate) server: FormattedString<NameServer>,
     /// The zone's authoritative servers. A record counts as published once all of them serve it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-vaultyard-default" = "the servers in the zone's NS records"))]
-    pub(crate) name_servers: Vec<Written<NameServer>>,
+    pub(crate) name_servers: Vec<FormattedString<NameServer>>,
     /// A file with the TSIG key that signs updates, in the format of `tsig-keygen` and `nsupdate -k`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "updates are not signed"))]
-    pub(crate) key_file: Option<Written<PathBuf>>,
+    pub(crate) key_file: Option<FormattedString<PathBuf>>,
 }
 
 /// A Google Cloud DNS zone.
@@ -158,11 +158,11 @@ pub(crate) struct Rfc2136 {
 pub(crate) struct GoogleCloudDns {
     /// The project of the zone.
     #[schemars(extend("x-vaultyard-stand-in" = "my-project"))]
-    pub(crate) project: Written<GooglePart>,
+    pub(crate) project: FormattedString<GooglePart>,
     /// The name of the managed zone in the project.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "the closest zone that contains `spec.dns.host`"))]
-    pub(crate) managed_zone: Option<Written<GooglePart>>,
+    pub(crate) managed_zone: Option<FormattedString<GooglePart>>,
     /// Whether the zone is public or private.
     #[serde(default)]
     pub(crate) visibility: Visibility,
@@ -185,14 +185,14 @@ pub(crate) enum Visibility {
 pub(crate) struct PowerDns {
     /// The API URL. Plain http is allowed only for the local machine.
     #[schemars(extend("x-vaultyard-stand-in" = "https://ns1.example.com:8081"))]
-    pub(crate) address: Written<Web>,
+    pub(crate) address: FormattedString<Web>,
     /// A file with the API key (`api-key`).
     #[schemars(extend("x-vaultyard-stand-in" = "/api.key"))]
-    pub(crate) key_file: Written<PathBuf>,
+    pub(crate) key_file: FormattedString<PathBuf>,
     /// The zone's authoritative servers. A record counts as published once all of them serve it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-vaultyard-default" = "the servers in the zone's NS records, looked up at port 53 of `address`"))]
-    pub(crate) name_servers: Vec<Written<NameServer>>,
+    pub(crate) name_servers: Vec<FormattedString<NameServer>>,
 }
 
 /// Which DNS changes are applied automatically.

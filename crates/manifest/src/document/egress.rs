@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use vaultyard_model::cluster::Network;
 
-use crate::scalar::Written;
+use crate::scalar::FormattedString;
 
 /// An egress rule, as in a NetworkPolicy.
 #[derive(Debug, Default, Deserialize, Serialize, JsonSchema)]
@@ -46,11 +46,11 @@ pub(crate) struct Peer {
 pub(crate) struct IpBlock {
     /// The CIDR range.
     #[schemars(extend("x-vaultyard-stand-in" = "10.0.0.0/8"))]
-    pub(crate) cidr: Written<Network>,
+    pub(crate) cidr: FormattedString<Network>,
     /// Ranges within `cidr` to exclude.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-vaultyard-default" = "none"))]
-    pub(crate) except: Vec<Written<Network>>,
+    pub(crate) except: Vec<FormattedString<Network>>,
 }
 
 /// A label selector.

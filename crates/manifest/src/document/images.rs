@@ -8,7 +8,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use vaultyard_model::cluster::{Label, Page, Repository};
 
-use crate::scalar::Written;
+use crate::scalar::FormattedString;
 
 /// Where images come from, and which checks they must pass.
 #[derive(Debug, Default, Deserialize, Serialize, JsonSchema)]
@@ -18,7 +18,7 @@ pub(crate) struct Images {
     /// only from it. Ignored on one machine.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "images are pulled from their original registries"))]
-    pub(crate) mirror: Option<Written<Repository>>,
+    pub(crate) mirror: Option<FormattedString<Repository>>,
     /// The policy that images must meet. `up`, `upgrade` and `vaultyard images check` enforce it.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "all images are allowed"))]
@@ -37,18 +37,18 @@ pub(crate) struct Images {
 pub(crate) struct Watch {
     /// How often advisories are fetched.
     #[schemars(extend("x-vaultyard-least" = "5s", "x-vaultyard-most" = "168h"))]
-    pub(crate) interval: Written<Duration>,
+    pub(crate) interval: FormattedString<Duration>,
     /// The URL of a file written by `vaultyard images advisories export`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "advisories are fetched from OSV and CISA"))]
-    pub(crate) advisories: Option<Written<Page>>,
+    pub(crate) advisories: Option<FormattedString<Page>>,
     /// Whether the image registry uses HTTP without TLS.
     pub(crate) plain_http: bool,
 }
 
 impl Default for Watch {
     fn default() -> Self {
-        Self { interval: Written::new("6h"), advisories: None, plain_http: false }
+        Self { interval: FormattedString::new("6h"), advisories: None, plain_http: false }
     }
 }
 
@@ -63,26 +63,26 @@ pub(crate) struct Policy {
     pub(crate) maximum_unfixable_severity: Severity,
     /// How long a vulnerability is tolerated after its publication.
     #[schemars(extend("x-vaultyard-least" = "0s", "x-vaultyard-most" = "8760h"))]
-    pub(crate) grace_period: Written<Duration>,
+    pub(crate) grace_period: FormattedString<Duration>,
     /// Temporarily allowed vulnerabilities.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-vaultyard-default" = "none"))]
     pub(crate) allowed: Vec<Allowed>,
     /// The maximum age of the advisory data that images are checked against.
     #[schemars(extend("x-vaultyard-least" = "1h", "x-vaultyard-most" = "8760h"))]
-    pub(crate) maximum_advisory_age: Written<Duration>,
+    pub(crate) maximum_advisory_age: FormattedString<Duration>,
     /// The maximum age of an image.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "any age", "x-vaultyard-least" = "24h", "x-vaultyard-most" = "87600h"))]
-    pub(crate) maximum_image_age: Option<Written<Duration>>,
+    pub(crate) maximum_image_age: Option<FormattedString<Duration>>,
     /// Files with public keys (PEM). An image must have a `cosign sign --key` signature from one of them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-vaultyard-default" = "images need no signature"))]
-    pub(crate) signature_keys: Vec<Written<PathBuf>>,
+    pub(crate) signature_keys: Vec<FormattedString<PathBuf>>,
     /// Files with OpenVEX documents, which state the vulnerabilities that do not affect an image.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-vaultyard-default" = "none"))]
-    pub(crate) vex: Vec<Written<PathBuf>>,
+    pub(crate) vex: Vec<FormattedString<PathBuf>>,
 }
 
 impl Default for Policy {
@@ -90,9 +90,9 @@ impl Default for Policy {
         Self {
             maximum_fixable_severity: Severity::Medium,
             maximum_unfixable_severity: Severity::Critical,
-            grace_period: Written::new("0s"),
+            grace_period: FormattedString::new("0s"),
             allowed: Vec::new(),
-            maximum_advisory_age: Written::new("168h"),
+            maximum_advisory_age: FormattedString::new("168h"),
             maximum_image_age: None,
             signature_keys: Vec::new(),
             vex: Vec::new(),
@@ -105,13 +105,13 @@ impl Default for Policy {
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct Allowed {
     /// The vulnerability ID, such as CVE-2026-1234.
-    pub(crate) id: Written<Label>,
+    pub(crate) id: FormattedString<Label>,
     /// The person or team responsible for the exception.
-    pub(crate) owner: Written<Label>,
+    pub(crate) owner: FormattedString<Label>,
     /// The reason for the exception.
-    pub(crate) reason: Written<Label>,
+    pub(crate) reason: FormattedString<Label>,
     /// The last day on which it is allowed (UTC).
-    pub(crate) expires: Written<Date>,
+    pub(crate) expires: FormattedString<Date>,
 }
 
 /// The severity of a vulnerability, from its CVSS score or the distribution's rating.

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use vaultyard_model::cluster::{GoogleName, Guarded, Network, ObjectName};
 
 use crate::format::Bytes;
-use crate::scalar::Written;
+use crate::scalar::FormattedString;
 
 /// How clients reach the cluster.
 #[derive(Debug, Default, Deserialize, Serialize, JsonSchema)]
@@ -27,7 +27,7 @@ pub(crate) struct Ingress {
     /// For `gce` these are 130.211.0.0/22, 35.191.0.0/16 and the load balancer's own address.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "no Ingress"))]
-    pub(crate) class_name: Option<Written<ObjectName>>,
+    pub(crate) class_name: Option<FormattedString<ObjectName>>,
     /// A Gateway in front of the proxy, or a route on an existing Gateway, for `spec.dns.host`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "no Gateway and no route"))]
@@ -124,7 +124,7 @@ pub(crate) struct GatewayApi {
     /// redirects http to https. For `gke-l7-*`, GKE's own policies are created too. GKE verifies the certificate from
     /// 1.35.2 on; older versions accept any certificate.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) gateway_class_name: Option<Written<ObjectName>>,
+    pub(crate) gateway_class_name: Option<FormattedString<ObjectName>>,
     /// An existing Gateway that Vaultyard does not manage. Vaultyard creates only the route. For a GKE Gateway, also
     /// set `gce`, even if empty.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -137,15 +137,15 @@ pub(crate) struct GatewayApi {
 pub(crate) struct SharedGateway {
     /// The name of the Gateway.
     #[schemars(extend("x-vaultyard-stand-in" = "gateway"))]
-    pub(crate) name: Written<ObjectName>,
+    pub(crate) name: FormattedString<ObjectName>,
     /// The namespace of the Gateway.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "the namespace of the cluster"))]
-    pub(crate) namespace: Option<Written<ObjectName>>,
+    pub(crate) namespace: Option<FormattedString<ObjectName>>,
     /// The name of the listener to attach the route to.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "every listener that accepts the route"))]
-    pub(crate) listener: Option<Written<ObjectName>>,
+    pub(crate) listener: Option<FormattedString<ObjectName>>,
 }
 
 /// The certificate that clients see at the Ingress or Gateway.
@@ -160,11 +160,11 @@ pub(crate) struct FrontTls {
     /// The certificate in this Secret (type kubernetes.io/tls), in the namespace of the
     /// cluster.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) secret_name: Option<Written<ObjectName>>,
+    pub(crate) secret_name: Option<FormattedString<ObjectName>>,
     /// Names of SSL certificates stored in Google Cloud. For GKE classes only.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("uniqueItems" = true))]
-    pub(crate) pre_shared_certificates: Option<Vec<Written<GoogleName>>>,
+    pub(crate) pre_shared_certificates: Option<Vec<FormattedString<GoogleName>>>,
     /// Pass TLS through to the proxy. Needs `gatewayApi` and a class that supports it; on GKE
     /// the regional and internal ones, from 1.35 on.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -205,15 +205,15 @@ pub(crate) struct Gce {
     /// The name of a reserved IP address: global for `gce` and the global Gateway classes, otherwise regional.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "an ephemeral address"))]
-    pub(crate) static_ip_name: Option<Written<GoogleName>>,
+    pub(crate) static_ip_name: Option<FormattedString<GoogleName>>,
     /// The name of an SSL policy, which limits the TLS versions and ciphers that clients may use.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "Google's default policy"))]
-    pub(crate) ssl_policy: Option<Written<GoogleName>>,
+    pub(crate) ssl_policy: Option<FormattedString<GoogleName>>,
     /// The name of a Cloud Armor security policy, which filters requests. Not supported with `gce-internal`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "none: all requests are allowed"))]
-    pub(crate) security_policy: Option<Written<GoogleName>>,
+    pub(crate) security_policy: Option<FormattedString<GoogleName>>,
     /// How long in-flight requests have to finish when their proxy is removed. Rounded down to whole seconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend(
@@ -221,7 +221,7 @@ pub(crate) struct Gce {
         "x-vaultyard-most" = "1h",
         "x-vaultyard-default" = "the longest a request can take: proxy.hold plus 90s"
     ))]
-    pub(crate) connection_draining: Option<Written<Duration>>,
+    pub(crate) connection_draining: Option<FormattedString<Duration>>,
 }
 
 /// Vaultyard's own proxy. Multiple proxies share `maxInFlight`; the other limits apply to each proxy.
@@ -237,21 +237,21 @@ pub(crate) struct Proxy {
     pub(crate) max_in_flight: u16,
     /// How long a request can wait while there is no leader. It then fails with status 503.
     #[schemars(extend("x-vaultyard-least" = "1s", "x-vaultyard-most" = "5m"))]
-    pub(crate) hold: Written<Duration>,
+    pub(crate) hold: FormattedString<Duration>,
     /// The maximum number of waiting requests per proxy. Further requests fail immediately with status 503.
     #[schemars(range(min = 0, max = 65_536))]
     pub(crate) max_held: u32,
     /// The maximum memory for the bodies of waiting requests, per proxy.
     #[schemars(extend("x-vaultyard-least" = "1Mi", "x-vaultyard-most" = "4Gi"))]
-    pub(crate) max_held_bytes: Written<Bytes>,
+    pub(crate) max_held_bytes: FormattedString<Bytes>,
     /// Networks of load balancers and proxies whose `X-Forwarded-For` is trusted.
     #[schemars(extend("uniqueItems" = true))]
-    pub(crate) trusted_proxies: Vec<Written<Network>>,
+    pub(crate) trusted_proxies: Vec<FormattedString<Network>>,
     /// Expect the PROXY protocol on connections from `trustedProxies`.
     pub(crate) proxy_protocol: bool,
     /// Operations to allow that the proxy blocks by default. Allow one only while you need it.
     #[schemars(extend("uniqueItems" = true))]
-    pub(crate) open: Vec<Written<Guarded>>,
+    pub(crate) open: Vec<FormattedString<Guarded>>,
 }
 
 /// CEL rule for the API server; see `rules.rs`.
@@ -265,10 +265,10 @@ impl Default for Proxy {
     fn default() -> Self {
         Self {
             max_in_flight: 40,
-            hold: Written::new("30s"),
+            hold: FormattedString::new("30s"),
             // Enough for the 30 s of `hold` at 270 requests per second.
             max_held: 8_192,
-            max_held_bytes: Written::new("64Mi"),
+            max_held_bytes: FormattedString::new("64Mi"),
             trusted_proxies: Vec::new(),
             proxy_protocol: false,
             open: Vec::new(),

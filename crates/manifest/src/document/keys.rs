@@ -7,7 +7,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use vaultyard_model::cluster::ObjectName;
 
-use crate::scalar::Written;
+use crate::scalar::FormattedString;
 
 pub(crate) use encryption::{Age, AwsKms, Encryption, GoogleKms, Pkcs11, Transit, TransitAuth};
 pub(crate) use store::{GoogleStorage, S3, Store};
@@ -39,7 +39,7 @@ pub(crate) struct Keys {
     /// cluster's namespace. Ignored on one machine.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "the cluster name, followed by -key-files"))]
-    pub(crate) files_secret: Option<Written<ObjectName>>,
+    pub(crate) files_secret: Option<FormattedString<ObjectName>>,
 }
 
 /// CEL rules for the API server; see `rules.rs`.

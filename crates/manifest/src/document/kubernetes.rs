@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use vaultyard_model::cluster::ObjectName;
 
 use super::Egress;
-use crate::scalar::Written;
+use crate::scalar::FormattedString;
 
 /// Settings for all objects and pods on Kubernetes, named as in a pod.
 #[derive(Debug, Default, Deserialize, Serialize, JsonSchema)]
@@ -45,7 +45,7 @@ pub(crate) struct Kubernetes {
 pub(crate) struct PullSecret {
     /// The name of the Secret.
     #[schemars(extend("x-vaultyard-stand-in" = "registry"))]
-    pub(crate) name: Written<ObjectName>,
+    pub(crate) name: FormattedString<ObjectName>,
 }
 
 /// Pod scheduling: node selection and priority.
@@ -63,7 +63,7 @@ pub(crate) struct Placement {
     /// The PriorityClass of these pods. It must exist.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "the default PriorityClass"))]
-    pub(crate) priority_class_name: Option<Written<ObjectName>>,
+    pub(crate) priority_class_name: Option<FormattedString<ObjectName>>,
 }
 
 /// Which taints are tolerated.

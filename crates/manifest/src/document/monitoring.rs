@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use vaultyard_model::cluster::ObjectName;
 
-use crate::scalar::Written;
+use crate::scalar::FormattedString;
 
 /// Metrics collection, alerts and the dashboard.
 #[derive(Debug, Default, Deserialize, Serialize, JsonSchema)]
@@ -58,5 +58,5 @@ pub(crate) struct PodMonitor {
     /// The namespace of Prometheus. Only pods there can read the metrics.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "any: every pod can read the metrics"))]
-    pub(crate) namespace: Option<Written<ObjectName>>,
+    pub(crate) namespace: Option<FormattedString<ObjectName>>,
 }

@@ -12,7 +12,7 @@ use super::keys::{GoogleStorage, S3};
 use crate::API_VERSION;
 use crate::format::{File, Moment, Period, TimeOfDay};
 use crate::kind::PIPELINE;
-use crate::scalar::Written;
+use crate::scalar::FormattedString;
 
 /// The environments of a cluster, and the gates that a release must pass between them.
 /// `vaultyard deliver` reads it.
@@ -39,7 +39,7 @@ pub(crate) struct Pipeline {
 pub(crate) struct Metadata {
     /// The name.
     #[schemars(extend("x-vaultyard-stand-in" = "vault"))]
-    pub(crate) name: Written<ClusterName>,
+    pub(crate) name: FormattedString<ClusterName>,
     /// Labels for your own use. Vaultyard ignores them.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("x-vaultyard-default" = "none"))]
@@ -56,7 +56,7 @@ pub(crate) struct Metadata {
 pub(crate) struct PipelineSpec {
     /// The file with the `VaultCluster` that all environments share, relative to this one.
     #[schemars(extend("x-vaultyard-stand-in" = "vaultyard.yaml"))]
-    pub(crate) base: Written<File>,
+    pub(crate) base: FormattedString<File>,
     /// The environments, at most 20.
     #[schemars(extend("x-vaultyard-stand-in" = []))]
     pub(crate) environments: Vec<Environment>,
@@ -64,7 +64,7 @@ pub(crate) struct PipelineSpec {
     /// this one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "no custom checks"))]
-    pub(crate) verification: Option<Written<File>>,
+    pub(crate) verification: Option<FormattedString<File>>,
     /// A webhook that is notified of every event in the environments.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "none"))]
@@ -89,10 +89,10 @@ pub(crate) struct PipelineSpec {
 pub(crate) struct ReleaseImages {
     /// The Vaultyard image: `REPOSITORY@sha256:DIGEST`.
     #[schemars(extend("x-vaultyard-stand-in" = "vaultyard"))]
-    pub(crate) vaultyard: Written<Label>,
+    pub(crate) vaultyard: FormattedString<Label>,
     /// The server image: `REPOSITORY@sha256:DIGEST`.
     #[schemars(extend("x-vaultyard-stand-in" = "openbao"))]
-    pub(crate) server: Written<Label>,
+    pub(crate) server: FormattedString<Label>,
 }
 
 /// The keys that sign and verify the release logs.
@@ -101,10 +101,10 @@ pub(crate) struct ReleaseImages {
 pub(crate) struct Signing {
     /// A file with a private SSH key that has no passphrase. It is needed only to deliver releases.
     #[schemars(extend("x-vaultyard-stand-in" = "log.key"))]
-    pub(crate) key_file: Written<File>,
+    pub(crate) key_file: FormattedString<File>,
     /// A file with the trusted public keys in git's allowed signers format, relative to this file.
     #[schemars(extend("x-vaultyard-stand-in" = "signers"))]
-    pub(crate) signers: Written<File>,
+    pub(crate) signers: FormattedString<File>,
 }
 
 /// A bucket. It uses the platform's credentials.
@@ -126,10 +126,10 @@ pub(crate) struct ReleaseStore {
 pub(crate) struct Notifications {
     /// The URL that notifications are sent to.
     #[schemars(extend("x-vaultyard-stand-in" = "https://example.com"))]
-    pub(crate) url: Written<Page>,
+    pub(crate) url: FormattedString<Page>,
     /// A file with the signing secret: `whsec_` followed by base64.
     #[schemars(extend("x-vaultyard-stand-in" = "/etc/vault/webhook.secret"))]
-    pub(crate) secret_file: Written<PathBuf>,
+    pub(crate) secret_file: FormattedString<PathBuf>,
 }
 
 /// One cluster of a pipeline.
@@ -138,21 +138,21 @@ pub(crate) struct Notifications {
 pub(crate) struct Environment {
     /// The name of the environment, unique within the pipeline.
     #[schemars(extend("x-vaultyard-stand-in" = "vault"))]
-    pub(crate) name: Written<ClusterName>,
+    pub(crate) name: FormattedString<ClusterName>,
     /// A file with overrides for `spec.base`, relative to this file. Its fields replace those of the base; `null`
     /// removes a field.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "no overrides"))]
-    pub(crate) overlay: Option<Written<File>>,
+    pub(crate) overlay: Option<FormattedString<File>>,
     /// The environments that must have a release before this one gets it.
     #[serde(default)]
     #[schemars(extend("uniqueItems" = true))]
-    pub(crate) after: Vec<Written<ClusterName>>,
+    pub(crate) after: Vec<FormattedString<ClusterName>>,
     /// The environment to rehearse releases for. This environment is created from a new snapshot of it, gets the
     /// release, and is then destroyed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "none: the environment is permanent"))]
-    pub(crate) rehearses: Option<Written<ClusterName>>,
+    pub(crate) rehearses: Option<FormattedString<ClusterName>>,
     /// How long a rehearsal may take. After that it fails and is destroyed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend(
@@ -160,7 +160,7 @@ pub(crate) struct Environment {
         "x-vaultyard-least" = "1m",
         "x-vaultyard-most" = "7d"
     ))]
-    pub(crate) time_limit: Option<Written<Period>>,
+    pub(crate) time_limit: Option<FormattedString<Period>>,
     /// Whether the environment must have `approvals` and a rehearsal. If so, the document is rejected when either is
     /// removed.
     #[serde(default)]
@@ -168,7 +168,7 @@ pub(crate) struct Environment {
     /// The reason this protected environment has no rehearsal. Required if it has none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "none"))]
-    pub(crate) without_rehearsal: Option<Written<Label>>,
+    pub(crate) without_rehearsal: Option<FormattedString<Label>>,
     /// The approvals that a release needs before it is deployed to this environment.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "none"))]
@@ -179,7 +179,7 @@ pub(crate) struct Environment {
     /// How long a release must have run in the environments listed in `after`.
     #[serde(default = "no_time")]
     #[schemars(extend("x-vaultyard-least" = "0s", "x-vaultyard-most" = "90d"))]
-    pub(crate) soak: Written<Period>,
+    pub(crate) soak: FormattedString<Period>,
     /// The weekly windows in which the environment may be changed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-vaultyard-default" = "at any time"))]
@@ -190,8 +190,8 @@ pub(crate) struct Environment {
     pub(crate) freezes: Vec<Freeze>,
 }
 
-fn no_time() -> Written<Period> {
-    Written::new("0s")
+fn no_time() -> FormattedString<Period> {
+    FormattedString::new("0s")
 }
 
 /// The approvals that a release needs.
@@ -205,19 +205,19 @@ pub(crate) struct Approvals {
     /// The file with the SSH public keys of the approvers, relative to this one, in the format of git's
     /// allowed signers (`NAME KEYTYPE KEY` on each line).
     #[schemars(extend("x-vaultyard-stand-in" = "approvers"))]
-    pub(crate) approvers: Written<File>,
+    pub(crate) approvers: FormattedString<File>,
     /// How long an approval is valid.
     #[serde(default = "a_week")]
     #[schemars(extend("x-vaultyard-least" = "1m", "x-vaultyard-most" = "365d"))]
-    pub(crate) valid_for: Written<Period>,
+    pub(crate) valid_for: FormattedString<Period>,
 }
 
 fn one() -> u8 {
     1
 }
 
-fn a_week() -> Written<Period> {
-    Written::new("7d")
+fn a_week() -> FormattedString<Period> {
+    FormattedString::new("7d")
 }
 
 /// How a release is promoted to an environment.
@@ -241,10 +241,10 @@ pub(crate) struct Window {
     pub(crate) days: Vec<Day>,
     /// The start time (UTC).
     #[schemars(extend("x-vaultyard-stand-in" = "00:00"))]
-    pub(crate) from: Written<TimeOfDay>,
+    pub(crate) from: FormattedString<TimeOfDay>,
     /// The end time (UTC), on the next day if it is earlier than `from`. `24:00` is the end of the day.
     #[schemars(extend("x-vaultyard-stand-in" = "24:00"))]
-    pub(crate) until: Written<TimeOfDay>,
+    pub(crate) until: FormattedString<TimeOfDay>,
 }
 
 /// A day of the week.
@@ -266,11 +266,11 @@ pub(crate) enum Day {
 pub(crate) struct Freeze {
     /// The start: a timestamp with a time zone, or a date (UTC).
     #[schemars(extend("x-vaultyard-stand-in" = "2000-01-01"))]
-    pub(crate) from: Written<Moment>,
+    pub(crate) from: FormattedString<Moment>,
     /// The end. A date includes that whole day.
     #[schemars(extend("x-vaultyard-stand-in" = "2000-01-01"))]
-    pub(crate) until: Written<Moment>,
+    pub(crate) until: FormattedString<Moment>,
     /// The reason for the freeze, shown while a release is waiting.
     #[schemars(extend("x-vaultyard-stand-in" = "it was not said"))]
-    pub(crate) reason: Written<Label>,
+    pub(crate) reason: FormattedString<Label>,
 }

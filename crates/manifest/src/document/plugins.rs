@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use vaultyard_model::Version;
 use vaultyard_model::cluster::{Checksum, ImageReference, Label, PluginName};
 
-use crate::scalar::Written;
+use crate::scalar::FormattedString;
 
 /// A plugin. The fields are those of OpenBao's `plugin` stanza.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
@@ -18,25 +18,25 @@ pub(crate) struct Plugin {
     pub(crate) r#type: PluginType,
     /// The plugin name, which is the type of its mounts or of the seal: `ldap`, `gcpckms`.
     #[schemars(extend("x-vaultyard-stand-in" = "ldap"))]
-    pub(crate) name: Written<PluginName>,
+    pub(crate) name: FormattedString<PluginName>,
     /// The plugin version. Changing it rolls the plugin out.
     #[schemars(extend("x-vaultyard-stand-in" = "v1.0.0"))]
-    pub(crate) version: Written<Version>,
+    pub(crate) version: FormattedString<Version>,
     /// The checksum of the plugin binary, not of its image.
     #[schemars(extend("x-vaultyard-stand-in" = "abababababababababababababababababababababababababababababababab"))]
-    pub(crate) sha256sum: Written<Checksum>,
+    pub(crate) sha256sum: FormattedString<Checksum>,
     /// The image that contains the binary. Without a tag or digest, `version` is used as the tag.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "none"))]
-    pub(crate) image: Option<Written<ImageReference>>,
+    pub(crate) image: Option<FormattedString<ImageReference>>,
     /// The path of the binary, instead of an image. The file is copied.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-support" = "local", "x-vaultyard-default" = "none"))]
-    pub(crate) file: Option<Written<PathBuf>>,
+    pub(crate) file: Option<FormattedString<PathBuf>>,
     /// The name of the binary in the image.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "the file that matches sha256sum"))]
-    pub(crate) binary_name: Option<Written<Label>>,
+    pub(crate) binary_name: Option<FormattedString<Label>>,
     /// Fetch the image without TLS.
     #[serde(default)]
     pub(crate) plain_http: bool,

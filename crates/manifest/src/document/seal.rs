@@ -8,7 +8,7 @@ use vaultyard_model::cluster::{
     AwsKey, AwsRegion, AzurePart, EnginePath, GooglePart, KmipServer, Label, Web,
 };
 
-use crate::scalar::Written;
+use crate::scalar::FormattedString;
 
 /// The seal for auto-unseal. The fields are those of OpenBao's `seal` stanza.
 #[derive(Debug, Default, Deserialize, Serialize, JsonSchema)]
@@ -46,32 +46,32 @@ pub(crate) struct Seal {
 pub(crate) struct TransitSeal {
     /// The address of the other cluster.
     #[schemars(extend("x-vaultyard-stand-in" = "https://vault.example:8200"))]
-    pub(crate) address: Written<Web>,
+    pub(crate) address: FormattedString<Web>,
     /// The mount path of the transit engine.
     #[serde(default = "mount_path")]
-    pub(crate) mount_path: Written<EnginePath>,
+    pub(crate) mount_path: FormattedString<EnginePath>,
     /// The name of the key.
     #[schemars(extend("x-vaultyard-stand-in" = "vault"))]
-    pub(crate) key_name: Written<EnginePath>,
+    pub(crate) key_name: FormattedString<EnginePath>,
     /// The namespace of the transit engine.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "the root namespace"))]
-    pub(crate) namespace: Option<Written<EnginePath>>,
+    pub(crate) namespace: Option<FormattedString<EnginePath>>,
     /// A file with only the token and no trailing newline, which the server rejects. It is read when a server starts.
     /// On Kubernetes, this file and `tlsCaCert` come from the Secret in `spec.keys.filesSecret`, keyed by file name.
     #[schemars(extend("x-vaultyard-stand-in" = "/run/vaultyard/seal-token"))]
-    pub(crate) token_file: Written<PathBuf>,
+    pub(crate) token_file: FormattedString<PathBuf>,
     /// Do not renew the token. Use this if it is renewed externally.
     #[serde(default)]
     pub(crate) disable_renewal: bool,
     /// A file with the CA certificate that verifies the other cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "the system's trusted CAs"))]
-    pub(crate) tls_ca_cert: Option<Written<PathBuf>>,
+    pub(crate) tls_ca_cert: Option<FormattedString<PathBuf>>,
 }
 
-fn mount_path() -> Written<EnginePath> {
-    Written::new("transit")
+fn mount_path() -> FormattedString<EnginePath> {
+    FormattedString::new("transit")
 }
 
 /// A key in Google Cloud KMS.
@@ -80,23 +80,23 @@ fn mount_path() -> Written<EnginePath> {
 pub(crate) struct GoogleSeal {
     /// The project of the key.
     #[schemars(extend("x-vaultyard-stand-in" = "p"))]
-    pub(crate) project: Written<GooglePart>,
+    pub(crate) project: FormattedString<GooglePart>,
     /// The location of the key ring.
     #[schemars(extend("x-vaultyard-stand-in" = "global"))]
-    pub(crate) region: Written<GooglePart>,
+    pub(crate) region: FormattedString<GooglePart>,
     /// The name of the key ring.
     #[schemars(extend("x-vaultyard-stand-in" = "r"))]
-    pub(crate) key_ring: Written<GooglePart>,
+    pub(crate) key_ring: FormattedString<GooglePart>,
     /// A symmetric key. Its older versions must be kept.
     #[schemars(extend("x-vaultyard-stand-in" = "k"))]
-    pub(crate) crypto_key: Written<GooglePart>,
+    pub(crate) crypto_key: FormattedString<GooglePart>,
     /// A Google Cloud credentials file.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend(
         "x-vaultyard-support" = "local",
         "x-vaultyard-default" = "the machine's service account, or workload identity"
     ))]
-    pub(crate) credentials: Option<Written<PathBuf>>,
+    pub(crate) credentials: Option<FormattedString<PathBuf>>,
 }
 
 /// A key in Azure Key Vault.
@@ -105,13 +105,13 @@ pub(crate) struct GoogleSeal {
 pub(crate) struct AzureSeal {
     /// The tenant of the vault.
     #[schemars(extend("x-vaultyard-stand-in" = "00000000-0000-0000-0000-000000000000"))]
-    pub(crate) tenant_id: Written<AzurePart>,
+    pub(crate) tenant_id: FormattedString<AzurePart>,
     /// The name of the vault.
     #[schemars(extend("x-vaultyard-stand-in" = "v"))]
-    pub(crate) vault_name: Written<AzurePart>,
+    pub(crate) vault_name: FormattedString<AzurePart>,
     /// The name of an RSA key in it. Its older versions must be kept.
     #[schemars(extend("x-vaultyard-stand-in" = "k"))]
-    pub(crate) key_name: Written<AzurePart>,
+    pub(crate) key_name: FormattedString<AzurePart>,
 }
 
 /// A key in AWS KMS.
@@ -120,14 +120,14 @@ pub(crate) struct AzureSeal {
 pub(crate) struct AwsSeal {
     /// The region of the key.
     #[schemars(extend("x-vaultyard-stand-in" = "eu-central-1"))]
-    pub(crate) region: Written<AwsRegion>,
+    pub(crate) region: FormattedString<AwsRegion>,
     /// The ID, ARN or alias of a symmetric key.
     #[schemars(extend("x-vaultyard-stand-in" = "alias/vault"))]
-    pub(crate) kms_key_id: Written<AwsKey>,
+    pub(crate) kms_key_id: FormattedString<AwsKey>,
     /// A custom AWS KMS endpoint.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "the regional endpoint"))]
-    pub(crate) endpoint: Option<Written<Web>>,
+    pub(crate) endpoint: Option<FormattedString<Web>>,
 }
 
 /// A key in a hardware security module.
@@ -136,20 +136,20 @@ pub(crate) struct AwsSeal {
 pub(crate) struct Pkcs11Seal {
     /// The module's library. On Kubernetes it must be in the servers' image.
     #[schemars(extend("x-vaultyard-stand-in" = "/usr/lib/pkcs11.so"))]
-    pub(crate) lib: Written<PathBuf>,
+    pub(crate) lib: FormattedString<PathBuf>,
     /// The label of the token.
     #[schemars(extend("x-vaultyard-stand-in" = "vault"))]
-    pub(crate) token_label: Written<Label>,
+    pub(crate) token_label: FormattedString<Label>,
     /// The label of the key.
     #[schemars(extend("x-vaultyard-stand-in" = "vault"))]
-    pub(crate) key_label: Written<Label>,
+    pub(crate) key_label: FormattedString<Label>,
     /// A file with only the PIN and no trailing newline.
     #[schemars(extend("x-vaultyard-stand-in" = "/run/vaultyard/pin"))]
-    pub(crate) pin_file: Written<PathBuf>,
+    pub(crate) pin_file: FormattedString<PathBuf>,
     /// The encryption mechanism, such as `CKM_AES_GCM`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "the best mechanism that the key supports"))]
-    pub(crate) mechanism: Option<Written<Label>>,
+    pub(crate) mechanism: Option<FormattedString<Label>>,
 }
 
 /// A key on a KMIP server.
@@ -158,28 +158,28 @@ pub(crate) struct Pkcs11Seal {
 pub(crate) struct KmipSeal {
     /// The host and port of the KMIP server.
     #[schemars(extend("x-vaultyard-stand-in" = "kms.example.com:5696"))]
-    pub(crate) endpoint: Written<KmipServer>,
+    pub(crate) endpoint: FormattedString<KmipServer>,
     /// The ID of an AES key or a private RSA key.
     #[schemars(extend("x-vaultyard-stand-in" = "vault"))]
-    pub(crate) kms_key_id: Written<Label>,
+    pub(crate) kms_key_id: FormattedString<Label>,
     /// A file with the client certificate.
     #[schemars(extend("x-vaultyard-stand-in" = "/run/vaultyard/kmip.crt"))]
-    pub(crate) client_cert: Written<PathBuf>,
+    pub(crate) client_cert: FormattedString<PathBuf>,
     /// A file with the client's private key.
     #[schemars(extend("x-vaultyard-stand-in" = "/run/vaultyard/kmip.key"))]
-    pub(crate) client_key: Written<PathBuf>,
+    pub(crate) client_key: FormattedString<PathBuf>,
     /// A file with the CA certificate that verifies the KMIP server.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "the system's trusted CAs"))]
-    pub(crate) ca_cert: Option<Written<PathBuf>>,
+    pub(crate) ca_cert: Option<FormattedString<PathBuf>>,
     /// The name in the server's certificate.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "the host of the endpoint"))]
-    pub(crate) server_name: Option<Written<Label>>,
+    pub(crate) server_name: Option<FormattedString<Label>>,
     /// The encryption algorithm.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "AES_GCM"))]
-    pub(crate) encrypt_alg: Option<Written<Label>>,
+    pub(crate) encrypt_alg: Option<FormattedString<Label>>,
 }
 
 /// A key in a file.
@@ -201,8 +201,8 @@ pub(crate) struct StaticSeal {
 pub(crate) struct StaticKey {
     /// The key ID. Never reuse it for another key.
     #[schemars(extend("x-vaultyard-stand-in" = "first"))]
-    pub(crate) id: Written<Label>,
+    pub(crate) id: FormattedString<Label>,
     /// A file with 32 random bytes: raw, or as hex or base64 without a newline.
     #[schemars(extend("x-vaultyard-stand-in" = "/run/vaultyard/key"))]
-    pub(crate) file: Written<PathBuf>,
+    pub(crate) file: FormattedString<PathBuf>,
 }

@@ -11,7 +11,7 @@ use vaultyard_model::{Version, Zone};
 
 use super::plugins::Plugin;
 use crate::format::{Bytes, Memory};
-use crate::scalar::Written;
+use crate::scalar::FormattedString;
 
 /// The servers: software, version, replicas, zones and storage.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
@@ -22,7 +22,7 @@ pub(crate) struct Servers {
     pub(crate) software: Software,
     /// The version of the servers. The cluster is `Ready` only when every server runs it.
     /// Changing it is an upgrade.
-    pub(crate) version: Written<Version>,
+    pub(crate) version: FormattedString<Version>,
     /// The number of servers. A single server has no standby; use it only for evaluation.
     #[schemars(extend(
         "enum" = Replicas::ALLOWED,
@@ -32,7 +32,7 @@ pub(crate) struct Servers {
     /// The zones that the servers are spread over, in order. When empty, they are detected: by
     /// the label topology.kubernetes.io/zone on Kubernetes; a, b and c on one machine.
     #[schemars(extend("uniqueItems" = true))]
-    pub(crate) zones: Vec<Written<Zone>>,
+    pub(crate) zones: Vec<FormattedString<Zone>>,
     /// Where the servers store their data.
     pub(crate) storage: Storage,
     /// Additional settings for the server's configuration file. Settings that Vaultyard manages (listeners, storage,
@@ -54,7 +54,7 @@ pub(crate) struct Servers {
     /// version must match `version`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-support" = "local"))]
-    pub(crate) binary: Option<Written<PathBuf>>,
+    pub(crate) binary: Option<FormattedString<PathBuf>>,
     /// The service account of the servers' pods on Kubernetes. Ignored on one machine.
     pub(crate) service_account: ServiceAccount,
     /// CPU and memory of each server on Kubernetes, as in any container. Ignored on one
@@ -78,7 +78,7 @@ impl Default for Servers {
     fn default() -> Self {
         Self {
             software: Software::Openbao,
-            version: Written::new("2.7.2"),
+            version: FormattedString::new("2.7.2"),
             replicas: 3,
             zones: Vec::new(),
             storage: Storage::default(),
@@ -121,15 +121,15 @@ pub(crate) struct Resources {
 pub(crate) struct Requests {
     /// The CPU request, in cores or in millicores with `m`.
     #[schemars(extend("x-vaultyard-least" = "1m", "x-vaultyard-most" = "1024"))]
-    pub(crate) cpu: Written<Cpu>,
+    pub(crate) cpu: FormattedString<Cpu>,
     /// The memory request.
     #[schemars(extend("x-vaultyard-least" = "64Mi", "x-vaultyard-most" = "16Ti"))]
-    pub(crate) memory: Written<Memory>,
+    pub(crate) memory: FormattedString<Memory>,
 }
 
 impl Default for Requests {
     fn default() -> Self {
-        Self { cpu: Written::new("100m"), memory: Written::new("256Mi") }
+        Self { cpu: FormattedString::new("100m"), memory: FormattedString::new("256Mi") }
     }
 }
 
@@ -145,16 +145,16 @@ pub(crate) struct Limits {
         "x-vaultyard-most" = "1024",
         "x-vaultyard-default" = "none"
     ))]
-    pub(crate) cpu: Option<Written<Cpu>>,
+    pub(crate) cpu: Option<FormattedString<Cpu>>,
     /// The memory limit. Kubernetes kills a server that exceeds it. Leave room above the size
     /// of the data: memory also grows with leases, tokens and large requests.
     #[schemars(extend("x-vaultyard-least" = "64Mi", "x-vaultyard-most" = "16Ti"))]
-    pub(crate) memory: Written<Memory>,
+    pub(crate) memory: FormattedString<Memory>,
 }
 
 impl Default for Limits {
     fn default() -> Self {
-        Self { cpu: None, memory: Written::new("1Gi") }
+        Self { cpu: None, memory: FormattedString::new("1Gi") }
     }
 }
 
@@ -195,7 +195,7 @@ pub(crate) struct SharedBucket {
     /// The name of the bucket. It must exist and be used for nothing else. Access uses the credentials of the machine
     /// or of the servers' service account.
     #[schemars(extend("x-vaultyard-stand-in" = "vault-data"))]
-    pub(crate) bucket: Written<Bucket>,
+    pub(crate) bucket: FormattedString<Bucket>,
 }
 
 /// The volume size for a server whose data is in a bucket. It holds audit files and Vaultyard's own records.
@@ -208,7 +208,7 @@ pub(crate) struct Raft {
     /// Disk space for one server. On Kubernetes it is the size of the volume, which can grow
     /// while the server runs if the StorageClass allows it. Not enforced on one machine.
     #[schemars(extend("x-vaultyard-least" = "256Mi", "x-vaultyard-most" = "16Ti"))]
-    pub(crate) size: Written<Bytes>,
+    pub(crate) size: FormattedString<Bytes>,
     /// The multiplier for raft timeouts. A leader without quorum steps down after half a second times this number; a
     /// lost leader is replaced after two to four seconds times this number. Raise it on slow machines or networks.
     #[schemars(range(min = 1, max = 10))]
@@ -217,25 +217,29 @@ pub(crate) struct Raft {
     /// Ignored on one machine.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "the default StorageClass"))]
-    pub(crate) storage_class_name: Option<Written<ObjectName>>,
+    pub(crate) storage_class_name: Option<FormattedString<ObjectName>>,
 }
 
 impl Default for Raft {
     fn default() -> Self {
-        Self { size: Written::new("10Gi"), performance_multiplier: 1, storage_class_name: None }
+        Self {
+            size: FormattedString::new("10Gi"),
+            performance_multiplier: 1,
+            storage_class_name: None,
+        }
     }
 }
 
 impl Servers {
     /// Returns the shared storage bucket, if any.
-    pub(crate) fn bucket(&self) -> Option<&Written<Bucket>> {
+    pub(crate) fn bucket(&self) -> Option<&FormattedString<Bucket>> {
         self.storage.google_storage.as_ref().map(|storage| &storage.bucket)
     }
 
     /// Returns the size of each server's volume.
-    pub(crate) fn volume_size(&self) -> Written<Bytes> {
+    pub(crate) fn volume_size(&self) -> FormattedString<Bytes> {
         match (&self.storage.google_storage, &self.storage.raft) {
-            (Some(_), _) => Written::new(WITHOUT_DATA),
+            (Some(_), _) => FormattedString::new(WITHOUT_DATA),
             (None, Some(raft)) => raft.size.clone(),
             (None, None) => Raft::default().size,
         }
@@ -248,7 +252,7 @@ impl Servers {
     }
 
     /// Returns the StorageClass of the volumes, if set.
-    pub(crate) fn storage_class(&self) -> Option<&Written<ObjectName>> {
+    pub(crate) fn storage_class(&self) -> Option<&FormattedString<ObjectName>> {
         self.storage.raft.as_ref()?.storage_class_name.as_ref()
     }
 }

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Planned;
 use super::keys::{GoogleStorage, S3};
-use crate::scalar::Written;
+use crate::scalar::FormattedString;
 
 /// Scheduled snapshots, in addition to manual ones and the one taken before each version change.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
@@ -20,7 +20,7 @@ pub(crate) struct Snapshots {
         "x-vaultyard-most" = "8760h",
         "x-vaultyard-default" = "no scheduled snapshots"
     ))]
-    pub(crate) interval: Option<Written<Duration>>,
+    pub(crate) interval: Option<FormattedString<Duration>>,
     /// How many scheduled snapshots are retained in each location. Other snapshots remain until you delete them.
     #[schemars(range(min = 1, max = 1000))]
     pub(crate) retain: u16,
@@ -40,12 +40,12 @@ pub(crate) struct Snapshots {
 pub(crate) struct RestoreTest {
     /// How often a snapshot is restored.
     #[schemars(extend("x-vaultyard-least" = "10s", "x-vaultyard-most" = "8760h"))]
-    pub(crate) interval: Written<Duration>,
+    pub(crate) interval: FormattedString<Duration>,
 }
 
 impl Default for RestoreTest {
     fn default() -> Self {
-        Self { interval: Written::new("168h") }
+        Self { interval: FormattedString::new("168h") }
     }
 }
 

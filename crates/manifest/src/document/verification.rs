@@ -12,7 +12,7 @@ use super::pipeline::Metadata;
 use crate::API_VERSION;
 use crate::format::{Period, RequestPath};
 use crate::kind::VERIFICATION;
-use crate::scalar::Written;
+use crate::scalar::FormattedString;
 
 /// Client-side checks that a cluster must pass after a release. A `Pipeline` refers to this file in
 /// `spec.verification`.
@@ -49,7 +49,7 @@ pub(crate) struct VerificationSpec {
 pub(crate) struct Check {
     /// A unique, descriptive name for the check.
     #[schemars(extend("x-vaultyard-stand-in" = "a check"))]
-    pub(crate) name: Written<Label>,
+    pub(crate) name: FormattedString<Label>,
     /// How the check logs in. Secrets are read from files that only their owner may read.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "requests are unauthenticated"))]
@@ -81,15 +81,15 @@ pub(crate) struct Check {
     /// The environments in which the check runs.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("uniqueItems" = true, "x-vaultyard-default" = "all"))]
-    pub(crate) environments: Vec<Written<ClusterName>>,
+    pub(crate) environments: Vec<FormattedString<ClusterName>>,
     /// How long the whole check may take, login included.
     #[serde(default = "ten_seconds")]
     #[schemars(extend("x-vaultyard-least" = "1ms", "x-vaultyard-most" = "10m"))]
-    pub(crate) within: Written<Period>,
+    pub(crate) within: FormattedString<Period>,
 }
 
-fn ten_seconds() -> Written<Period> {
-    Written::new("10s")
+fn ten_seconds() -> FormattedString<Period> {
+    FormattedString::new("10s")
 }
 
 /// How a check logs in.
@@ -99,7 +99,7 @@ fn ten_seconds() -> Written<Period> {
 pub(crate) struct Login {
     /// A file with a token.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) token_file: Option<Written<PathBuf>>,
+    pub(crate) token_file: Option<FormattedString<PathBuf>>,
     /// The auth method `userpass`, or `ldap`, `radius` or `okta` if `mount` is set accordingly.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) userpass: Option<Userpass>,
@@ -120,13 +120,13 @@ pub(crate) struct Login {
 pub(crate) struct Jwt {
     /// The mount path of the auth method.
     #[schemars(extend("x-vaultyard-stand-in" = "kubernetes"))]
-    pub(crate) mount: Written<EnginePath>,
+    pub(crate) mount: FormattedString<EnginePath>,
     /// The role to log in as.
     #[schemars(extend("x-vaultyard-stand-in" = "smoke"))]
-    pub(crate) role: Written<EnginePath>,
+    pub(crate) role: FormattedString<EnginePath>,
     /// A file with the token.
     #[schemars(extend("x-vaultyard-stand-in" = "/etc/vault/smoke.jwt"))]
-    pub(crate) token_file: Written<PathBuf>,
+    pub(crate) token_file: FormattedString<PathBuf>,
 }
 
 /// The auth method `userpass`.
@@ -135,17 +135,17 @@ pub(crate) struct Jwt {
 pub(crate) struct Userpass {
     /// The mount path of the auth method.
     #[serde(default = "userpass")]
-    pub(crate) mount: Written<EnginePath>,
+    pub(crate) mount: FormattedString<EnginePath>,
     /// The user.
     #[schemars(extend("x-vaultyard-stand-in" = "smoke"))]
-    pub(crate) user: Written<EnginePath>,
+    pub(crate) user: FormattedString<EnginePath>,
     /// A file with the user's password.
     #[schemars(extend("x-vaultyard-stand-in" = "/etc/vault/smoke.password"))]
-    pub(crate) password_file: Written<PathBuf>,
+    pub(crate) password_file: FormattedString<PathBuf>,
 }
 
-fn userpass() -> Written<EnginePath> {
-    Written::new("userpass")
+fn userpass() -> FormattedString<EnginePath> {
+    FormattedString::new("userpass")
 }
 
 /// The auth method `approle`.
@@ -154,17 +154,17 @@ fn userpass() -> Written<EnginePath> {
 pub(crate) struct AppRole {
     /// The mount path of the auth method.
     #[serde(default = "approle")]
-    pub(crate) mount: Written<EnginePath>,
+    pub(crate) mount: FormattedString<EnginePath>,
     /// A file with the role ID.
     #[schemars(extend("x-vaultyard-stand-in" = "/etc/vault/role-id"))]
-    pub(crate) role_id_file: Written<PathBuf>,
+    pub(crate) role_id_file: FormattedString<PathBuf>,
     /// A file with a secret ID.
     #[schemars(extend("x-vaultyard-stand-in" = "/etc/vault/secret-id"))]
-    pub(crate) secret_id_file: Written<PathBuf>,
+    pub(crate) secret_id_file: FormattedString<PathBuf>,
 }
 
-fn approle() -> Written<EnginePath> {
-    Written::new("approle")
+fn approle() -> FormattedString<EnginePath> {
+    FormattedString::new("approle")
 }
 
 /// The auth method `cert`.
@@ -173,21 +173,21 @@ fn approle() -> Written<EnginePath> {
 pub(crate) struct Cert {
     /// The mount path of the auth method.
     #[serde(default = "cert")]
-    pub(crate) mount: Written<EnginePath>,
+    pub(crate) mount: FormattedString<EnginePath>,
     /// The role to log in as.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "any role that matches the certificate"))]
-    pub(crate) role: Option<Written<EnginePath>>,
+    pub(crate) role: Option<FormattedString<EnginePath>>,
     /// A file with the certificate (PEM).
     #[schemars(extend("x-vaultyard-stand-in" = "/etc/vault/smoke.crt"))]
-    pub(crate) certificate_file: Written<PathBuf>,
+    pub(crate) certificate_file: FormattedString<PathBuf>,
     /// A file with the key of the certificate (PEM).
     #[schemars(extend("x-vaultyard-stand-in" = "/etc/vault/smoke.key"))]
-    pub(crate) key_file: Written<PathBuf>,
+    pub(crate) key_file: FormattedString<PathBuf>,
 }
 
-fn cert() -> Written<EnginePath> {
-    Written::new("cert")
+fn cert() -> FormattedString<EnginePath> {
+    FormattedString::new("cert")
 }
 
 /// A secret that is written, read back and deleted.
@@ -196,14 +196,14 @@ fn cert() -> Written<EnginePath> {
 pub(crate) struct KeyValue {
     /// The mount path of the KV version 2 engine.
     #[serde(default = "secret")]
-    pub(crate) mount: Written<EnginePath>,
+    pub(crate) mount: FormattedString<EnginePath>,
     /// The path of the secret. Choose one that is not otherwise used.
     #[schemars(extend("x-vaultyard-stand-in" = "smoke"))]
-    pub(crate) path: Written<EnginePath>,
+    pub(crate) path: FormattedString<EnginePath>,
 }
 
-fn secret() -> Written<EnginePath> {
-    Written::new("secret")
+fn secret() -> FormattedString<EnginePath> {
+    FormattedString::new("secret")
 }
 
 /// The transit key that encrypts and decrypts a test value.
@@ -212,14 +212,14 @@ fn secret() -> Written<EnginePath> {
 pub(crate) struct TransitKey {
     /// The mount path of the transit engine.
     #[serde(default = "transit")]
-    pub(crate) mount: Written<EnginePath>,
+    pub(crate) mount: FormattedString<EnginePath>,
     /// The name of the key, which must exist.
     #[schemars(extend("x-vaultyard-stand-in" = "smoke"))]
-    pub(crate) key: Written<EnginePath>,
+    pub(crate) key: FormattedString<EnginePath>,
 }
 
-fn transit() -> Written<EnginePath> {
-    Written::new("transit")
+fn transit() -> FormattedString<EnginePath> {
+    FormattedString::new("transit")
 }
 
 /// A request and its expected response.
@@ -231,7 +231,7 @@ pub(crate) struct Request {
     pub(crate) method: Method,
     /// The path after `/v1/`.
     #[schemars(extend("x-vaultyard-stand-in" = "sys/health"))]
-    pub(crate) path: Written<RequestPath>,
+    pub(crate) path: FormattedString<RequestPath>,
     /// The request body, as a map.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-free" = true, "x-vaultyard-default" = "none"))]
@@ -268,7 +268,7 @@ pub(crate) struct Expect {
     /// Text that one of the response's errors must contain.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "errors are not checked"))]
-    pub(crate) error: Option<Written<Label>>,
+    pub(crate) error: Option<FormattedString<Label>>,
 }
 
 impl Default for Expect {
@@ -287,7 +287,7 @@ pub(crate) struct ServedCertificate {
         "x-vaultyard-least" = "0s",
         "x-vaultyard-most" = "365d"
     ))]
-    pub(crate) valid_for: Written<Period>,
+    pub(crate) valid_for: FormattedString<Period>,
 }
 
 /// A host name that must resolve.
@@ -296,15 +296,15 @@ pub(crate) struct ServedCertificate {
 pub(crate) struct Resolves {
     /// The host name.
     #[schemars(extend("x-vaultyard-stand-in" = "vault.example.com"))]
-    pub(crate) name: Written<DnsName>,
+    pub(crate) name: FormattedString<DnsName>,
     /// An authoritative server to query.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "the system resolver"))]
-    pub(crate) server: Option<Written<NameServer>>,
+    pub(crate) server: Option<FormattedString<NameServer>>,
     /// The network that must contain all resolved addresses.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "any"))]
-    pub(crate) network: Option<Written<Network>>,
+    pub(crate) network: Option<FormattedString<Network>>,
 }
 
 /// A metric of the leader.
@@ -313,7 +313,7 @@ pub(crate) struct Resolves {
 pub(crate) struct Metric {
     /// The Prometheus metric name, such as `vault_expire_num_leases`. All its series are summed.
     #[schemars(extend("x-vaultyard-stand-in" = "vault_core_active"))]
-    pub(crate) name: Written<Label>,
+    pub(crate) name: FormattedString<Label>,
     /// The lowest value that passes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 0, max = 4_000_000_000_u32), extend("x-vaultyard-default" = "any"))]

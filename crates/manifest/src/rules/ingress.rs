@@ -1,6 +1,6 @@
 //! Validation rules for `spec.ingress`.
 
-use vaultyard_model::cluster::{FrontTls, ObjectName, Way};
+use vaultyard_model::cluster::{FrontTls, ObjectName, RouteKind};
 
 use super::{Rule, Rules};
 use crate::cluster;
@@ -34,15 +34,15 @@ impl Rules<'_, '_> {
             self.broken(Rule::NoCertificates, &[PRE_SHARED], hint);
         }
         match &way {
-            Way::SharedGateway { .. } => self.of_the_gateway(ingress, &tls),
-            Way::Ingress { class } | Way::Gateway { class } if way.is_of_google() => {
+            RouteKind::SharedGateway { .. } => self.of_the_gateway(ingress, &tls),
+            RouteKind::Ingress { class } | RouteKind::Gateway { class } if way.is_of_google() => {
                 self.of_google(ingress, &way, class.as_str(), &tls);
             }
-            Way::Ingress { class } | Way::Gateway { class } => {
+            RouteKind::Ingress { class } | RouteKind::Gateway { class } => {
                 self.not_of_google(ingress, class.as_str(), &tls);
             }
         }
-        if matches!((&way, &tls), (Way::Ingress { .. }, FrontTls::Passthrough)) {
+        if matches!((&way, &tls), (RouteKind::Ingress { .. }, FrontTls::Passthrough)) {
             let hint = "use gatewayApi, or no Ingress: the proxies' Service passes TLS through";
             self.broken(Rule::PassthroughOfIngress, &[PASSTHROUGH, CLASS], hint);
         }
@@ -66,7 +66,7 @@ impl Rules<'_, '_> {
         }
     }
 
-    fn of_google(&mut self, ingress: &Ingress, way: &Way, class: &str, tls: &FrontTls) {
+    fn of_google(&mut self, ingress: &Ingress, way: &RouteKind, class: &str, tls: &FrontTls) {
         let class = || class.to_owned();
         if ingress.proxy.proxy_protocol {
             let rule = Rule::NotAtGoogle { field: "proxyProtocol", class: class() };
@@ -81,7 +81,7 @@ impl Rules<'_, '_> {
             self.broken(rule, &[PASSTHROUGH, CLASS, GATEWAY_API], hint);
         }
         self.policy_of_nothing(ingress, tls);
-        if matches!(way, Way::Ingress { .. }) && !way.is_global() {
+        if matches!(way, RouteKind::Ingress { .. }) && !way.is_global() {
             let gce = ingress.gce.as_ref();
             // GKE's Ingress controller rejects a security policy on any backend that is not global.
             for (given, path, field, hint) in [

@@ -20,7 +20,7 @@ pub struct Ingress {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Front {
     /// The kind of entry point.
-    pub way: Way,
+    pub way: RouteKind,
     /// The certificate served to clients. A shared Gateway has its own, so only [`FrontTls::Passthrough`] affects it.
     pub tls: FrontTls,
     /// User-defined annotations for the Ingress or Gateway.
@@ -31,7 +31,7 @@ pub struct Front {
 
 /// The objects that route traffic to the proxies.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Way {
+pub enum RouteKind {
     /// An Ingress of this class.
     Ingress {
         /// Its class.
@@ -109,7 +109,7 @@ pub const GOOGLE_INGRESS_CLASSES: [&str; 2] = ["gce", "gce-internal"];
 /// The prefix of GKE's Gateway class names.
 pub const GOOGLE_GATEWAY_CLASSES: &str = "gke-l7-";
 
-impl Way {
+impl RouteKind {
     /// Returns whether the class is one of GKE's. Always false for a shared Gateway, whose class is unknown.
     pub fn is_of_google(&self) -> bool {
         match self {
@@ -208,8 +208,8 @@ mod tests {
     #[test]
     fn the_class_tells_whether_it_is_googles_and_how_far_its_address_reaches() {
         let name = |text: &str| ObjectName::new(text).unwrap();
-        let ingress = |class: &str| Way::Ingress { class: name(class) };
-        let gateway = |class: &str| Way::Gateway { class: name(class) };
+        let ingress = |class: &str| RouteKind::Ingress { class: name(class) };
+        let gateway = |class: &str| RouteKind::Gateway { class: name(class) };
         for (way, google, global) in [
             (ingress("gce"), true, true),
             (ingress("gce-internal"), true, false),

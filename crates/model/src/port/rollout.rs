@@ -54,7 +54,7 @@ impl VersionChange {
 
 /// The progress of a rollout.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Standing {
+pub struct RolloutPosition {
     /// The generation of the document. It also changes when the user requests the rollout again.
     pub generation: u64,
     /// The declared version.
@@ -68,7 +68,7 @@ pub struct Standing {
     /// The servers that cannot become the leader, because a newer leader has written data that they cannot read.
     pub unfit: BTreeSet<ServerName>,
     /// An error that blocks stopping any server.
-    pub hindrance: Option<String>,
+    pub blocking_error: Option<String>,
 }
 
 /// The operations that change the servers of one cluster.
@@ -78,7 +78,7 @@ pub trait Rollout: Send + Sync {
     ///
     /// # Errors
     /// [`HostError`] if it cannot be determined.
-    async fn standing(&self) -> Result<Standing, HostError>;
+    async fn standing(&self) -> Result<RolloutPosition, HostError>;
 
     /// Takes the snapshot for this version change.
     ///

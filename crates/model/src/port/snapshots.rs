@@ -5,7 +5,7 @@ use std::io;
 
 use async_trait::async_trait;
 
-use super::custody::CustodyError;
+use super::key_storage::KeyStorageError;
 
 /// The size in bytes of every upload chunk but the last. It satisfies both S3 (at least 5 MiB) and Cloud Storage (a
 /// multiple of 256 KiB).
@@ -42,30 +42,30 @@ pub trait SnapshotStore: Send + Sync {
     /// Lists all objects.
     ///
     /// # Errors
-    /// [`CustodyError`]. A missing store is an error, never an empty list.
-    async fn list(&self) -> Result<Vec<Stored>, CustodyError>;
+    /// [`KeyStorageError`]. A missing store is an error, never an empty list.
+    async fn list(&self) -> Result<Vec<Stored>, KeyStorageError>;
 
     /// Reads at most `length` bytes of an object at offset `from`, or no bytes past its end. Returns `None` if the
     /// store reports that the object does not exist.
     ///
     /// # Errors
-    /// [`CustodyError`], retryable or fatal.
+    /// [`KeyStorageError`], retryable or fatal.
     async fn read(
         &self,
         name: &str,
         from: u64,
         length: usize,
-    ) -> Result<Option<Vec<u8>>, CustodyError>;
+    ) -> Result<Option<Vec<u8>>, KeyStorageError>;
 
     /// Creates an object if it does not exist. Returns true if it was created and has fully reached durable storage.
     ///
     /// # Errors
-    /// [`CustodyError`]. After `Retryable` the object may or may not exist, but it is never partial.
-    async fn create(&self, name: &str, pieces: &mut dyn Pieces) -> Result<bool, CustodyError>;
+    /// [`KeyStorageError`]. After `Retryable` the object may or may not exist, but it is never partial.
+    async fn create(&self, name: &str, pieces: &mut dyn Pieces) -> Result<bool, KeyStorageError>;
 
     /// Removes an object. A missing object is not an error.
     ///
     /// # Errors
-    /// [`CustodyError`], retryable or fatal.
-    async fn remove(&self, name: &str) -> Result<(), CustodyError>;
+    /// [`KeyStorageError`], retryable or fatal.
+    async fn remove(&self, name: &str) -> Result<(), KeyStorageError>;
 }

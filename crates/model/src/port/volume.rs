@@ -2,7 +2,7 @@
 
 use async_trait::async_trait;
 
-use super::custody::CustodyError;
+use super::key_storage::KeyStorageError;
 
 /// An unsealer record.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -36,18 +36,18 @@ pub trait Volume: Send + Sync {
     /// Reads a record; `None` when it is not there.
     ///
     /// # Errors
-    /// [`CustodyError`] if its existence or content cannot be determined.
-    async fn read(&self, record: Record) -> Result<Option<Vec<u8>>, CustodyError>;
+    /// [`KeyStorageError`] if its existence or content cannot be determined.
+    async fn read(&self, record: Record) -> Result<Option<Vec<u8>>, KeyStorageError>;
 
     /// Writes a record atomically: write a temporary file, fsync, rename, fsync the directory.
     ///
     /// # Errors
-    /// [`CustodyError`]. The record is then unchanged.
-    async fn write(&self, record: Record, bytes: &[u8]) -> Result<(), CustodyError>;
+    /// [`KeyStorageError`]. The record is then unchanged.
+    async fn write(&self, record: Record, bytes: &[u8]) -> Result<(), KeyStorageError>;
 
     /// Removes a record; nothing happens when it is not there.
     ///
     /// # Errors
-    /// [`CustodyError`].
-    async fn remove(&self, record: Record) -> Result<(), CustodyError>;
+    /// [`KeyStorageError`].
+    async fn remove(&self, record: Record) -> Result<(), KeyStorageError>;
 }

@@ -4,7 +4,7 @@
 use jiff::civil::{Date, date};
 use vaultyard_model::{Minor, Software};
 
-use super::Passage;
+use super::UpgradePath;
 
 /// The date when this table was last checked against upstream publications.
 pub const AS_OF: Date = date(2026, 12, 21);
@@ -24,7 +24,7 @@ const fn release(major: u64, minor: u64, patch: u64) -> Release {
 
 /// An upgrade path between two minor versions.
 #[derive(Debug, PartialEq, Eq)]
-pub struct Way {
+pub struct MinorUpgrade {
     /// The software.
     pub software: Software,
     /// The starting minor version, at any patch level.
@@ -32,40 +32,40 @@ pub struct Way {
     /// The target releases, unless another row covers later patches of the same minor version.
     pub to: Release,
     /// The reversibility, or why the two versions cannot run in one cluster.
-    pub goes: Result<Passage, &'static str>,
+    pub goes: Result<UpgradePath, &'static str>,
     /// The source of this row.
     pub source: &'static str,
 }
 
 /// The known paths between minor versions.
-pub const WAYS: [Way; 4] = [
-    Way {
+pub const WAYS: [MinorUpgrade; 4] = [
+    MinorUpgrade {
         software: Software::OpenBao,
         from: Minor::new(2, 6),
         to: release(2, 7, 0),
-        goes: Ok(Passage::OneWay),
+        goes: Ok(UpgradePath::OneWay),
         // Afterwards, older servers give up leadership with "failed to load response wrapping policy".
         source: "tried with 2.6.1, 2.6.2 and 2.7.2 while clients wrote",
     },
-    Way {
+    MinorUpgrade {
         software: Software::OpenBao,
         from: Minor::new(2, 5),
         to: release(2, 6, 0),
         goes: Err("they forward requests to each other by different names"),
         source: "openbao#3899",
     },
-    Way {
+    MinorUpgrade {
         software: Software::OpenBao,
         from: Minor::new(2, 5),
         to: release(2, 6, 3),
-        goes: Ok(Passage::OneWay),
+        goes: Ok(UpgradePath::OneWay),
         source: "OpenBao's release notes, v2.6.3: openbao#3900; not tried",
     },
-    Way {
+    MinorUpgrade {
         software: Software::OpenBao,
         from: Minor::new(2, 5),
         to: release(2, 7, 0),
-        goes: Ok(Passage::OneWay),
+        goes: Ok(UpgradePath::OneWay),
         source: "OpenBao's release notes, v2.7.0: openbao#3900; not tried",
     },
 ];

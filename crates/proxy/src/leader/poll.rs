@@ -70,7 +70,7 @@ async fn ask(upstream: &Upstream) -> Option<HealthAnswer> {
 
 /// Interprets a response. 429 means a standby, or a quota if `sys/quotas/config` does not exempt this path.
 fn read(status: StatusCode, text: &[u8]) -> HealthAnswer {
-    let is_standby = || serde_json::from_slice(text).is_ok_and(|Said { standby }| standby);
+    let is_standby = || serde_json::from_slice(text).is_ok_and(|HealthBody { standby }| standby);
     match status {
         StatusCode::OK => HealthAnswer::Active,
         StatusCode::TOO_MANY_REQUESTS if !is_standby() => HealthAnswer::Unclear,
@@ -79,7 +79,7 @@ fn read(status: StatusCode, text: &[u8]) -> HealthAnswer {
 }
 
 #[derive(Deserialize)]
-struct Said {
+struct HealthBody {
     #[serde(default)]
     standby: bool,
 }

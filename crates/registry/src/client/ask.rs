@@ -10,7 +10,7 @@ use serde::Deserialize;
 use vaultyard_model::chain;
 
 use super::Repository;
-use super::patience::{Patience, is_passing, retry_after};
+use super::time_limit::{Patience, is_passing, retry_after};
 use crate::store::StoreError;
 
 /// The timeout for the response headers.
@@ -69,15 +69,15 @@ impl Repository {
 
     /// Sends a request, retrying transient failures.
     pub(super) async fn ask(&self, question: &Question<'_>) -> Result<Response, StoreError> {
-        let mut patience = Patience::new(self.host.patience());
+        let mut time_limit = Patience::new(self.host.time_limit());
         loop {
             match self.ask_once(question).await {
                 Ok(answer) => return Ok(answer),
                 Err(Failed::Final(error)) => return Err(error),
                 Err(Failed::Passing(why, pause)) => {
                     // The timeout is longer once the registry has responded.
-                    patience.whole = self.host.patience();
-                    if !patience.wait(pause).await {
+                    time_limit.whole = self.host.time_limit();
+                    if !time_limit.wait(pause).await {
                         return Err(self.unavailable(question.act, why));
                     }
                 }

@@ -7,7 +7,7 @@ use reqwest::Response;
 use super::Repository;
 use super::ask::{Question, more};
 use super::manifests::value;
-use super::patience::Patience;
+use super::time_limit::Patience;
 use crate::manifest::Descriptor;
 use crate::store::StoreError;
 
@@ -23,7 +23,7 @@ pub(crate) struct Download {
     /// The number of bytes to discard, if the server ignored the range request.
     skip: u64,
     answer: Option<Response>,
-    patience: Patience,
+    time_limit: Patience,
 }
 
 impl Download {
@@ -37,7 +37,7 @@ impl Download {
             at,
             skip: 0,
             answer: None,
-            patience: Patience::new(repository.host.patience()),
+            time_limit: Patience::new(repository.host.time_limit()),
             repository,
         }
     }
@@ -58,7 +58,7 @@ impl Download {
                             continue;
                         }
                         self.at += bytes.len() as u64;
-                        self.patience.renew();
+                        self.time_limit.renew();
                         return Ok(Some(bytes));
                     }
                     Ok(None) => {
@@ -68,7 +68,7 @@ impl Download {
                 },
             };
             self.answer = None;
-            if !self.patience.wait(None).await {
+            if !self.time_limit.wait(None).await {
                 return Err(self.repository.unavailable(&self.act, why));
             }
         }

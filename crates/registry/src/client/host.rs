@@ -26,7 +26,7 @@ pub(super) struct Host {
     pub(super) name: String,
     pub(super) http: reqwest::Client,
     pub(super) logins: Arc<dyn Logins>,
-    patience: Duration,
+    time_limit: Duration,
     /// Whether the registry has ever responded. If so, it exists and may recover.
     has_answered: AtomicBool,
     plain_http: Vec<String>,
@@ -48,7 +48,7 @@ impl Host {
             name: name.to_owned(),
             http,
             logins,
-            patience: settings.patience,
+            time_limit: settings.time_limit,
             has_answered: false.into(),
             plain_http: settings.plain_http.clone(),
             base: OnceCell::new(),
@@ -85,10 +85,10 @@ impl Host {
     }
 
     /// Returns how long to retry. It is short until the first response, so that a mistyped name fails quickly.
-    pub(super) fn patience(&self) -> Duration {
+    pub(super) fn time_limit(&self) -> Duration {
         match self.has_answered.load(Ordering::Relaxed) {
-            true => self.patience,
-            false => self.patience.min(FIRST_ANSWER),
+            true => self.time_limit,
+            false => self.time_limit.min(FIRST_ANSWER),
         }
     }
 

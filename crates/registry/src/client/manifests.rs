@@ -5,7 +5,7 @@ use http::{HeaderName, HeaderValue, Method, StatusCode, header};
 
 use super::Repository;
 use super::ask::{Failed, Question};
-use super::patience::Patience;
+use super::time_limit::Patience;
 use crate::digest::Digest;
 use crate::manifest::{
     DOCKER_LIST, DOCKER_MANIFEST, Descriptor, LARGEST_MANIFEST, OCI_INDEX, OCI_MANIFEST,
@@ -34,7 +34,7 @@ impl Repository {
             body: None,
             scope: &self.pull(),
         };
-        let mut patience = Patience::new(self.host.patience());
+        let mut time_limit = Patience::new(self.host.time_limit());
         let (said, bytes) = loop {
             let answer = self.ask(&question).await?;
             match answer.status() {
@@ -52,7 +52,7 @@ impl Repository {
                 Ok(bytes) => break (said, bytes),
                 Err(Failed::Final(_)) => return Err(too_large(&self.place(), reference)),
                 Err(Failed::Passing(why, pause)) => {
-                    if !patience.wait(pause).await {
+                    if !time_limit.wait(pause).await {
                         return Err(self.unavailable(&act, why));
                     }
                 }

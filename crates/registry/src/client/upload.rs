@@ -16,7 +16,7 @@ use vaultyard_model::chain;
 
 use super::Repository;
 use super::ask::{Failed, Question, said};
-use super::patience::{Patience, is_passing, retry_after};
+use super::time_limit::{Patience, is_passing, retry_after};
 use crate::manifest::Descriptor;
 use crate::store::{Arrival, Feed, StoreError};
 
@@ -54,7 +54,7 @@ impl Repository {
         let blob = feed.blob();
         let act = format!("upload {}", blob.digest);
         let place = self.place();
-        let mut patience = Patience::new(self.host.patience());
+        let mut time_limit = Patience::new(self.host.time_limit());
         let (mut sent, mut furthest, mut is_anew) = (0, 0, false);
         let mut session = match self.uploads.find(&place, &blob.digest).await {
             Some(location) if !self.host.takes_only_whole_blobs() => {
@@ -73,7 +73,7 @@ impl Repository {
             self.uploads.keep(&place, &blob.digest, &now.location).await;
             if now.offset > furthest {
                 furthest = now.offset;
-                patience.renew();
+                time_limit.renew();
             }
             feed.seek(now.offset).await?;
             let (why, pause) = match self.send(&act, &now, feed, &mut sent).await? {
@@ -103,7 +103,7 @@ impl Repository {
                 }
                 Outcome::Refused(_, why) => return Err(self.odd(&act, why)),
             };
-            if !patience.wait(pause).await {
+            if !time_limit.wait(pause).await {
                 return Err(self.unavailable(&act, why));
             }
             // The response to the last chunk may have been lost.

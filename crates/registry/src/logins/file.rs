@@ -17,12 +17,12 @@ const DOCKER: &str = "https://index.docker.io/v1/";
 pub(super) enum Answer {
     Nothing,
     Login(Login),
-    Ask(Keeper),
+    Ask(Reconciler),
 }
 
 /// A credential helper invocation.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) struct Keeper {
+pub(super) struct Reconciler {
     /// `docker-credential-NAME`.
     pub(super) program: String,
     /// The server to look up.
@@ -82,7 +82,7 @@ pub(super) fn find(text: &[u8], host: &str, repository: &str) -> Result<Answer, 
             return Err("a credential helper's name may contain only A-Z a-z 0-9 . _ -".to_owned());
         }
         let program = format!("docker-credential-{name}");
-        Ok(Answer::Ask(Keeper { program, server: server.to_owned() }))
+        Ok(Answer::Ask(Reconciler { program, server: server.to_owned() }))
     };
     let helper = file.cred_helpers.iter().find(|(key, _)| plain(key) == host);
     if let Some((_, helper)) = helper.filter(|(_, helper)| !helper.is_empty()) {
@@ -151,7 +151,7 @@ mod tests {
             Ok(Answer::Login(Login::IdentityToken(token))) => {
                 token.expose_text().unwrap().to_owned()
             }
-            Ok(Answer::Ask(Keeper { program, server })) => format!("{program} {server}"),
+            Ok(Answer::Ask(Reconciler { program, server })) => format!("{program} {server}"),
             Err(why) => why,
         }
     }

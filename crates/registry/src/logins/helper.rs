@@ -14,7 +14,7 @@ use zeroize::Zeroizing;
 use super::{Login, LoginError};
 
 /// The timeout, so that a helper that prompts for input cannot block forever.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 /// The output size limit, in bytes.
 const LARGEST: u64 = 256 * 1024;
 /// The user name that marks an identity token.
@@ -24,7 +24,7 @@ const NONE: &str = "credentials not found in native keychain";
 
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
-struct Found {
+struct HelperCredentials {
     username: String,
     secret: String,
 }
@@ -36,15 +36,15 @@ pub(super) async fn get(
     path: Option<&OsStr>,
 ) -> Result<Option<Login>, LoginError> {
     let failed = |why: String| LoginError::Helper { program: program.to_owned(), why };
-    let asked = tokio::time::timeout(PATIENCE, ask(program, server, path)).await;
-    let asked = asked.map_err(|_| failed(format!("no response within {PATIENCE:?}")))?;
+    let asked = tokio::time::timeout(TIMEOUT, ask(program, server, path)).await;
+    let asked = asked.map_err(|_| failed(format!("no response within {TIMEOUT:?}")))?;
     let (succeeded, text) = asked.map_err(|why| failed(why.to_string()))?;
     if !succeeded {
         let said = String::from_utf8_lossy(&text);
         let said: String = said.trim().chars().take(200).collect();
         return if said == NONE { Ok(None) } else { Err(failed(said)) };
     }
-    let found: Found =
+    let found: HelperCredentials =
         serde_json::from_slice(&text).map_err(|_| failed("invalid output".to_owned()))?;
     let secret = Secret::from(found.secret);
     Ok(Some(match found.username.as_str() {

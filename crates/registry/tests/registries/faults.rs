@@ -104,7 +104,7 @@ async fn a_later_process_goes_on_with_an_upload() {
     let folder = tempfile::tempdir().unwrap();
     let settings = Settings {
         uploads: Some(folder.path().join("uploads")),
-        patience: Duration::from_secs(1),
+        time_limit: Duration::from_secs(1),
         ..settings()
     };
     let process = || Registries::new(settings.clone(), Arc::new(LoginFiles::default())).unwrap();

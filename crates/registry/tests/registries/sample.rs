@@ -19,7 +19,7 @@ const LAYER: &str = "application/vnd.oci.image.layer.v1.tar+gzip";
 
 /// Returns settings with a short retry timeout.
 pub(crate) fn settings() -> Settings {
-    Settings { patience: Duration::from_secs(5), ..Settings::default() }
+    Settings { time_limit: Duration::from_secs(5), ..Settings::default() }
 }
 
 pub(crate) fn registries() -> Registries {

@@ -68,7 +68,7 @@ fn servers(cluster: &Cluster, names: &Names, ports: &Ports) -> Object {
         |row: &Controller| peer(names, row.component, Scope::Operations, Scope::Application);
     let controllers =
         controllers::of(cluster).filter(|row| row.speaks_to_servers).map(controller).collect();
-    let (to_api_server, open) = api_server::ways(cluster, ports);
+    let (to_api_server, open) = api_server::server_clients(cluster, ports);
     policy(
         names,
         Policy {
@@ -86,9 +86,9 @@ fn servers(cluster: &Cluster, names: &Names, ports: &Ports) -> Object {
             egress: [to(vec![own], &[API, CLUSTER, UNSEALER]), resolving(ports)]
                 .into_iter()
                 .chain(to_api_server)
-                .chain(keys::ways(cluster, &open))
+                .chain(keys::server_clients(cluster, &open))
                 .chain(registries::of_plugins(cluster, &open))
-                .chain(egress::ways(cluster))
+                .chain(egress::server_clients(cluster))
                 .collect(),
         },
     )

@@ -1,7 +1,9 @@
 //! The prerequisites, independent of the output format.
 
 use vaultyard_model::Cluster;
-use vaultyard_model::cluster::{Encryption, FrontTls, GoogleName, GoogleSeal, Seal, Store, Way};
+use vaultyard_model::cluster::{
+    Encryption, FrontTls, GoogleName, GoogleSeal, RouteKind, Seal, Store,
+};
 
 use crate::kubernetes::Names;
 
@@ -206,13 +208,13 @@ fn is_account(address: &str) -> bool {
     address.split_once('@').is_some_and(|(name, domain)| part(name) && part(domain))
 }
 
-fn reach(way: &Way) -> Reach {
+fn reach(way: &RouteKind) -> Reach {
     match way {
         way if way.is_global() => Reach::Global,
-        Way::Gateway { class } if class.as_str().contains("external") => Reach::Regional,
+        RouteKind::Gateway { class } if class.as_str().contains("external") => Reach::Regional,
         // A shared Gateway already has its own address.
-        Way::SharedGateway { .. } => Reach::Global,
-        Way::Ingress { .. } | Way::Gateway { .. } => Reach::Internal,
+        RouteKind::SharedGateway { .. } => Reach::Global,
+        RouteKind::Ingress { .. } | RouteKind::Gateway { .. } => Reach::Internal,
     }
 }
 

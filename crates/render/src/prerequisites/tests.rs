@@ -7,7 +7,7 @@ use std::process::Command;
 use vaultyard_model::Cluster;
 use vaultyard_model::cluster::{
     Bucket, Encryption, Front, FrontTls, GoogleKey, GoogleLoadBalancer, GoogleName, ObjectName,
-    Prefix, Store, Way,
+    Prefix, RouteKind, Store,
 };
 
 use super::*;
@@ -15,7 +15,7 @@ use crate::sample;
 
 mod references;
 
-fn front(way: Way, tls: FrontTls) -> Cluster {
+fn front(way: RouteKind, tls: FrontTls) -> Cluster {
     let name = |text: &str| GoogleName::new(text);
     let mut cluster = sample::cluster(3);
     let google = Some(GoogleLoadBalancer {
@@ -73,11 +73,11 @@ fn sealed(keys_in_its_ring: bool) -> Cluster {
 
 fn matrix() -> [(&'static str, Cluster); 11] {
     let class = |text: &str| ObjectName::new(text).unwrap();
-    let gateway = |text: &str| Way::Gateway { class: class(text) };
+    let gateway = |text: &str| RouteKind::Gateway { class: class(text) };
     let shared = FrontTls::PreShared(vec![GoogleName::new("vault-2026").unwrap()]);
     let own = FrontTls::OwnCertificate;
     [
-        ("global", keys_at_google(front(Way::Ingress { class: class("gce") }, shared))),
+        ("global", keys_at_google(front(RouteKind::Ingress { class: class("gce") }, shared))),
         ("internal", front(gateway("gke-l7-rilb"), own.clone())),
         ("regional", front(gateway("gke-l7-regional-external-managed"), own)),
         ("keys", keys_at_google(sample::cluster(3))),

@@ -2,7 +2,7 @@
 
 use async_trait::async_trait;
 use vaultyard_model::cluster::Store;
-use vaultyard_model::port::custody::CustodyError;
+use vaultyard_model::port::key_storage::KeyStorageError;
 use vaultyard_model::port::snapshots::{Pieces, SnapshotStore, Stored};
 
 use crate::failure::Failure;
@@ -18,8 +18,8 @@ impl Shut {
         Self { place: format!("bucket {store}"), why: failure.in_full() }
     }
 
-    fn refuse<T>(&self) -> Result<T, CustodyError> {
-        Err(CustodyError::Fatal(self.why.clone()))
+    fn refuse<T>(&self) -> Result<T, KeyStorageError> {
+        Err(KeyStorageError::Fatal(self.why.clone()))
     }
 }
 
@@ -29,19 +29,19 @@ impl SnapshotStore for Shut {
         self.place.clone()
     }
 
-    async fn list(&self) -> Result<Vec<Stored>, CustodyError> {
+    async fn list(&self) -> Result<Vec<Stored>, KeyStorageError> {
         self.refuse()
     }
 
-    async fn read(&self, _: &str, _: u64, _: usize) -> Result<Option<Vec<u8>>, CustodyError> {
+    async fn read(&self, _: &str, _: u64, _: usize) -> Result<Option<Vec<u8>>, KeyStorageError> {
         self.refuse()
     }
 
-    async fn create(&self, _: &str, _: &mut dyn Pieces) -> Result<bool, CustodyError> {
+    async fn create(&self, _: &str, _: &mut dyn Pieces) -> Result<bool, KeyStorageError> {
         self.refuse()
     }
 
-    async fn remove(&self, _: &str) -> Result<(), CustodyError> {
+    async fn remove(&self, _: &str) -> Result<(), KeyStorageError> {
         self.refuse()
     }
 }

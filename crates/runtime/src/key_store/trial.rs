@@ -5,14 +5,14 @@ use std::time::Duration;
 
 use vaultyard_keys::probe;
 use vaultyard_model::cluster::{Encryption, Keys, Store};
-use vaultyard_model::port::custody::CustodyError;
+use vaultyard_model::port::key_storage::KeyStorageError;
 
 use super::{elsewhere, for_snapshots, not_beside};
 use crate::failure::Failure;
 use crate::system::SystemRandom;
 
 /// The timeout for each service.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The result of one check.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -72,11 +72,11 @@ fn not_opened(failure: &Failure) -> Outcome {
     Outcome::Fails(failure.message().to_owned())
 }
 
-async fn within(trial: impl Future<Output = Result<(), CustodyError>>) -> Outcome {
-    match tokio::time::timeout(PATIENCE, trial).await {
+async fn within(trial: impl Future<Output = Result<(), KeyStorageError>>) -> Outcome {
+    match tokio::time::timeout(TIMEOUT, trial).await {
         Ok(Ok(())) => Outcome::Works,
         Ok(Err(error)) => Outcome::Fails(error.to_string()),
-        Err(_) => Outcome::Fails(format!("no response within {PATIENCE:?}")),
+        Err(_) => Outcome::Fails(format!("no response within {TIMEOUT:?}")),
     }
 }
 

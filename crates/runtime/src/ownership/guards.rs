@@ -7,7 +7,7 @@ use async_trait::async_trait;
 use vaultyard_keys::owner::Event;
 use vaultyard_keys::stored;
 use vaultyard_model::cluster::Store;
-use vaultyard_model::port::custody::{Create, CustodyError, KeyStore, Object, ObjectName};
+use vaultyard_model::port::key_storage::{Create, KeyStorageError, KeyStore, Object, ObjectName};
 use vaultyard_snapshots::folder::Folder;
 use vaultyard_snapshots::repository::SnapshotRepository;
 use vaultyard_snapshots::repository::tenancy::{Guest, Tenancy};
@@ -37,7 +37,7 @@ impl KeyStore for GuardedKeys {
         self.0.keys.describe()
     }
 
-    async fn create(&self, name: &ObjectName, bytes: &[u8]) -> Result<Create, CustodyError> {
+    async fn create(&self, name: &ObjectName, bytes: &[u8]) -> Result<Create, KeyStorageError> {
         let foreign = match name {
             ObjectName::Probe(_) => None,
             // This starts a new cluster. It claims nothing unless it can have everything.
@@ -48,23 +48,23 @@ impl KeyStore for GuardedKeys {
             _ => self.0.record(Role::Keys, Event::Claimed).await?,
         };
         match foreign {
-            Some(foreign) => Err(CustodyError::Fatal(foreign.to_string())),
+            Some(foreign) => Err(KeyStorageError::Fatal(foreign.to_string())),
             None => self.0.keys.create(name, bytes).await,
         }
     }
 
-    async fn read(&self, name: &ObjectName) -> Result<Option<Object>, CustodyError> {
+    async fn read(&self, name: &ObjectName) -> Result<Option<Object>, KeyStorageError> {
         self.0.keys.read(name).await
     }
 
-    async fn discard_probe(&self, probe: &str) -> Result<(), CustodyError> {
+    async fn discard_probe(&self, probe: &str) -> Result<(), KeyStorageError> {
         self.0.keys.discard_probe(probe).await
     }
 }
 
 #[async_trait]
 impl Tenancy for Stores {
-    async fn as_guest(&self) -> Result<Option<Guest>, CustodyError> {
+    async fn as_guest(&self) -> Result<Option<Guest>, KeyStorageError> {
         let ownership = self.ownership(Role::Snapshots).await?;
         let has_owner = ownership.is_some_and(|found| found.owner.is_some());
         let snapshots = self.foreign_of(Role::Snapshots).await?;

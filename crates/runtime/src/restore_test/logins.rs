@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use vaultyard_keys::access::{Access, Leader, Settings};
 use vaultyard_keys::envelope::Keys;
 use vaultyard_keys::generate_root::record::RootRecord;
-use vaultyard_keys::generate_root::{Ways, generate_root};
+use vaultyard_keys::generate_root::{RootTokenClients, generate_root};
 use vaultyard_model::port::clock::Clock;
 
 use crate::error::RuntimeError;
@@ -15,7 +15,7 @@ use crate::faults;
 use crate::system::SystemClock;
 
 /// The timeout for the setup.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Sets up the auth methods and revokes the root token.
 pub async fn make(
@@ -24,16 +24,16 @@ pub async fn make(
     mut keys: Keys,
     record: RootRecord,
 ) -> Result<(), Failure> {
-    let ways = Ways { socket: leader.socket, tls: leader.administrator };
-    let root = generate_root(ways, &keys, &record, SystemClock.now()).await;
+    let server_clients = RootTokenClients { socket: leader.socket, tls: leader.administrator };
+    let root = generate_root(server_clients, &keys, &record, SystemClock.now()).await;
     keys.root_token = root.map_err(failed)?.token;
     let mut access = Access::new(settings, Arc::new(keys), record, faults::hook());
     let began = Instant::now();
     loop {
-        let round = access.round(leader, SystemClock.now()).await;
+        let round = access.reconcile(leader, SystemClock.now()).await;
         match round.held {
             _ if round.established.is_some() => return Ok(()),
-            Some(why) if began.elapsed() > PATIENCE => {
+            Some(why) if began.elapsed() > TIMEOUT => {
                 return Err(failed(RuntimeError::NoLogins(why.to_string())));
             }
             _ => tokio::time::sleep(round.next).await,

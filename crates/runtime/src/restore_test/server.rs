@@ -11,7 +11,7 @@ use vaultyard_model::port::server::{KeyKind, Server};
 use vaultyard_snapshots::file::Unlocked;
 use vaultyard_vault::Client;
 
-use super::{PAUSE, WayIn, no_keys};
+use super::{AdminLogin, PAUSE, no_keys};
 use crate::error::RuntimeError;
 use crate::failure::{Failure, failed};
 use crate::progress::Progress;
@@ -25,7 +25,7 @@ pub struct TemporaryServer<'a> {
     /// A client with the administrator's certificate.
     pub client: &'a Client,
     /// Generates root tokens, and logs in if the data does not trust that certificate.
-    pub way_in: WayIn,
+    pub admin_login: AdminLogin,
     /// Whether the cluster has unseal keys or recovery keys.
     pub kind: KeyKind,
     /// Returns the last error in its log.
@@ -41,7 +41,7 @@ impl TemporaryServer<'_> {
         progress: &Progress,
     ) -> Result<usize, Failure> {
         let opened = self.restore(keys, pieces(unlocked), progress).await?;
-        let token = self.way_in.log_in(self.client, opened).await?;
+        let token = self.admin_login.log_in(self.client, opened).await?;
         let mounts = self.client.with_token(&token).mounts().await.map_err(failed)?;
         progress.done("logged in as the administrator");
         Ok(mounts.len())
@@ -113,8 +113,8 @@ impl TemporaryServer<'_> {
     }
 
     async fn make_and_revoke_root(&self, keys: &Keys) -> Result<(), Failure> {
-        let made = self.way_in.generate_root(self.client, keys).await?;
-        made.revoke(self.client, &self.way_in.record).await.map_err(failed)
+        let made = self.admin_login.generate_root(self.client, keys).await?;
+        made.revoke(self.client, &self.admin_login.record).await.map_err(failed)
     }
 
     async fn until(&self, wanted: State, within: Duration) -> Result<(), Failure> {

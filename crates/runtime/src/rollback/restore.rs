@@ -6,8 +6,8 @@ use jiff::Timestamp;
 use vaultyard_manifest::Target;
 use vaultyard_model::port::rollout::VersionChange;
 use vaultyard_model::{Cluster, Version};
-use vaultyard_plan::change::{self, Fault, is_otherwise};
-use vaultyard_plan::versions::{self, NoWayBack};
+use vaultyard_plan::change::{self, Violation, is_otherwise};
+use vaultyard_plan::versions::{self, NoRollback};
 
 use crate::document::{self, Document};
 use crate::edit::{self, Edit};
@@ -47,24 +47,25 @@ pub enum Decision {
 pub fn decide(change: Option<&VersionChange>, declared: &Cluster) -> Result<Decision, Failure> {
     let change = change.ok_or_else(|| bad_input(RuntimeError::NothingToUndo))?;
     let (software, declared) = (declared.servers.software, &declared.servers.version);
-    let way_back = |declared| versions::way_back(software, change, declared);
+    let rollback_path = |declared| versions::rollback_path(software, change, declared);
     let restore = || {
-        let Err(NoWayBack::Passed { towards, snapshot, taken, .. }) = way_back(&change.towards)
+        let Err(NoRollback::Passed { towards, snapshot, taken, .. }) =
+            rollback_path(&change.towards)
         else {
             return None;
         };
         Some(Restore { from: towards, to: change.from.last()?.clone(), snapshot: snapshot?, taken })
     };
-    match (way_back(declared), restore()) {
+    match (rollback_path(declared), restore()) {
         (Ok(_), _) => Ok(Decision::KeepData {
             snapshot: change.snapshot.as_deref().map(|it| listed_name(it).to_owned()),
         }),
-        (Err(NoWayBack::Forward { .. }), _) => Ok(Decision::Done),
-        (Err(NoWayBack::Passed { .. }), Some(restore)) => Ok(Decision::Restore(restore)),
-        (Err(why @ NoWayBack::Passed { .. }), None) => Err(refused(RuntimeError::NoWayBack(why))),
+        (Err(NoRollback::Forward { .. }), _) => Ok(Decision::Done),
+        (Err(NoRollback::Passed { .. }), Some(restore)) => Ok(Decision::Restore(restore)),
+        (Err(why @ NoRollback::Passed { .. }), None) => Err(refused(RuntimeError::NoRollback(why))),
         (Err(_), Some(restore)) if restore.to == *declared => Ok(Decision::Unfinished(restore)),
         (Err(_), None) if change.from.contains(declared) => Ok(Decision::Done),
-        (Err(why), _) => Err(bad_input(RuntimeError::NoWayBack(why))),
+        (Err(why), _) => Err(bad_input(RuntimeError::NoRollback(why))),
     }
 }
 
@@ -122,7 +123,7 @@ impl Restore {
             let (former, declared) = (&former.cluster, &declared.cluster);
             former.servers.version == self.to
                 && (is_otherwise(former, declared) || former.servers.binary.is_some())
-                && change::refuse(declared, former).iter().all(Fault::is_refused_passage)
+                && change::refuse(declared, former).iter().all(Violation::is_refused_upgrade)
         };
         match former.filter(fits) {
             Some(former) => Ok((Edit::of_declared(file, &declared.text), former)),

@@ -2,9 +2,9 @@
 
 use async_trait::async_trait;
 use vaultyard_keys::record::Generation;
-use vaultyard_model::port::custody::CustodyError;
+use vaultyard_model::port::key_storage::KeyStorageError;
 
-use crate::folder::{Kept, Name};
+use crate::folder::{Name, StoredSnapshot};
 
 /// Reports whether the cluster owns the store.
 #[async_trait]
@@ -12,8 +12,8 @@ pub trait Tenancy: Send + Sync {
     /// Returns `None` if the cluster owns the store.
     ///
     /// # Errors
-    /// [`CustodyError`] if ownership cannot be determined.
-    async fn as_guest(&self) -> Result<Option<Guest>, CustodyError>;
+    /// [`KeyStorageError`] if ownership cannot be determined.
+    async fn as_guest(&self) -> Result<Option<Guest>, KeyStorageError>;
 }
 
 /// A cluster in a store that it does not own. It may already have snapshots there: it was recovered
@@ -29,23 +29,27 @@ pub struct Guest {
 
 impl Guest {
     /// Refuses a write, unless the store already has snapshots of the guest's data.
-    pub(super) fn may_write(self, all: &[Kept]) -> Result<(), CustodyError> {
+    pub(super) fn may_write(self, all: &[StoredSnapshot]) -> Result<(), KeyStorageError> {
         let allowed = all.iter().any(|kept| self.opens(kept));
         self.refuse_unless(allowed)
     }
 
     /// Refuses to delete a snapshot, unless it is certain to be the guest's own.
-    pub(super) fn may_remove(self, all: &[Kept], name: &Name) -> Result<(), CustodyError> {
-        let is_own = |kept: &Kept| self.owns_keys && self.opens(kept);
+    pub(super) fn may_remove(
+        self,
+        all: &[StoredSnapshot],
+        name: &Name,
+    ) -> Result<(), KeyStorageError> {
+        let is_own = |kept: &StoredSnapshot| self.owns_keys && self.opens(kept);
         let allowed = all.iter().filter(|kept| kept.name == *name).all(is_own);
         self.refuse_unless(allowed)
     }
 
-    fn opens(&self, kept: &Kept) -> bool {
+    fn opens(&self, kept: &StoredSnapshot) -> bool {
         kept.header.as_ref().is_ok_and(|it| Some(&it.generation) == self.generation.as_ref())
     }
 
-    fn refuse_unless(self, allowed: bool) -> Result<(), CustodyError> {
-        if allowed { Ok(()) } else { Err(CustodyError::Fatal(self.refusal)) }
+    fn refuse_unless(self, allowed: bool) -> Result<(), KeyStorageError> {
+        if allowed { Ok(()) } else { Err(KeyStorageError::Fatal(self.refusal)) }
     }
 }

@@ -88,7 +88,7 @@ async fn what_was_taken_goes_elsewhere_and_comes_back() {
 async fn one_that_cannot_be_sent_or_is_there_already_is_not_kept() {
     let world = World::new();
     let (name, _) = world.taken(100, b"first").await;
-    world.elsewhere.fail(Some(CustodyError::Retryable("away".to_owned())));
+    world.elsewhere.fail(Some(KeyStorageError::Retryable("away".to_owned())));
     let failed = world.repository.keep(&name).await.unwrap_err().to_string();
     assert_eq!((failed.as_str(), world.files()), ("memory: away", 0));
     assert!(world.repository.list().await.is_err(), "a place that is away is not an empty one");

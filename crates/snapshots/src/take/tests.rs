@@ -123,9 +123,9 @@ async fn nothing_is_kept_of_a_snapshot_that_is_cut_off() {
 #[tokio::test]
 async fn a_key_that_cannot_be_encrypted_is_an_error_before_anything_is_asked_for() {
     let world = World::new();
-    world.encryption.fail(Some(CustodyError::Retryable("throttled".to_owned())));
+    world.encryption.fail(Some(KeyStorageError::Retryable("throttled".to_owned())));
     let refused = world.take(in_pieces(&whole(b"state")), Ok(())).await.unwrap_err();
-    assert!(matches!(refused, TakeError::Custody(_)), "{refused}");
+    assert!(matches!(refused, TakeError::KeyStorage(_)), "{refused}");
     assert_eq!(world.files(), 0);
 }
 

@@ -14,7 +14,7 @@ use crate::reference::Reference;
 /// The age at which a Lease looks stale. By then another candidate would have replaced a dead leader.
 pub const DOUBTFUL: Duration = Duration::from_secs(30);
 /// How long to wait for a renewal before checking again.
-const PATIENCE: Duration = RENEW_EVERY.saturating_add(Duration::from_secs(2));
+const TIMEOUT: Duration = RENEW_EVERY.saturating_add(Duration::from_secs(2));
 
 /// Whether a Lease has a live holder.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -40,7 +40,7 @@ pub async fn pulse(api: &Api, lease: &Reference, now: Timestamp) -> Result<Pulse
     if first.is_fresh(now) {
         return Ok(Pulse::Beats);
     }
-    tokio::time::sleep(PATIENCE).await;
+    tokio::time::sleep(TIMEOUT).await;
     Ok(Sign::of(api.get(lease).await?.as_ref()).judge(&first))
 }
 

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use vaultyard_durable as durable;
 use vaultyard_model::ServerName;
-use vaultyard_render::server_configuration::told_anew;
+use vaultyard_render::server_configuration::reported_again;
 
 use super::host::remove;
 use super::paths::Paths;
@@ -118,7 +118,7 @@ pub fn reconfigure(paths: &Paths, configuration: &str) -> Result<bool, FilesErro
     let Some(last) = waits.clone().map_or_else(|| text(&file), |told| Ok(Some(told)))? else {
         return Ok(false);
     };
-    let anew = told_anew(&last, configuration);
+    let anew = reported_again(&last, configuration);
     if waits.is_none() {
         if anew.is_none() {
             return Ok(false);

@@ -23,7 +23,7 @@ use super::paths::Paths;
 use super::process::Process;
 
 /// The poll interval while waiting for the server to start.
-const LOOK_EVERY: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// How long a server may take to stop before it is killed. After stepping down it sleeps for up to 10 s, and a hung
 /// server never exits.
 const GRACE: Duration = Duration::from_secs(30);
@@ -94,7 +94,7 @@ impl Looker {
                 }
             };
             let Some(process) = found else {
-                sleep(LOOK_EVERY).await;
+                sleep(POLL_INTERVAL).await;
                 continue;
             };
             info!(server = %self.server, pid = process.pid(), "server started");
@@ -189,7 +189,7 @@ impl PodHost {
                 return Ok(());
             }
             // Wait long enough for the monitor to detect a new process.
-            sleep(LOOK_EVERY * 2).await;
+            sleep(POLL_INTERVAL * 2).await;
         }
     }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 use jiff::Timestamp;
 use serde_json::Value;
 use vaultyard_model::observed::{Exit, LastEnd, ProcessSeen};
-use vaultyard_render::server_log::{LastWords, last_words};
+use vaultyard_render::server_log::{LastWords, exit_reason};
 
 /// The offset that shells and container runtimes add to the number of a fatal signal.
 const BY_SIGNAL: i32 = 128;
@@ -45,7 +45,7 @@ fn end(terminated: &Value) -> Option<LastEnd> {
     // `Error` and `Completed` add nothing to the exit code.
     let reason = terminated["reason"].as_str().filter(|it| !["Error", "Completed"].contains(it));
     let LastWords { reason: said, no_space } =
-        last_words(terminated["message"].as_str().unwrap_or_default());
+        exit_reason(terminated["message"].as_str().unwrap_or_default());
     // The log of a killed process does not explain its exit.
     let reason = said.filter(|_| signal.is_none()).or(reason.map(str::to_owned));
     // The time is missing only if the node was lost.

@@ -46,12 +46,12 @@ async fn applying_says_what_it_did() {
 async fn a_field_that_somebody_else_owns_is_a_conflict_that_names_him() {
     in_a_place(async |place| {
         let (api, object) = (&place.api, place.object(CONFIG_MAP, "a"));
-        let theirs = Options { manager: "somebody", ..OURS };
+        let theirs = Options { manager: "another", ..OURS };
         api.apply(&object, &config(&object, json!({"x": "1"})), theirs).await.unwrap();
         let error =
             api.apply(&object, &config(&object, json!({"x": "2"})), OURS).await.unwrap_err();
         let ApplyError::Conflict { fields, .. } = &error else { panic!("{error}") };
-        assert_eq!(fields[0].manager, "somebody");
+        assert_eq!(fields[0].manager, "another");
         assert_eq!(fields[0].field, ".data.x");
         let force = Options { force: true, ..OURS };
         let forced = api.apply(&object, &config(&object, json!({"x": "2"})), force).await.unwrap();
@@ -68,7 +68,7 @@ async fn what_others_add_to_what_is_ours_goes_but_for_their_labels() {
         let alone = async || api.apply_alone(&object, &ours, OURS).await.unwrap().0;
         assert_eq!(alone().await, Applied::Created);
         let added = json!({"metadata": {"labels": {"theirs": "1"}}, "data": {"y": "1"}});
-        api.change(&object, "somebody", &added).await.unwrap();
+        api.change(&object, "another", &added).await.unwrap();
         assert_eq!(api.apply(&object, &ours, OURS).await.unwrap(), Applied::Unchanged);
         assert_eq!(alone().await, Applied::Changed(vec![".data.y".to_owned()]));
         assert_eq!(alone().await, Applied::Unchanged);
@@ -89,7 +89,7 @@ async fn what_others_change_in_the_meantime_is_not_told_as_our_change() {
             for n in 0.. {
                 let value = n.to_string();
                 let annotated = json!({"metadata": {"annotations": {"others": value}}});
-                let theirs = Options { manager: "somebody", owner: Owner::Anybody, ..OURS };
+                let theirs = Options { manager: "another", owner: Owner::Anybody, ..OURS };
                 api.apply(&object, &body(&object, annotated), theirs).await.unwrap();
                 // Several times a second, like a Deployment's controller during a rollout. With constant
                 // writes the apply would still succeed, but its report could be inexact.

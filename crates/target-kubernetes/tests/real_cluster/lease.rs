@@ -14,21 +14,21 @@ use crate::place::{TestNamespaces, WallClock, in_a_place, within};
 
 struct Running {
     leads: watch::Receiver<bool>,
-    hindrance: watch::Sender<Option<String>>,
+    blocking_error: watch::Sender<Option<String>>,
     stop: Option<oneshot::Sender<()>>,
     task: JoinHandle<()>,
 }
 
 impl Running {
     fn start(place: &TestNamespaces, lease: &Reference, identity: &str) -> Self {
-        let (candidate, hindrance) = place.candidate(identity);
+        let (candidate, blocking_error) = place.candidate(identity);
         let clock = Arc::new(WallClock);
         let (election, leads) = Election::new(place.api.clone(), lease.clone(), candidate, clock);
         let (stop, stopped) = oneshot::channel();
         let task = tokio::spawn(election.run(async {
             stopped.await.ok();
         }));
-        Self { leads, hindrance, stop: Some(stop), task }
+        Self { leads, blocking_error, stop: Some(stop), task }
     }
 
     async fn leads(&mut self, limit: Duration) {
@@ -68,8 +68,8 @@ async fn one_leads_and_another_follows_in_order_and_after_a_crash() {
 
         // Each renewal publishes the leader's blocking error.
         for why in [Some("no room"), None] {
-            first.hindrance.send_replace(why.map(str::to_owned));
-            let said = async { while lease::hindrance(&renewed().await) != why {} };
+            first.blocking_error.send_replace(why.map(str::to_owned));
+            let said = async { while lease::blocking_error(&renewed().await) != why {} };
             within(Duration::from_secs(10), said).await;
         }
 

@@ -91,14 +91,14 @@ impl TestNamespaces {
 
     /// Returns a Lease candidate, and the sender for its blocking error.
     pub(crate) fn candidate(&self, identity: &str) -> (Candidate, watch::Sender<Option<String>>) {
-        let (say, hindrance) = watch::channel(None);
+        let (say, blocking_error) = watch::channel(None);
         let identity = identity.to_owned();
         (
             Candidate {
                 identity,
                 labels: self.labels(),
-                hindrance,
-                keepers: watch::channel(None).1,
+                blocking_error,
+                reconcilers: watch::channel(None).1,
             },
             say,
         )

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use futures_util::StreamExt;
 use serde_json::json;
-use vaultyard_model::port::custody::{KeyStore, ObjectName};
+use vaultyard_model::port::key_storage::{KeyStore, ObjectName};
 use vaultyard_render::kubernetes::{Release, installation};
 use vaultyard_target_kubernetes::access_review::Act;
 use vaultyard_target_kubernetes::error::Refused;

@@ -1,7 +1,7 @@
 use std::time::Duration;
 
 use serde_json::json;
-use vaultyard_model::port::custody::{Create, CustodyError, KeyStore, ObjectName};
+use vaultyard_model::port::key_storage::{Create, KeyStorageError, KeyStore, ObjectName};
 use vaultyard_target_kubernetes::secret_map::{SecretMap, SecretMapError};
 use vaultyard_target_kubernetes::secret_text::{SecretText, TextError};
 use vaultyard_target_kubernetes::{SecretData, SecretStore};
@@ -66,7 +66,7 @@ async fn a_secret_that_somebody_else_made_is_neither_changed_nor_believed() {
         let store = store(&place);
         assert_eq!(store.create(&ObjectName::Keys(1), b"keys").await, Ok(Create::Exists));
         assert_eq!(place.api.get(&object).await.unwrap(), Some(before));
-        assert!(matches!(store.read(&ObjectName::Keys(1)).await, Err(CustodyError::Fatal(_))));
+        assert!(matches!(store.read(&ObjectName::Keys(1)).await, Err(KeyStorageError::Fatal(_))));
     })
     .await;
 }
@@ -81,7 +81,7 @@ async fn attempts_without_a_name_hold_nothing_and_take_nothing() {
         ));
         assert_eq!(store.read(&ObjectName::Intent(33)).await, Ok(None));
         let refused = store.create(&ObjectName::Intent(33), b"x").await;
-        assert!(matches!(refused, Err(CustodyError::Fatal(_))));
+        assert!(matches!(refused, Err(KeyStorageError::Fatal(_))));
     })
     .await;
 }

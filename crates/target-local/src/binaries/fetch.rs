@@ -11,7 +11,7 @@ use tokio::process::Command;
 use vaultyard_durable as durable;
 use vaultyard_model::{Software, Version};
 
-use super::known::{self, Known};
+use super::known::{self, KnownPackage};
 use super::wheel;
 pub use super::wheel::WheelError;
 use crate::files;
@@ -221,7 +221,7 @@ async fn download(
     package: &str,
     more: &[OsString],
     workshop: &Workshop,
-    known: Known,
+    known: KnownPackage,
     progress: &mut (dyn FnMut(Progress) + Send),
 ) -> io::Result<Output> {
     let pip = ["-m", "pip", "--disable-pip-version-check", "--no-input", "download"];

@@ -11,7 +11,7 @@ use tokio::process::Command;
 use vaultyard_model::{Software, Version};
 
 /// The timeout for a binary to print its version.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The parameters of a search.
 #[derive(Debug, Clone, Copy)]
@@ -30,7 +30,7 @@ pub struct Wanted<'a> {
 
 /// The result of a search.
 #[derive(Debug)]
-pub enum Found {
+pub enum SearchResult {
     /// The binary was found.
     Program {
         /// Its path.
@@ -97,10 +97,10 @@ pub enum Unfit {
 ///
 /// # Errors
 /// [`Unfit`] if the document specifies a binary that does not match.
-pub async fn find(wanted: &Wanted<'_>) -> Result<Found, Unfit> {
+pub async fn find(wanted: &Wanted<'_>) -> Result<SearchResult, Unfit> {
     if let Some(path) = wanted.named {
         ask(path, wanted).await?;
-        return Ok(Found::Program { path: path.to_owned(), origin: Origin::Named });
+        return Ok(SearchResult::Program { path: path.to_owned(), origin: Origin::Named });
     }
     let fetched = fetched(wanted.binaries, wanted.software, wanted.version);
     let mut candidates = vec![(fetched, Origin::Fetched)];
@@ -114,11 +114,11 @@ pub async fn find(wanted: &Wanted<'_>) -> Result<Found, Unfit> {
     let mut passed_over = Vec::new();
     for (path, origin) in candidates.into_iter().filter(|(path, _)| is_executable(path)) {
         match ask(&path, wanted).await {
-            Ok(()) => return Ok(Found::Program { path, origin }),
+            Ok(()) => return Ok(SearchResult::Program { path, origin }),
             Err(unfit) => passed_over.push(unfit),
         }
     }
-    Ok(Found::Nothing { passed_over })
+    Ok(SearchResult::Nothing { passed_over })
 }
 
 /// Returns the path of a fetched binary.
@@ -133,9 +133,9 @@ pub fn is_executable(path: &Path) -> bool {
 
 async fn ask(path: &Path, wanted: &Wanted<'_>) -> Result<(), Unfit> {
     let not_executable = |why: String| Unfit::NotExecutable { path: path.to_owned(), why };
-    let output = tokio::time::timeout(PATIENCE, version_output(path))
+    let output = tokio::time::timeout(TIMEOUT, version_output(path))
         .await
-        .map_err(|_| not_executable(format!("timed out after {} s", PATIENCE.as_secs())))?
+        .map_err(|_| not_executable(format!("timed out after {} s", TIMEOUT.as_secs())))?
         .map_err(|error| not_executable(error.to_string()))?;
     let said = String::from_utf8_lossy(&output.stdout);
     match parse(&said) {
@@ -223,7 +223,11 @@ mod tests {
         std::fs::set_permissions(&path, std::fs::Permissions::from_mode(0o755)).unwrap();
     }
 
-    async fn search(binaries: &Path, path: &str, named: Option<&Path>) -> Result<Found, Unfit> {
+    async fn search(
+        binaries: &Path,
+        path: &str,
+        named: Option<&Path>,
+    ) -> Result<SearchResult, Unfit> {
         let version = Version::new("2.7.2").unwrap();
         find(&Wanted {
             software: Software::OpenBao,
@@ -245,12 +249,14 @@ mod tests {
         program(&old, "OpenBao v2.6.2 (x)");
         program(&new, "OpenBao v2.7.2 (x)");
         let path = format!("relative:{}:{}", old.display(), new.display());
-        let Ok(Found::Program { path, origin }) = search(folder.path(), &path, None).await else {
+        let Ok(SearchResult::Program { path, origin }) = search(folder.path(), &path, None).await
+        else {
             panic!("not found");
         };
         assert_eq!((path, origin), (new.join("bao"), Origin::SearchPath));
         let only = old.display().to_string();
-        let Ok(Found::Nothing { passed_over }) = search(folder.path(), &only, None).await else {
+        let Ok(SearchResult::Nothing { passed_over }) = search(folder.path(), &only, None).await
+        else {
             panic!("found");
         };
         let why = passed_over[0].to_string();

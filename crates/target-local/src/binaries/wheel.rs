@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use vaultyard_durable as durable;
 use vaultyard_model::{Software, Version};
 
-use super::known::Known;
+use super::known::KnownPackage;
 use super::{CHECKSUM_FILE, sha256};
 
 /// Why a wheel was refused.
@@ -50,7 +50,7 @@ impl WheelError {
 /// atomically.
 pub(super) fn install(
     wheel: &Path,
-    known: &Known,
+    known: &KnownPackage,
     version: &Version,
     binaries: &Path,
 ) -> Result<PathBuf, WheelError> {

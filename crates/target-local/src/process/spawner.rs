@@ -30,7 +30,7 @@ pub struct Spawner {
 #[derive(Debug)]
 enum Request {
     Spawn { command: Command, runtime: Handle, answer: oneshot::Sender<io::Result<Child>> },
-    GiveWay { command: std::process::Command, answer: oneshot::Sender<io::Error> },
+    ExecNewBinary { command: std::process::Command, answer: oneshot::Sender<io::Error> },
     End,
 }
 
@@ -46,7 +46,7 @@ impl Spawner {
     }
 
     /// Runs `work` on another thread while the calling thread spawns for it. Only children of the main thread survive
-    /// repeated [handovers](Self::give_way).
+    /// repeated [handovers](Self::exec_new_binary).
     ///
     /// # Errors
     /// As [`start`](Self::start).
@@ -79,7 +79,7 @@ impl Spawner {
     }
 
     /// Restricts spawned processes to connecting to these ports, as far as the kernel supports it. They do not survive
-    /// a [handover](Self::give_way).
+    /// a [handover](Self::exec_new_binary).
     ///
     /// # Errors
     /// As [`start`](Self::start), or if the kernel rejects the restrictions.
@@ -124,9 +124,9 @@ impl Spawner {
     /// Replaces this process with `command`. Spawned processes keep running and are [`inherited`](super::inherited):
     /// execve(2) stops every thread except the caller, which is their parent and becomes the new main thread. Returns
     /// only on error.
-    pub async fn give_way(&self, command: std::process::Command) -> io::Error {
+    pub async fn exec_new_binary(&self, command: std::process::Command) -> io::Error {
         let (answer, answered) = oneshot::channel();
-        if self.requests.send(Request::GiveWay { command, answer }).is_err() {
+        if self.requests.send(Request::ExecNewBinary { command, answer }).is_err() {
             return gone();
         }
         answered.await.unwrap_or_else(|_| gone())
@@ -142,7 +142,7 @@ fn serve(received: &mpsc::Receiver<Request>) {
                 // If the caller has stopped waiting, the process is dropped here, which kills it.
                 drop(answer.send(spawned));
             }
-            Request::GiveWay { mut command, answer } => drop(answer.send(command.exec())),
+            Request::ExecNewBinary { mut command, answer } => drop(answer.send(command.exec())),
             Request::End => return,
         }
     }

@@ -29,7 +29,7 @@ struct Header {
 }
 
 #[derive(Serialize, Deserialize)]
-struct Written {
+struct StateFile {
     format: u64,
     cluster: String,
     created: String,
@@ -48,7 +48,7 @@ impl Record {
                 vaultyard: header.vaultyard,
             });
         }
-        let Some(written) = parse::<Written>(path)? else { return Ok(None) };
+        let Some(written) = parse::<StateFile>(path)? else { return Ok(None) };
         let damaged = |why: String| StateError::Damaged { path: path.to_owned(), why };
         Ok(Some(Self {
             cluster: ClusterName::new(&written.cluster)
@@ -66,7 +66,7 @@ impl Record {
         vaultyard: &str,
         now: Timestamp,
     ) -> Result<Self, StateError> {
-        let written = Written {
+        let written = StateFile {
             format: FORMAT,
             cluster: cluster.to_string(),
             created: now.to_string(),
@@ -95,11 +95,11 @@ impl Network {
 
 /// The current number of servers.
 #[derive(Serialize, Deserialize)]
-pub(super) struct Standing {
+pub(super) struct ReplicasFile {
     servers: u8,
 }
 
-impl Standing {
+impl ReplicasFile {
     pub(super) fn read(path: &Path) -> Result<Option<u8>, StateError> {
         let Some(Self { servers }) = parse(path)? else { return Ok(None) };
         match Self::POSSIBLE.contains(&servers) {

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use vaultyard_model::{Software, Version};
 use vaultyard_target_local::binaries::fetch::{Fetch, FetchError, Progress, fetch};
-use vaultyard_target_local::binaries::find::{Found, Origin, Wanted, find};
+use vaultyard_target_local::binaries::find::{Origin, SearchResult, Wanted, find};
 use vaultyard_target_local::binaries::list::list;
 
 use crate::parts::{bao, part};
@@ -38,8 +38,8 @@ async fn found(binaries: &Path, named: Option<&Path>) -> Option<Origin> {
     let software = Software::OpenBao;
     let wanted = Wanted { software, version: &version, named, binaries, search_path: None };
     match find(&wanted).await.unwrap() {
-        Found::Program { origin, .. } => Some(origin),
-        Found::Nothing { .. } => None,
+        SearchResult::Program { origin, .. } => Some(origin),
+        SearchResult::Nothing { .. } => None,
     }
 }
 

@@ -19,7 +19,7 @@ const ROOMY: usize = 28;
 
 /// A server and the context needed to render it.
 #[derive(Clone, Copy)]
-pub(super) struct Told<'a> {
+pub(super) struct ServerView<'a> {
     pub(super) server: &'a Server,
     /// The leader's applied index.
     pub(super) leader_applied: Option<u64>,
@@ -27,7 +27,7 @@ pub(super) struct Told<'a> {
     pub(super) style: Style,
 }
 
-impl Told<'_> {
+impl ServerView<'_> {
     /// Renders its name, with a marker if it is the leader.
     pub(super) fn name(&self) -> Span<'static> {
         let mark = if leads(self.server) { LEADER } else { " " };

@@ -8,7 +8,7 @@ use ratatui::text::Line;
 use ratatui::widgets::{Block, BorderType, Paragraph, Widget};
 use vaultyard_api::Status;
 
-use super::server::Told;
+use super::server::ServerView;
 use super::text::aligned;
 use super::{Rows, Style, height};
 use crate::changes::leads;
@@ -31,7 +31,7 @@ pub(super) enum Servers<'a> {
 /// A zone with its servers.
 pub(super) struct Zone<'a> {
     name: &'a str,
-    servers: Vec<Told<'a>>,
+    servers: Vec<ServerView<'a>>,
 }
 
 /// The level of detail of a card.
@@ -52,7 +52,7 @@ impl Card {
         }
     }
 
-    fn lines(self, told: &Told<'_>, columns: usize) -> Vec<Line<'static>> {
+    fn lines(self, told: &ServerView<'_>, columns: usize) -> Vec<Line<'static>> {
         match self {
             Self::Roomy => told.six_lines(columns),
             Self::Tight => told.three_lines(columns),
@@ -71,8 +71,9 @@ impl<'a> Servers<'a> {
     ) -> Self {
         let leader = status.servers.iter().find(|server| leads(server));
         let leader_applied = leader.and_then(|leader| leader.applied_index);
-        let told = status.servers.iter().map(|server| Told { server, leader_applied, now, style });
-        let told: Vec<Told<'_>> = told.collect();
+        let told =
+            status.servers.iter().map(|server| ServerView { server, leader_applied, now, style });
+        let told: Vec<ServerView<'_>> = told.collect();
         for card in [Card::Roomy, Card::Tight] {
             let zones = by_zone(&told);
             let fits = width / CARD_WIDTH >= height_of(zones.len());
@@ -137,7 +138,7 @@ impl Zone<'_> {
 }
 
 /// Groups the servers by zone, in order of first appearance.
-fn by_zone<'a>(all: &[Told<'a>]) -> Vec<Zone<'a>> {
+fn by_zone<'a>(all: &[ServerView<'a>]) -> Vec<Zone<'a>> {
     let mut zones: Vec<Zone<'a>> = Vec::new();
     for told in all {
         let name = told.server.zone.as_deref().unwrap_or("unknown");
@@ -150,10 +151,10 @@ fn by_zone<'a>(all: &[Told<'a>]) -> Vec<Zone<'a>> {
 }
 
 /// Renders each server in one or two lines, plus up to `reasons` lines for why it is unhealthy.
-fn list(all: &[Told<'_>], width: u16, reasons: usize) -> Vec<Line<'static>> {
+fn list(all: &[ServerView<'_>], width: u16, reasons: usize) -> Vec<Line<'static>> {
     let wide = width >= LIST_WIDTH;
     let columns = usize::from(width);
-    let mut rows = if wide { vec![Told::headings()] } else { Vec::new() };
+    let mut rows = if wide { vec![ServerView::headings()] } else { Vec::new() };
     rows.extend(all.iter().map(|told| if wide { told.row() } else { told.short_row() }));
     let mut rows = aligned(rows).into_iter();
     let mut lines = Vec::new();
@@ -174,8 +175,8 @@ fn list(all: &[Told<'_>], width: u16, reasons: usize) -> Vec<Line<'static>> {
 }
 
 /// Renders each server in one line.
-fn barest(all: &[Told<'_>]) -> Vec<Line<'static>> {
-    aligned(all.iter().map(Told::short_row).collect())
+fn barest(all: &[ServerView<'_>]) -> Vec<Line<'static>> {
+    aligned(all.iter().map(ServerView::short_row).collect())
 }
 
 fn height_of(count: usize) -> u16 {

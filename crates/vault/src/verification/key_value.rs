@@ -12,7 +12,7 @@ const MARK: &str = "a check of Vaultyard; it may be deleted";
 
 /// The secret of a check.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-struct Written {
+struct CheckSecret {
     written_by: String,
     value: String,
 }
@@ -20,7 +20,7 @@ struct Written {
 #[derive(Serialize)]
 struct Write<'a> {
     options: Options,
-    data: &'a Written,
+    data: &'a CheckSecret,
 }
 
 #[derive(Serialize)]
@@ -31,7 +31,7 @@ struct Options {
 
 #[derive(Deserialize)]
 struct Held {
-    data: Written,
+    data: CheckSecret,
     metadata: Metadata,
 }
 
@@ -54,7 +54,7 @@ pub(super) async fn try_out(
     let mut bytes = [0; 16];
     random.fill(&mut bytes).map_err(Reason::Random)?;
     let value = bytes.iter().map(|byte| format!("{byte:02x}")).collect();
-    let written = Written { written_by: MARK.to_owned(), value };
+    let written = CheckSecret { written_by: MARK.to_owned(), value };
     place.write(&written).await?;
     let held = match place.read().await {
         Ok(held) => held,
@@ -92,7 +92,7 @@ impl Place<'_> {
     }
 
     /// Creates the secret, or overwrites one left by a check. Reads first, because KV version 1 ignores `cas`.
-    async fn write(&self, written: &Written) -> Result<(), Reason> {
+    async fn write(&self, written: &CheckSecret) -> Result<(), Reason> {
         let mut refused = None;
         loop {
             let cas = match self.read().await {

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use vaultyard_model::verification::Probe;
 
-use crate::server::{HOST, PATIENCE, RealServer, check, request};
+use crate::server::{HOST, RealServer, TIMEOUT, check, request};
 
 #[tokio::test]
 async fn a_certificate_that_clients_do_not_believe_fails_every_check_at_once() {
@@ -28,7 +28,7 @@ async fn a_certificate_that_clients_do_not_believe_fails_every_check_at_once() {
             let reason = outcome.failed.map(|reason| reason.to_string()).unwrap_or_default();
             let said = reason.strip_prefix(&format!("the certificate at {}: ", server.address));
             assert_eq!(said.unwrap_or(&reason), expected);
-            assert!(outcome.took < PATIENCE / 2, "{:?}", outcome.took);
+            assert!(outcome.took < TIMEOUT / 2, "{:?}", outcome.took);
         }
     }
 }

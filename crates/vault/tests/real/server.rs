@@ -33,7 +33,7 @@ pub(crate) const HOST: &str = "vault.test";
 /// The last year in which it is valid.
 const LAST_YEAR: i32 = 2089;
 /// The timeout for expected events.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(60);
 const PAUSE: Duration = Duration::from_millis(20);
 
 /// Writes a CA, a server certificate and a client certificate to the directory.
@@ -128,7 +128,7 @@ impl RealServer {
     /// Unseals the server and waits until it is active.
     pub(crate) async fn unseal(&self) {
         self.own.unseal(&self.keys.as_ref().unwrap().1, false).await.unwrap();
-        let until = Instant::now() + PATIENCE;
+        let until = Instant::now() + TIMEOUT;
         while !matches!(self.own.health().await, Ok(health) if health.state == State::Active) {
             assert!(Instant::now() < until, "it does not lead");
             tokio::time::sleep(PAUSE).await;
@@ -281,7 +281,7 @@ fn spawn(folder: &Path, address: SocketAddr) -> Child {
         .stderr(log)
         .spawn()
         .unwrap();
-    let until = Instant::now() + PATIENCE;
+    let until = Instant::now() + TIMEOUT;
     // Its socket is opened after the port.
     while TcpStream::connect(address).is_err() || !folder.join("own.sock").exists() {
         if child.try_wait().unwrap().is_some() || Instant::now() > until {
@@ -300,7 +300,7 @@ pub(crate) fn engine(mount: &str) -> EnginePath {
 }
 
 pub(crate) fn check(name: &str, login: Option<CheckLogin>, probe: Probe) -> Check {
-    Check { name: name.to_owned(), login, probe, within: PATIENCE, environments: Vec::new() }
+    Check { name: name.to_owned(), login, probe, within: TIMEOUT, environments: Vec::new() }
 }
 
 pub(crate) fn request(

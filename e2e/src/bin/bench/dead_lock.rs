@@ -23,7 +23,7 @@ pub(crate) const READERS: u32 = 128;
 const WRITERS: usize = 4;
 pub(crate) const LASTS: Duration = Duration::from_secs(10);
 /// The timeout for a write.
-const PATIENCE: Duration = Duration::from_secs(5);
+const TIMEOUT: Duration = Duration::from_secs(5);
 const KEY: &str = "secret/data/hot";
 
 /// The result of the load.
@@ -64,7 +64,7 @@ pub(crate) fn run(effort: Effort) -> Report {
              server is alive if a direct write to the leader succeeds within {} s afterwards. A deadlocked server \
              still returns 200 to health checks.",
             LASTS.as_secs(),
-            PATIENCE.as_secs()
+            TIMEOUT.as_secs()
         )],
     }
 }
@@ -85,7 +85,7 @@ fn one(with_vaultyard: bool) -> (Outcome, bool) {
     let outcome = strain(&bare.access(address), bare.home.folder());
     let content = json!({"data": {"value": "after"}});
     let write = bare.ask_leader(Method::POST, KEY, &content);
-    let after = runtime().block_on(async { timeout(PATIENCE, write).await });
+    let after = runtime().block_on(async { timeout(TIMEOUT, write).await });
     let alive = after.is_ok_and(|answer| is_done(&answer));
     println!("with Vaultyard {with_vaultyard}: alive {alive}, {outcome:?}");
     drop((ours, theirs));
@@ -121,7 +121,7 @@ async fn write(access: Access, stop: Arc<AtomicBool>) -> (u32, u32) {
     let mut client = Client::new(&access);
     while !stop.load(Ordering::Relaxed) {
         let content = json!({"data": {"value": "x".repeat(200)}});
-        match timeout(PATIENCE, client.send(Method::POST, KEY, &content)).await {
+        match timeout(TIMEOUT, client.send(Method::POST, KEY, &content)).await {
             Ok(answer) if is_done(&answer) => written += 1,
             _ => failed += 1,
         }

@@ -57,7 +57,7 @@ impl Side {
 }
 
 /// The timeout for any operation on a healthy server.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 /// Time for the proxies to find the leader. HAProxy treats a server as healthy until three checks fail.
 const SETTLED: Duration = Duration::from_secs(17);
 
@@ -192,9 +192,9 @@ impl Scene {
     /// respond.
     fn settle(&self, sent: &[Sent]) -> Option<usize> {
         runtime().block_on(async {
-            timeout(PATIENCE * 2, self.bare.is_healthy()).await.ok()?;
+            timeout(TIMEOUT * 2, self.bare.is_healthy()).await.ok()?;
             let mut client = self.bare.client(self.bare.leader().await);
-            open_loop::lost(&mut client, sent, PATIENCE).await
+            open_loop::lost(&mut client, sent, TIMEOUT).await
         })
     }
 }

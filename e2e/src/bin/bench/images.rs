@@ -110,7 +110,7 @@ impl Bench {
     }
 
     /// Runs the same task with two tools, each time into an empty registry.
-    fn in_turns(&self, rounds: u32, ways: [Way; 2]) -> [Side; 2] {
+    fn in_turns(&self, rounds: u32, server_clients: [Way; 2]) -> [Side; 2] {
         let mut sides = [Side::default(), Side::default()];
         for round in 0..rounds {
             let order = if round % 2 == 0 { [0, 1] } else { [1, 0] };
@@ -118,7 +118,7 @@ impl Bench {
                 let registry = registry();
                 let target = format!("{}/openbao:1", registry.address);
                 let began = Instant::now();
-                let memory = ways[at](self, &target);
+                let memory = server_clients[at](self, &target);
                 sides[at].seconds.push(began.elapsed().as_secs_f64());
                 sides[at].memory.push(memory);
             }
@@ -152,8 +152,8 @@ impl Bench {
     fn cut(&self, signal: Signal, size: u64) -> [f64; 2] {
         let ours = |target: &str| self.vaultyard(&["mirror", &self.source, target]);
         let theirs = |target: &str| skopeo(&format!("docker://{}", self.source), target);
-        let ways: [&dyn Fn(&str) -> Command; 2] = [&ours, &theirs];
-        ways.map(|way| {
+        let server_clients: [&dyn Fn(&str) -> Command; 2] = [&ours, &theirs];
+        server_clients.map(|way| {
             let registry = registry();
             let wire = Wire::to(registry.address);
             let target = format!("{}/openbao:1", wire.address);

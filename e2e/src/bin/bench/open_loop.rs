@@ -17,7 +17,7 @@ use crate::runtime;
 /// The interval between requests, for 200 per second.
 const EVERY: Duration = Duration::from_millis(5);
 /// The request timeout.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// A kind of request.
 #[derive(Debug, Clone, Copy)]
@@ -128,7 +128,7 @@ async fn send(
     idle: Arc<Mutex<Vec<Client>>>,
 ) -> Sent {
     let began = Instant::now();
-    let answer = timeout(PATIENCE, ask(&mut client, asked, &key)).await;
+    let answer = timeout(TIMEOUT, ask(&mut client, asked, &key)).await;
     let answer = answer.unwrap_or_else(|_| Err(NoAnswer::Unknown("no answer in time".to_owned())));
     let ended = Instant::now();
     idle.lock().unwrap().push(client);
@@ -150,8 +150,12 @@ async fn ask(client: &mut Client, asked: Asked, key: &str) -> Result<Answer, NoA
 }
 
 /// Counts lost acknowledged writes. Returns `None` if the store does not respond within `patience`.
-pub(crate) async fn lost(client: &mut Client, sent: &[Sent], patience: Duration) -> Option<usize> {
-    Some(kept(client, acknowledged(sent), patience).await?.lost)
+pub(crate) async fn lost(
+    client: &mut Client,
+    sent: &[Sent],
+    time_limit: Duration,
+) -> Option<usize> {
+    Some(kept(client, acknowledged(sent), time_limit).await?.lost)
 }
 
 /// The result of checking acknowledged writes.
@@ -172,13 +176,13 @@ pub(crate) fn acknowledged(sent: &[Sent]) -> impl Iterator<Item = &str> {
 pub(crate) async fn kept(
     client: &mut Client,
     keys: impl Iterator<Item = &str>,
-    patience: Duration,
+    time_limit: Duration,
 ) -> Option<Kept> {
     let mut kept = Kept::default();
     for key in keys {
         let place = place(key);
         let found = client.send(Method::GET, &place, &Value::Null);
-        let found = timeout(patience, found).await.ok()?.ok()?;
+        let found = timeout(time_limit, found).await.ok()?.ok()?;
         kept.lost += usize::from(found.body["data"]["data"]["v"] != key);
         let versions = found.body["data"]["metadata"]["version"].as_u64();
         kept.twice += usize::from(versions.is_some_and(|versions| versions > 1));
@@ -187,13 +191,13 @@ pub(crate) async fn kept(
 }
 
 /// Tests the check itself: deletes one acknowledged write, repeats another, and asserts that both are detected.
-pub(crate) async fn finds_planted_faults(client: &mut Client, sent: &[Sent], patience: Duration) {
+pub(crate) async fn finds_planted_faults(client: &mut Client, sent: &[Sent], time_limit: Duration) {
     let two: Vec<_> = acknowledged(sent).take(2).collect();
     let [lost, doubled] = two[..] else { panic!("too few writes") };
     let removed = client.send(Method::DELETE, &place(lost), &Value::Null).await;
     let again = client.send(Method::POST, &place(doubled), &json!({"data": {"v": doubled}})).await;
     assert!(is_done(&removed) && is_done(&again), "{removed:?} {again:?}");
-    let found = kept(client, [lost, doubled].into_iter(), patience).await;
+    let found = kept(client, [lost, doubled].into_iter(), time_limit).await;
     assert_eq!(found, Some(Kept { lost: 1, twice: 1 }));
 }
 

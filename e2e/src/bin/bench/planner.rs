@@ -40,7 +40,7 @@ pub(crate) fn run(effort: Effort) -> Report {
                 snapshot: true,
                 unfit: &BTreeSet::new(),
                 leaderless: Duration::ZERO,
-                hindrance: None,
+                blocking_error: None,
             };
             let planned = next(black_box(&seen), black_box(wanted));
             assert!(matches!(planned, Next::Replace { .. }), "{planned:?}");

@@ -31,7 +31,7 @@ const LONGEST_LEASES: [&str; 2] = ["1000h", "2000h"];
 /// How long the load runs before and after the rollout.
 const AROUND: Duration = Duration::from_secs(3);
 /// The timeout for a server to become a standby again. A deadlocked server never does.
-const PATIENCE: Duration = Duration::from_secs(40);
+const TIMEOUT: Duration = Duration::from_secs(40);
 /// Time for HAProxy to find the leader. It treats a server as healthy until three checks fail.
 const SETTLED: Duration = Duration::from_secs(5);
 
@@ -108,7 +108,7 @@ fn with_vaultyard(rounds: u32) -> Vec<Outcome> {
         let apply = || cluster.home().run(&["apply", "-f", &file, "--yes"]);
         let (sent, began, over) = applied(load, apply);
         let mut client = Client::new(&cluster.access());
-        let lost = runtime().block_on(open_loop::lost(&mut client, &sent, PATIENCE));
+        let lost = runtime().block_on(open_loop::lost(&mut client, &sent, TIMEOUT));
         Outcome { sent, event: began..=over, election: over - began, lost }
     };
     (0..rounds).map(round).collect()
@@ -173,7 +173,7 @@ fn behind_haproxy(order: Order, rounds: u32) -> Vec<Outcome> {
         std::thread::sleep(AROUND);
         let sent = load.stop();
         let mut client = scene.bare.client(0);
-        let lost = runtime().block_on(open_loop::lost(&mut client, &sent, PATIENCE));
+        let lost = runtime().block_on(open_loop::lost(&mut client, &sent, TIMEOUT));
         let lost = lost.filter(|_| whole);
         let dead = lost.is_none();
         outcomes.push(Outcome { sent, event: began..=over, election: over - began, lost });
@@ -217,7 +217,7 @@ fn replace_all(bare: &mut Bare, order: Order, catch_up: bool) -> bool {
                     bare.catches_up(server).await;
                 }
             };
-            timeout(PATIENCE, back).await.is_ok()
+            timeout(TIMEOUT, back).await.is_ok()
         })
     })
 }

@@ -12,7 +12,7 @@ use crate::samples::{Samples, median_and_max};
 use crate::{Effort, rollout, runtime};
 
 /// The timeout for reading back an acknowledged write.
-const PATIENCE: Duration = Duration::from_secs(40);
+const TIMEOUT: Duration = Duration::from_secs(40);
 
 /// A sequence of versions for one cluster.
 pub(crate) struct Way {
@@ -60,12 +60,12 @@ pub(crate) fn of_vault(effort: Effort) -> Report {
 /// Runs each sequence ten times, each time on a new cluster described by `servers`.
 pub(crate) fn run(
     effort: Effort,
-    ways: &[Way],
+    server_clients: &[Way],
     servers: &str,
     changes: impl Fn(&Way) -> Vec<Change>,
 ) -> Report {
     let (runs, mut rows, mut notes) = (effort.of(10, 1), Vec::new(), Vec::new());
-    for way in ways {
+    for way in server_clients {
         let changes: Vec<Change> = (0..runs).flat_map(|_| changes(way)).collect();
         let (kept, outcomes): (Vec<_>, Vec<_>) =
             changes.into_iter().map(|change| (change.kept, change.outcome)).unzip();
@@ -128,8 +128,8 @@ pub(crate) fn under_load(access: &Access, way: &Way, apply: impl Fn(&str) -> Sai
         let mut client = Client::new(access);
         let kept = runtime().block_on(async {
             let keys = open_loop::acknowledged(&sent);
-            let kept = open_loop::kept(&mut client, keys, PATIENCE).await;
-            open_loop::finds_planted_faults(&mut client, &sent, PATIENCE).await;
+            let kept = open_loop::kept(&mut client, keys, TIMEOUT).await;
+            open_loop::finds_planted_faults(&mut client, &sent, TIMEOUT).await;
             kept.expect("the cluster answers afterwards")
         });
         let lost = Some(kept.lost);

@@ -33,7 +33,7 @@ pub(super) struct Treatment {
 }
 
 /// nginx's read timeout unless the Ingress sets one. The default is a minute, which a test would have to outlast.
-pub const PATIENCE_OF_NGINX: Duration = Duration::from_secs(20);
+pub const NGINX_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The ports that nginx listens on.
 #[derive(Debug, Clone, Copy)]
@@ -114,14 +114,14 @@ impl Route {
             )
         });
         let checked: String = checked.collect();
-        let patience = PATIENCE_OF_NGINX.as_secs();
+        let time_limit = NGINX_TIMEOUT.as_secs();
         format!(
             "worker_processes 2;
 pid /tmp/nginx.pid;
 events {{ worker_connections 1024; }}
 http {{
   access_log off;
-  proxy_read_timeout {patience}s;
+  proxy_read_timeout {time_limit}s;
   client_body_temp_path /tmp/client;
   proxy_temp_path /tmp/proxy;
   fastcgi_temp_path /tmp/fastcgi;

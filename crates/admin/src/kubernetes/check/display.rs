@@ -7,7 +7,7 @@ use vaultyard_controllers::sites;
 use vaultyard_render::kubernetes::Names;
 use vaultyard_target_kubernetes::access_review::Act;
 
-use super::facts::{Facts, Standing};
+use super::facts::{Facts, ObjectOwnership};
 use super::finding::Finding;
 use super::{Wanted, findings};
 
@@ -38,14 +38,14 @@ pub fn summary(plan: &Wanted<'_>, facts: &Facts, found: &[Finding]) -> String {
         },
     );
     line("namespaces", format!("{} and {}", names.namespace(), names.operations()));
-    let count = |standing: &Standing| {
+    let count = |standing: &ObjectOwnership| {
         facts.standing.iter().filter(|seen| seen.standing == *standing).count()
     };
     line(
         "objects",
         format!(
             "{} of {} exist and belong to this cluster",
-            count(&Standing::Ours),
+            count(&ObjectOwnership::Ours),
             facts.standing.len()
         ),
     );

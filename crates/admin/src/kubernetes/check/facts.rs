@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 use vaultyard_model::cluster::Placement;
-use vaultyard_plan::change::Fault;
+use vaultyard_plan::change::Violation;
 use vaultyard_render::kubernetes::pod::ZONE;
 use vaultyard_target_kubernetes::Reference;
 use vaultyard_target_kubernetes::access_review::Act;
@@ -34,7 +34,7 @@ pub struct Facts {
     /// Whether the servers already exist, and so already have nodes and volumes.
     pub servers_stand: bool,
     /// The changes in the document that cannot be applied to the existing cluster.
-    pub unfollowed: Vec<Fault>,
+    pub unfollowed: Vec<Violation>,
     /// Whether existing volumes need to be expanded.
     pub grown: bool,
 }
@@ -57,12 +57,12 @@ pub struct ExistingObject {
     /// The object.
     pub reference: Reference,
     /// The state of the existing object.
-    pub standing: Standing,
+    pub standing: ObjectOwnership,
 }
 
 /// The existence and ownership of an object.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Standing {
+pub enum ObjectOwnership {
     /// It does not exist.
     Absent,
     /// We own it.
@@ -97,7 +97,7 @@ pub struct Class {
     pub grows: bool,
 }
 
-impl Standing {
+impl ObjectOwnership {
     /// Classifies an object from the API server. `owner` defines which objects are ours.
     pub fn of(object: Option<&Value>, owner: Owner<'_>) -> Self {
         let Some(object) = object else { return Self::Absent };
@@ -201,10 +201,10 @@ mod tests {
     #[test]
     fn what_ends_is_told_from_what_stands() {
         let ours = json!({"metadata": {"labels": {"app.kubernetes.io/managed-by": "vaultyard"}}});
-        assert_eq!(Standing::of(Some(&ours), Owner::Vaultyard), Standing::Ours);
+        assert_eq!(ObjectOwnership::of(Some(&ours), Owner::Vaultyard), ObjectOwnership::Ours);
         let mut ending = ours;
         ending["metadata"]["deletionTimestamp"] = "2026-11-28T12:00:00Z".into();
-        assert_eq!(Standing::of(Some(&ending), Owner::Vaultyard), Standing::Ending);
-        assert_eq!(Standing::of(None, Owner::Vaultyard), Standing::Absent);
+        assert_eq!(ObjectOwnership::of(Some(&ending), Owner::Vaultyard), ObjectOwnership::Ending);
+        assert_eq!(ObjectOwnership::of(None, Owner::Vaultyard), ObjectOwnership::Absent);
     }
 }

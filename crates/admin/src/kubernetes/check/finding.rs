@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use vaultyard_plan::change::Fault;
+use vaultyard_plan::change::Violation;
 use vaultyard_render::kubernetes::pod::ZONE;
 use vaultyard_runtime::shell::quoted;
 use vaultyard_target_kubernetes::access_review::Act;
@@ -23,7 +23,7 @@ pub enum Finding {
     /// Another manager owns fields of one of our objects.
     Held(ApplyError),
     /// The document has a change that cannot be applied to the existing cluster.
-    Unfollowed(Fault),
+    Unfollowed(Violation),
     /// An object with the same name is being deleted.
     Ending {
         /// The object.
@@ -124,8 +124,8 @@ pub enum Placement {
 
 impl Finding {
     /// Returns whether this is an unsupported version change.
-    pub fn is_refused_passage(&self) -> bool {
-        matches!(self, Self::Unfollowed(fault) if fault.is_refused_passage())
+    pub fn is_refused_upgrade(&self) -> bool {
+        matches!(self, Self::Unfollowed(fault) if fault.is_refused_upgrade())
     }
 
     /// Returns whether this prevents `up` from succeeding.

@@ -7,7 +7,7 @@ use vaultyard_model::cluster::ObjectName;
 use vaultyard_render::kubernetes::server_pod;
 
 use super::Wanted;
-use super::facts::{Class, Facts, KeyFilesSeen, Node, Standing};
+use super::facts::{Class, Facts, KeyFilesSeen, Node, ObjectOwnership};
 use super::finding::{Finding, Missing, Placement};
 
 /// Returns all findings, in the order in which a user should fix them.
@@ -97,15 +97,17 @@ fn standing(facts: &Facts) -> impl Iterator<Item = Finding> {
         let object = seen.reference.to_string();
         let kind = seen.reference.kind();
         match &seen.standing {
-            Standing::Foreign(whose) => Some(Finding::Foreign { object, whose: whose.clone() }),
-            Standing::Ending => Some(Finding::Ending { object }),
+            ObjectOwnership::Foreign(whose) => {
+                Some(Finding::Foreign { object, whose: whose.clone() })
+            }
+            ObjectOwnership::Ending => Some(Finding::Ending { object }),
             // `up` installs this CRD.
-            Standing::NoSuchKind if kind.kind == KIND => None,
-            Standing::NoSuchKind => {
+            ObjectOwnership::NoSuchKind if kind.kind == KIND => None,
+            ObjectOwnership::NoSuchKind => {
                 let version = format!("{} {}", kind.api_version, kind.kind);
                 Some(Finding::NoSuchKind { object, version })
             }
-            Standing::Absent | Standing::Ours | Standing::Hidden => None,
+            ObjectOwnership::Absent | ObjectOwnership::Ours | ObjectOwnership::Hidden => None,
         }
     })
 }
@@ -204,7 +206,7 @@ mod tests {
         all[0].to_string()
     }
 
-    fn seen(kind: Kind, standing: Standing) -> ExistingObject {
+    fn seen(kind: Kind, standing: ObjectOwnership) -> ExistingObject {
         ExistingObject { reference: Reference::within(kind, "vault", "vault"), standing }
     }
 
@@ -217,7 +219,7 @@ mod tests {
 
     #[test]
     fn what_may_not_be_looked_at_is_not_held_against_it() {
-        let hidden = vec![seen(NAMESPACE, Standing::Hidden)];
+        let hidden = vec![seen(NAMESPACE, ObjectOwnership::Hidden)];
         let facts =
             Facts { nodes: None, classes: None, versions: None, standing: hidden, ..facts() };
         assert_eq!(found("", &facts), []);
@@ -354,9 +356,9 @@ mod tests {
     #[test]
     fn objects_of_others_and_those_that_end_are_named() {
         let standing = |standing| Facts { standing: vec![seen(NAMESPACE, standing)], ..facts() };
-        let said = sentence("", &standing(Standing::Foreign("Helm".to_owned())));
+        let said = sentence("", &standing(ObjectOwnership::Foreign("Helm".to_owned())));
         assert!(said.starts_with("the Namespace vault already exists and belongs to Helm"));
-        let said = sentence("", &standing(Standing::Ending));
+        let said = sentence("", &standing(ObjectOwnership::Ending));
         assert!(said.starts_with("the Namespace vault is being deleted"));
     }
 
@@ -372,9 +374,9 @@ mod tests {
     fn a_kind_that_nobody_installed_is_named_unless_it_is_ours() {
         let gateway = Kind::find("gateway.networking.k8s.io/v1", "Gateway").unwrap();
         let mut facts = facts();
-        facts.standing = vec![seen(VAULT_CLUSTER, Standing::NoSuchKind)];
+        facts.standing = vec![seen(VAULT_CLUSTER, ObjectOwnership::NoSuchKind)];
         assert_eq!(found("", &facts), []);
-        facts.standing = vec![seen(gateway, Standing::NoSuchKind)];
+        facts.standing = vec![seen(gateway, ObjectOwnership::NoSuchKind)];
         assert!(sentence("", &facts).contains("the kind gateway.networking.k8s.io/v1 Gateway"));
     }
 

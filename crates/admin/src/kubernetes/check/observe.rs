@@ -4,7 +4,7 @@ use futures_util::stream::{self, StreamExt, TryStreamExt};
 use serde_json::Value;
 use vaultyard_controllers::declared;
 use vaultyard_model::Cluster;
-use vaultyard_plan::change::{self, Fault};
+use vaultyard_plan::change::{self, Violation};
 use vaultyard_render::kubernetes::names::DEFINITION;
 use vaultyard_render::kubernetes::{Names, Object, optional, server_pod};
 use vaultyard_runtime::document::Document;
@@ -16,7 +16,7 @@ use vaultyard_target_kubernetes::kind::{Kind, NODE, SECRET, STORAGE_CLASS};
 use vaultyard_target_kubernetes::{Api, ApiError, Reason, Reference};
 
 use super::Wanted;
-use super::facts::{self, Class, ExistingObject, Facts, KeyFilesSeen, Node, Standing};
+use super::facts::{self, Class, ExistingObject, Facts, KeyFilesSeen, Node, ObjectOwnership};
 use super::rights::{self, HandingOn};
 use crate::kubernetes::install;
 
@@ -40,9 +40,9 @@ pub async fn facts(api: &Api, plan: &Wanted<'_>) -> Result<Facts, Failure> {
     let nodes = list(api, NODE).await?;
     let classes = list(api, STORAGE_CLASS).await?;
     let key_files = key_files(api, cluster).await?;
-    let servers_stand = standing
-        .iter()
-        .any(|seen| seen.reference.kind().kind == "StatefulSet" && seen.standing == Standing::Ours);
+    let servers_stand = standing.iter().any(|seen| {
+        seen.reference.kind().kind == "StatefulSet" && seen.standing == ObjectOwnership::Ours
+    });
     let followed = match servers_stand {
         true => followed(api, cluster).await?.map(|document| document.cluster),
         false => None,
@@ -68,7 +68,7 @@ async fn unfollowed(
     api: &Api,
     cluster: &Cluster,
     followed: Option<&Cluster>,
-) -> Result<Vec<Fault>, Failure> {
+) -> Result<Vec<Violation>, Failure> {
     let Some(followed) = followed else { return Ok(Vec::new()) };
     let object = ClusterObject::new(api.clone(), &Names::of(cluster)).read().await;
     let object = seen(object)?.flatten();
@@ -116,9 +116,11 @@ pub async fn standing(
     let each = objects.iter().map(|object| async move {
         let reference = Reference::try_from(object).map_err(failed)?;
         let standing = match look(api, &reference).await? {
-            Look::At(found) => Standing::of(found.as_ref(), install::owner(object, cluster, adopt)),
-            Look::NoSuchKind => Standing::NoSuchKind,
-            Look::Hidden => Standing::Hidden,
+            Look::At(found) => {
+                ObjectOwnership::of(found.as_ref(), install::owner(object, cluster, adopt))
+            }
+            Look::NoSuchKind => ObjectOwnership::NoSuchKind,
+            Look::Hidden => ObjectOwnership::Hidden,
         };
         Ok(ExistingObject { reference, standing })
     });
@@ -129,7 +131,7 @@ pub async fn standing(
 /// be due to an earlier object that does not exist yet.
 async fn held(api: &Api, installed: &[ExistingObject], plan: &Wanted<'_>) -> Vec<ApplyError> {
     let stand = installed.iter().zip(plan.installation);
-    let stand = stand.filter(|(seen, _)| seen.standing == Standing::Ours);
+    let stand = stand.filter(|(seen, _)| seen.standing == ObjectOwnership::Ours);
     let each = stand.map(|(seen, object)| async move {
         let options = install::dry_run(object, plan.cluster, plan.adopt);
         match api.apply(&seen.reference, &object.body, options).await {
@@ -207,6 +209,6 @@ pub async fn ours(
     objects: &[Object],
 ) -> Result<Vec<Reference>, Failure> {
     let seen = standing(api, cluster, objects, false).await?;
-    let ours = seen.into_iter().filter(|seen| seen.standing == Standing::Ours);
+    let ours = seen.into_iter().filter(|seen| seen.standing == ObjectOwnership::Ours);
     Ok(ours.map(|seen| seen.reference).collect())
 }

@@ -6,7 +6,7 @@ use vaultyard_target_kubernetes::Reference;
 use vaultyard_target_kubernetes::access_review::Act;
 use vaultyard_target_kubernetes::kind::{EVENT, POD, VAULT_CLUSTER};
 
-use super::facts::{ExistingObject, Standing};
+use super::facts::{ExistingObject, ObjectOwnership};
 
 /// Returns the permissions needed to apply the installation and watch its progress.
 pub(super) fn of_up<'a>(
@@ -15,7 +15,7 @@ pub(super) fn of_up<'a>(
 ) -> Vec<Act> {
     let apply = |seen: &ExistingObject| {
         let ExistingObject { reference, standing } = seen;
-        let create = matches!(standing, Standing::Absent | Standing::Hidden);
+        let create = matches!(standing, ObjectOwnership::Absent | ObjectOwnership::Hidden);
         let verbs: &[&str] = if create { &["get", "patch", "create"] } else { &["get", "patch"] };
         let act =
             |verb: &&str| Act::on(verb, reference.kind(), namespace(reference), name(reference));
@@ -31,7 +31,7 @@ pub(super) fn of_up<'a>(
 
 /// Returns the permissions needed to delete our objects that the document no longer requires.
 pub(super) fn to_retire<'a>(unwanted: impl Iterator<Item = &'a ExistingObject>) -> Vec<Act> {
-    let ours = unwanted.filter(|seen| seen.standing == Standing::Ours);
+    let ours = unwanted.filter(|seen| seen.standing == ObjectOwnership::Ours);
     let references = ours.map(|seen| &seen.reference);
     let act = |it: &Reference| Act::on("delete", it.kind(), namespace(it), name(it));
     references.map(act).collect()
@@ -110,7 +110,7 @@ mod tests {
     #[test]
     fn what_stands_need_not_be_created() {
         let (names, all) = installed();
-        let verbs = |standing: Standing| {
+        let verbs = |standing: ObjectOwnership| {
             let seen = all.iter().map(|object| ExistingObject {
                 reference: Reference::try_from(object).unwrap(),
                 standing: standing.clone(),
@@ -119,8 +119,11 @@ mod tests {
             let acts = of_up(seen.iter(), &names).into_iter();
             acts.filter(|act| act.resource == "namespaces").map(|act| act.verb).collect::<Vec<_>>()
         };
-        assert_eq!(verbs(Standing::Ours), ["get", "patch", "get", "patch"]);
-        assert_eq!(verbs(Standing::Absent).iter().filter(|verb| *verb == "create").count(), 2);
+        assert_eq!(verbs(ObjectOwnership::Ours), ["get", "patch", "get", "patch"]);
+        assert_eq!(
+            verbs(ObjectOwnership::Absent).iter().filter(|verb| *verb == "create").count(),
+            2
+        );
     }
 
     #[test]
@@ -131,9 +134,9 @@ mod tests {
             standing,
         };
         let all = [
-            seen("vault", Standing::Ours),
-            seen("a", Standing::Foreign("Helm".to_owned())),
-            seen("b", Standing::Absent),
+            seen("vault", ObjectOwnership::Ours),
+            seen("a", ObjectOwnership::Foreign("Helm".to_owned())),
+            seen("b", ObjectOwnership::Absent),
         ];
         let expected = Act::on("delete", ingress, Some("vault"), Some("vault"));
         assert_eq!(to_retire(all.iter()), [expected]);

@@ -15,7 +15,7 @@ use vaultyard_target_kubernetes::cluster::ClusterObject;
 use super::PAUSE;
 
 /// Enough time for one DNS reconciliation and a change at the provider.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Asks the certificates controller to remove the records. A failure does not stop `destroy`.
 pub(super) async fn withdraw(api: &Api, names: &Names, cluster: &Cluster, progress: &Progress) {
@@ -25,7 +25,7 @@ pub(super) async fn withdraw(api: &Api, names: &Names, cluster: &Cluster, progre
         _ => format!("{host} is released for another cluster"),
     };
     progress.waiting(&what);
-    let until = Instant::now() + PATIENCE;
+    let until = Instant::now() + TIMEOUT;
     let mut left = object.annotate(MANAGER, LEAVES, Some("true")).await.map(Some);
     while let Ok(Some(now)) = &left {
         // The status lists no records until the zone has been read once.

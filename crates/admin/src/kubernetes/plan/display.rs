@@ -77,7 +77,7 @@ mod tests {
     use vaultyard_target_kubernetes::apply::Difference;
     use vaultyard_target_kubernetes::{Kind, Reference};
 
-    use super::super::proposal::{Standing, change, plan, update};
+    use super::super::proposal::{CurrentState, change, plan, update};
     use super::*;
     use vaultyard_runtime::document;
 
@@ -85,7 +85,7 @@ mod tests {
         let Ok(document) = document::built_in(vaultyard_manifest::Target::Kubernetes) else {
             panic!("the built-in document is refused");
         };
-        plan(&document.cluster, Standing::default(), true, changes, Vec::new())
+        plan(&document.cluster, CurrentState::default(), true, changes, Vec::new())
     }
 
     #[test]

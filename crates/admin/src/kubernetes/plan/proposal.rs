@@ -15,7 +15,7 @@ use vaultyard_target_kubernetes::apply::Difference;
 
 /// The current state of the cluster.
 #[derive(Clone, Copy, Default)]
-pub(crate) struct Standing<'a> {
+pub(crate) struct CurrentState<'a> {
     /// The document that is in effect.
     pub followed: Option<&'a Cluster>,
     /// The cluster's status.
@@ -59,7 +59,7 @@ fn renews_pods(change: &Change) -> bool {
 /// version change.
 pub(crate) fn plan(
     cluster: &Cluster,
-    standing: Standing<'_>,
+    standing: CurrentState<'_>,
     snapshot: bool,
     compared: Vec<Option<Change>>,
     notes: Vec<String>,
@@ -79,7 +79,7 @@ pub(crate) fn plan(
 }
 
 fn consequences(
-    (cluster, Standing { followed, status }): (&Cluster, Standing<'_>),
+    (cluster, CurrentState { followed, status }): (&Cluster, CurrentState<'_>),
     snapshot: bool,
     names: &Names,
     changes: &[Change],
@@ -128,7 +128,7 @@ fn consequences(
         what: "are expanded while their servers run; they cannot shrink again".to_owned(),
     });
     let kept = Before::of(cluster, snapshot);
-    let version = followed.into_iter().flat_map(|it| way_back(it, cluster, kept));
+    let version = followed.into_iter().flat_map(|it| rollback_path(it, cluster, kept));
     // A different image is treated as a version change.
     let other_image = changes.iter().any(gives_servers_another_image);
     let change = followed.is_some_and(|it| it.servers.version != cluster.servers.version);
@@ -154,11 +154,11 @@ fn of_plugins(old: &Cluster, new: &Cluster) -> impl Iterator<Item = Consequence>
 }
 
 /// Describes how a version change can be rolled back.
-fn way_back(old: &Cluster, new: &Cluster, kept: Before) -> Option<Consequence> {
+fn rollback_path(old: &Cluster, new: &Cluster, kept: Before) -> Option<Consequence> {
     let (before, after) = (&old.servers.version, &new.servers.version);
     // Rolling back from a version that never became the leader is not an upgrade path.
-    let passage = versions::passage(new.servers.software, before, after).ok()?;
-    let what = proposal::way_back(before, after, passage, kept);
+    let upgrade_path = versions::upgrade_path(new.servers.software, before, after).ok()?;
+    let what = proposal::rollback_path(before, after, upgrade_path, kept);
     (before != after).then_some(Consequence { of: "way back".to_owned(), what })
 }
 
@@ -185,7 +185,7 @@ mod tests {
     }
 
     fn planned(changes: Vec<Option<Change>>) -> KubernetesPlan {
-        plan(&cluster(), Standing::default(), true, changes, Vec::new())
+        plan(&cluster(), CurrentState::default(), true, changes, Vec::new())
     }
 
     #[test]
@@ -194,7 +194,7 @@ mod tests {
         let level = ("log_level".to_owned(), vaultyard_model::Value::Text("debug".to_owned()));
         after.servers.configuration = vaultyard_model::Value::Map([level].into());
         let of = |changes| {
-            let standing = Standing { followed: Some(&before), status: None };
+            let standing = CurrentState { followed: Some(&before), status: None };
             let all = plan(&after, standing, true, changes, Vec::new()).consequences;
             all.into_iter().map(|it| (it.of, it.what)).collect::<Vec<_>>()
         };

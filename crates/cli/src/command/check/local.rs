@@ -8,7 +8,7 @@ use vaultyard_daemon::control::client::AskError;
 use vaultyard_daemon::prepare::{self, Addresses};
 use vaultyard_daemon::program::{self, Program};
 use vaultyard_daemon::removed;
-use vaultyard_daemon::state::Known;
+use vaultyard_daemon::state::LocalState;
 use vaultyard_model::port::clock::{Clock, Random};
 use vaultyard_model::{Cluster, Value};
 use vaultyard_runtime::failure::{Failure, Kind, bad_input};
@@ -106,7 +106,7 @@ pub(crate) async fn run(common: &Common, arguments: &Document) -> Result<ExitCod
 }
 
 /// Returns the cluster of this state directory if it is running.
-async fn running(common: &Common) -> Result<Option<Known>, Failure> {
+async fn running(common: &Common) -> Result<Option<LocalState>, Failure> {
     match local::state::control(common.state.as_deref())?.status().await {
         Err(AskError::NotRunning(_)) => Ok(None),
         _ => Ok(local::state::known(common.state.as_deref()).ok()),

@@ -6,7 +6,7 @@ use std::process::ExitCode;
 
 use vaultyard_api::Status;
 use vaultyard_daemon::document::named_or_default;
-use vaultyard_plan::production::{Known, gaps};
+use vaultyard_plan::production::{ObservedFacts, gaps};
 use vaultyard_runtime::failure::{Failure, Kind};
 
 use crate::arguments::{Common, Target};
@@ -26,7 +26,7 @@ pub(crate) async fn run(common: &Common, file: Option<&Path>) -> Result<ExitCode
     let status = status.filter(|status| status.name == cluster.name.as_str());
     let zones = status.as_ref().map_or(cluster.servers.zones.len(), zones);
     let snapshots = status.and_then(|status| status.snapshots);
-    let known = Known {
+    let known = ObservedFacts {
         one_machine: target == Target::Local,
         zones: (zones > 0).then_some(zones),
         proven: snapshots.map(|all| all.iter().any(|snapshot| snapshot.proven.is_some())),

@@ -27,7 +27,7 @@ use vaultyard_admin::kubernetes::connect::ClusterHandle;
 use vaultyard_admin::kubernetes::port_forward::Forward;
 
 /// The interval between checks that the session is alive.
-const LOOK: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Prints the environment variables for a shell.
 pub(crate) async fn run(common: &Common) -> Result<ExitCode, Failure> {
@@ -151,7 +151,7 @@ pub(crate) async fn forward(common: &Common, session: u32) -> Result<ExitCode, F
     fall_silent();
     let ended = async {
         while lives(&owner) {
-            tokio::time::sleep(LOOK).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     };
     let outcome = tokio::select! {

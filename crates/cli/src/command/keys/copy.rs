@@ -4,7 +4,7 @@ use std::process::ExitCode;
 use std::sync::Arc;
 
 use vaultyard_keys::copy::{Copied, copy};
-use vaultyard_model::port::custody::KeyStore;
+use vaultyard_model::port::key_storage::KeyStore;
 use vaultyard_runtime::failure::{Failure, failed};
 use vaultyard_runtime::system::SystemRandom;
 

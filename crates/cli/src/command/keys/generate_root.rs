@@ -3,10 +3,10 @@
 use std::process::ExitCode;
 
 use vaultyard_daemon as local;
-use vaultyard_daemon::keys::Custody;
-use vaultyard_daemon::state::Known;
+use vaultyard_daemon::keys::KeyStorage;
+use vaultyard_daemon::state::LocalState;
 use vaultyard_keys::generate_root::record::RootRecord;
-use vaultyard_keys::generate_root::{Ways, generate_root};
+use vaultyard_keys::generate_root::{RootTokenClients, generate_root};
 use vaultyard_model::port::clock::Clock;
 use vaultyard_runtime::failure::{Failure, cannot, failed};
 use vaultyard_runtime::identities;
@@ -18,8 +18,8 @@ use crate::output::root_token::{ask, leader, leaderless, show};
 
 pub(super) async fn run(
     common: &Common,
-    known: &Known,
-    custody: &Custody,
+    known: &LocalState,
+    key_storage: &KeyStorage,
     yes: Option<&str>,
 ) -> Result<ExitCode, Failure> {
     let status = local::state::control(common.state.as_deref())?.status().await.map_err(failed)?;
@@ -36,8 +36,9 @@ pub(super) async fn run(
         clients.iter().find(|(server, _)| server.as_str() == name).ok_or_else(leaderless)?;
     let socket = Client::unix(paths.server(server).admin_socket());
     let record = RootRecord::new(paths.root_tokens());
-    let keys = custody.load(&known.document.cluster.name).await?;
-    let made = generate_root(Ways { socket: &socket, tls }, &keys, &record, SystemClock.now());
+    let keys = key_storage.load(&known.document.cluster.name).await?;
+    let made =
+        generate_root(RootTokenClients { socket: &socket, tls }, &keys, &record, SystemClock.now());
     let made = made.await.map_err(failed)?;
     let shown = show(common, &made.accessor, made.token.expose_text().unwrap_or_default());
     if shown.is_err() {

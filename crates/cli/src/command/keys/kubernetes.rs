@@ -11,7 +11,7 @@ use vaultyard_api::operation::Work;
 use vaultyard_controllers::{declared, key_store};
 use vaultyard_keys::stored;
 use vaultyard_manifest::Target;
-use vaultyard_model::port::custody::KeyStore;
+use vaultyard_model::port::key_storage::KeyStore;
 use vaultyard_model::{Cluster, ClusterName};
 use vaultyard_runtime::document;
 use vaultyard_runtime::failure::{Failure, Kind, failed};

@@ -14,12 +14,12 @@ pub(crate) async fn run(common: &Common, keys: &Keys) -> Result<ExitCode, Failur
     let state = async || local::keys::of_state(common.state.as_deref()).await;
     match keys {
         Keys::Verify { restore, output } => {
-            let (known, custody) = state().await?;
-            verify::run(common, &known, &custody, *restore, output).await
+            let (known, key_storage) = state().await?;
+            verify::run(common, &known, &key_storage, *restore, output).await
         }
         Keys::Export { shares, recipients, allow_threshold } => {
-            let (known, custody) = state().await?;
-            let keys = custody.load(&known.document.cluster.name).await?;
+            let (known, key_storage) = state().await?;
+            let keys = key_storage.load(&known.document.cluster.name).await?;
             export::run(&keys, *shares, recipients, *allow_threshold)
         }
         Keys::Rekey { shares, threshold, yes } => {
@@ -27,27 +27,27 @@ pub(crate) async fn run(common: &Common, keys: &Keys) -> Result<ExitCode, Failur
             rekey::run(common, wanted, yes.as_deref()).await
         }
         Keys::Rewrap => {
-            let (known, custody) = state().await?;
-            rewrap::run(&known, &custody).await
+            let (known, key_storage) = state().await?;
+            rewrap::run(&known, &key_storage).await
         }
         Keys::Copy { file } => {
-            let (known, custody) = state().await?;
+            let (known, key_storage) = state().await?;
             let to = local::keys::store_of(&known, file).await?;
             let next = "Run `vaultyard down` and then `vaultyard up -f FILE` to use the new store.";
-            copy::run(custody.store, to, next).await
+            copy::run(key_storage.store, to, next).await
         }
         Keys::TakeOver(left) => take_over::run(Target::Local, left).await,
         Keys::Adopt { file, yes } => {
             adopt::on_this_machine(common, file.as_deref(), yes.as_deref()).await
         }
         Keys::RepairLogin => {
-            let (known, custody) = state().await?;
-            local::repair::logins(&known, &custody).await?;
+            let (known, key_storage) = state().await?;
+            local::repair::logins(&known, &key_storage).await?;
             root_token::repaired(common)
         }
         Keys::GenerateRoot { yes } => {
-            let (known, custody) = state().await?;
-            generate_root::run(common, &known, &custody, yes.as_deref()).await
+            let (known, key_storage) = state().await?;
+            generate_root::run(common, &known, &key_storage, yes.as_deref()).await
         }
     }
 }

@@ -3,9 +3,9 @@
 use std::process::ExitCode;
 
 use vaultyard_api::keys::{LastUnsealed, VerifiedKeys};
-use vaultyard_daemon::keys::Custody;
+use vaultyard_daemon::keys::KeyStorage;
 use vaultyard_daemon::snapshots;
-use vaultyard_daemon::state::Known;
+use vaultyard_daemon::state::LocalState;
 use vaultyard_keys::verify::{Verified, verify};
 use vaultyard_runtime::failure::{Failure, Kind, failed};
 
@@ -15,16 +15,17 @@ use crate::output;
 
 pub(super) async fn run(
     common: &Common,
-    known: &Known,
-    custody: &Custody,
+    known: &LocalState,
+    key_storage: &KeyStorage,
     restore: bool,
     arguments: &Output,
 ) -> Result<ExitCode, Failure> {
     let name = &known.document.cluster.name;
-    let verified = verify(name, &*custody.store, &*custody.encryption, Some(&custody.log));
+    let verified =
+        verify(name, &*key_storage.store, &*key_storage.encryption, Some(&key_storage.log));
     let mut found = for_programs(verified.await.map_err(failed)?);
     if restore && found.faults.is_empty() {
-        found.proven_by = Some(prove(common, known, custody).await?);
+        found.proven_by = Some(prove(common, known, key_storage).await?);
     }
     print(&found, arguments)
 }
@@ -40,8 +41,12 @@ fn print(found: &VerifiedKeys, arguments: &Output) -> Result<ExitCode, Failure> 
 }
 
 /// Unseals the newest snapshot with the current keys only, and returns its name.
-async fn prove(common: &Common, known: &Known, custody: &Custody) -> Result<String, Failure> {
-    let ring = custody.load_all(&known.document.cluster.name).await?;
+async fn prove(
+    common: &Common,
+    known: &LocalState,
+    key_storage: &KeyStorage,
+) -> Result<String, Failure> {
+    let ring = key_storage.load_all(&known.document.cluster.name).await?;
     let repository = snapshots::repository(known)?;
     let newest = snapshot::newest(&repository, &ring.current().header.generation).await?;
     let rekey = newest.header.map_err(failed)?.rekey;
@@ -53,13 +58,18 @@ async fn prove(common: &Common, known: &Known, custody: &Custody) -> Result<Stri
         );
     }
     let keys = |_| vec![ring.current()];
-    let found =
-        snapshot::verify::prove(common, (known, custody, &repository), &ring, &newest.name, keys);
+    let found = snapshot::verify::prove(
+        common,
+        (known, key_storage, &repository),
+        &ring,
+        &newest.name,
+        keys,
+    );
     Ok(found.await?.name)
 }
 
 fn for_programs(verified: Verified) -> VerifiedKeys {
-    let Verified { header, store, custody, last_unsealed, faults } = verified;
+    let Verified { header, store, key_storage, last_unsealed, faults } = verified;
     VerifiedKeys {
         attempt: header.generation.attempt,
         intent: header.generation.intent.to_string(),
@@ -69,8 +79,8 @@ fn for_programs(verified: Verified) -> VerifiedKeys {
         recovery: header.recovery,
         rekey: header.rekey,
         store,
-        encryption: custody.location,
-        key_beside_data: custody.key_beside_data,
+        encryption: key_storage.location,
+        key_beside_data: key_storage.key_beside_data,
         last_unsealed: last_unsealed
             .map(|(server, at)| LastUnsealed { server, at: at.to_string() }),
         faults: faults.iter().map(ToString::to_string).collect(),

@@ -13,11 +13,11 @@ use crate::arguments::Common;
 use crate::output;
 
 pub(super) async fn run(common: &Common) -> Result<ExitCode, Failure> {
-    let (known, custody) = keys::of_state(common.state.as_deref()).await?;
+    let (known, key_storage) = keys::of_state(common.state.as_deref()).await?;
     let progress = output::progress(common.quiet);
     progress.waiting("taking a snapshot from the leader");
     let (repository, moment) = (snapshots::repository(&known)?, Moment::asked(SystemClock.now()));
-    let taken = snapshots::take(&known, &custody, &repository, moment).await;
+    let taken = snapshots::take(&known, &key_storage, &repository, moment).await;
     progress.end();
     let Taken { name, header, meta } = taken?;
     if !common.quiet {

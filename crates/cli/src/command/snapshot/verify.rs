@@ -2,10 +2,10 @@
 
 use std::process::ExitCode;
 
-use vaultyard_api::Found;
+use vaultyard_api::VerifiedSnapshot;
 use vaultyard_daemon as local;
-use vaultyard_daemon::keys::Custody;
-use vaultyard_daemon::state::Known;
+use vaultyard_daemon::keys::KeyStorage;
+use vaultyard_daemon::state::LocalState;
 use vaultyard_daemon::{restore_test, snapshots};
 use vaultyard_keys::envelope::Keys;
 use vaultyard_keys::stored::KeyRing;
@@ -26,20 +26,20 @@ pub(super) async fn run(
     restore: bool,
     arguments: &Output,
 ) -> Result<ExitCode, Failure> {
-    let (known, custody) = local::keys::of_state(common.state.as_deref()).await?;
+    let (known, key_storage) = local::keys::of_state(common.state.as_deref()).await?;
     let repository = snapshots::repository(&known)?;
     let name = name.map(super::named).transpose()?;
-    let ring = custody.load_all(&known.document.cluster.name).await?;
+    let ring = key_storage.load_all(&known.document.cluster.name).await?;
     let name = match name {
         Some(name) => name,
         None => super::newest(&repository, &ring.current().header.generation).await?.name,
     };
     let found = if restore {
         let keys = |rekey| candidates(&ring, rekey);
-        prove(common, (&known, &custody, &repository), &ring, &name, keys).await?
+        prove(common, (&known, &key_storage, &repository), &ring, &name, keys).await?
     } else {
         let cluster = &known.document.cluster.name;
-        let verified = sound(&name, &repository, cluster, &ring, &*custody.encryption).await?;
+        let verified = sound(&name, &repository, cluster, &ring, &*key_storage.encryption).await?;
         found(&name, verified, None)
     };
     output::print(arguments.output, &found, verified)?;
@@ -49,14 +49,14 @@ pub(super) async fn run(
 /// Verifies the snapshot, restores it into a temporary server, and unseals that with one of `keys`.
 pub(crate) async fn prove<'a>(
     common: &Common,
-    (known, custody, repository): (&Known, &Custody, &SnapshotRepository),
+    (known, key_storage, repository): (&LocalState, &KeyStorage, &SnapshotRepository),
     ring: &'a KeyRing,
     name: &Name,
     keys: impl FnOnce(Option<u32>) -> Vec<&'a Keys>,
-) -> Result<Found, Failure> {
+) -> Result<VerifiedSnapshot, Failure> {
     let progress = output::progress(common.quiet);
     let mut stops = Stops::listen()?;
-    let of = (known, custody, repository);
+    let of = (known, key_storage, repository);
     let found = restore_test::prove(of, ring, name, keys, (&mut stops, &progress)).await;
     progress.end();
     found

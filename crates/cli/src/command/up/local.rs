@@ -9,8 +9,8 @@ use vaultyard_admin::changes::between;
 use vaultyard_api as api;
 use vaultyard_daemon as local;
 use vaultyard_daemon::assemble::channels::End;
-use vaultyard_daemon::assemble::{Assembly, assemble, give_way, stop};
-use vaultyard_daemon::inheritance::Inheritance;
+use vaultyard_daemon::assemble::{Assembly, assemble, exec_new_binary, stop};
+use vaultyard_daemon::handover::HandoverState;
 use vaultyard_daemon::prepare::{Site, not_begun, prepare};
 use vaultyard_daemon::recovery;
 use vaultyard_daemon::run::{Outcome, until_ready};
@@ -34,8 +34,8 @@ pub(crate) fn run(common: &Common, arguments: &Up) -> Result<ExitCode, Failure> 
         return wait(detach(common));
     }
     let folder = local::state::folder(common.state.as_deref())?;
-    let inheritance = Inheritance::claim(&folder)?;
-    let up = |spawner| wait(in_foreground(common, arguments, &folder, inheritance, spawner));
+    let handover = HandoverState::claim(&folder)?;
+    let up = |spawner| wait(in_foreground(common, arguments, &folder, handover, spawner));
     system::spawning(up).map_err(cannot("start", "a thread"))?
 }
 
@@ -54,7 +54,7 @@ async fn in_foreground(
     common: &Common,
     arguments: &Up,
     folder: &Path,
-    inheritance: Inheritance,
+    handover: HandoverState,
     spawner: Spawner,
 ) -> Result<ExitCode, Failure> {
     let began = Instant::now();
@@ -62,7 +62,7 @@ async fn in_foreground(
         background::leave_the_terminal()?;
     }
     let named = arguments.document.file.as_deref();
-    let document = match inheritance.has_servers() {
+    let document = match handover.has_servers() {
         // The file may have changed since the start. Only `apply` picks that up.
         true => local::document::last_or_built_in(folder)?,
         false => local::document::find(named, folder)?,
@@ -71,14 +71,14 @@ async fn in_foreground(
     let progress = output::progress(common.quiet);
     progress.say(format!("{} in {}", document.headline(), folder.display()));
     let mut stops = Stops::listen()?;
-    if !inheritance.has_servers() {
+    if !handover.has_servers() {
         local::ownership::refuse_foreign(&document.cluster, folder).await?;
     }
     let site = Site {
         folder,
         address: arguments.document.address,
         binaries: folder.join("binaries"),
-        inheritance,
+        handover,
         spawner,
     };
     let prepared = tokio::select! {
@@ -136,9 +136,9 @@ async fn live(
             Err(failure)
         }
     };
-    if *assembly.channels.end.borrow() == Some(End::GiveWay) {
+    if *assembly.channels.end.borrow() == Some(End::ExecNewBinary) {
         return tokio::select! {
-            failure = give_way(assembly, progress) => Err(failure),
+            failure = exec_new_binary(assembly, progress) => Err(failure),
             _ = stops.next() => Err(summary::at_once()),
         };
     }
@@ -162,7 +162,7 @@ async fn stay(
     let statuses = assembly.channels.status.subscribe();
     let mut asked = assembly.channels.end.subscribe();
     tokio::select! {
-        () = tell_changes(statuses, progress) => {
+        () = print_changes(statuses, progress) => {
             Err(Failure::text(Kind::Failed, "the status watcher exited"))
         }
         failure = assembly.live() => Err(failure),
@@ -183,7 +183,7 @@ fn welcome(
 }
 
 /// Prints timestamped status changes until the status channel closes.
-async fn tell_changes(mut statuses: watch::Receiver<Option<Status>>, progress: &Progress) {
+async fn print_changes(mut statuses: watch::Receiver<Option<Status>>, progress: &Progress) {
     let mut before = statuses.borrow_and_update().as_ref().map(api::Status::from);
     while statuses.changed().await.is_ok() {
         let now = statuses.borrow_and_update().as_ref().map(api::Status::from);

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use vaultyard_daemon::state::Known;
+use vaultyard_daemon::state::LocalState;
 use vaultyard_model::cluster::DnsProvider;
 use vaultyard_model::duration::Short;
 use vaultyard_model::status::Status;
@@ -14,7 +14,12 @@ use crate::environment;
 use crate::shell::quoted_path;
 
 /// Formats the summary of a ready cluster: its address, commands to try and, in the foreground, how to stop it.
-pub(crate) fn ready(known: &Known, status: &Status, took: Duration, in_background: bool) -> String {
+pub(crate) fn ready(
+    known: &LocalState,
+    status: &Status,
+    took: Duration,
+    in_background: bool,
+) -> String {
     let cluster = &known.document.cluster;
     let names = if cluster.dns.provider == DnsProvider::Embedded {
         format!("{} and others, served on {}", cluster.dns.host, known.layout.dns)
@@ -42,7 +47,7 @@ pub(crate) fn ready(known: &Known, status: &Status, took: Duration, in_backgroun
 }
 
 /// Returns the commands to try. The first one sets up the shell for the others.
-fn to_try(known: &Known) -> Vec<String> {
+fn to_try(known: &LocalState) -> Vec<String> {
     let program = known.document.cluster.servers.software.program();
     let own = system::own_program();
     let missing = environment::missing_from_path(known);

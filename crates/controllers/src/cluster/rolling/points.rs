@@ -6,7 +6,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use vaultyard_keys::fault::FaultHook;
 use vaultyard_model::port::host::HostError;
-use vaultyard_model::port::rollout::{Rollout, Standing};
+use vaultyard_model::port::rollout::{Rollout, RolloutPosition};
 use vaultyard_model::{ServerName, Version};
 use vaultyard_runtime::faults::around;
 
@@ -30,7 +30,7 @@ impl Pointed {
 
 #[async_trait]
 impl Rollout for Pointed {
-    async fn standing(&self) -> Result<Standing, HostError> {
+    async fn standing(&self) -> Result<RolloutPosition, HostError> {
         self.pods.standing().await
     }
 

@@ -13,7 +13,7 @@ use vaultyard_api::object::{ClusterStatus, Field};
 use vaultyard_api::report::AskedSnapshot;
 use vaultyard_model::port::clock::Clock;
 use vaultyard_model::port::host::HostError;
-use vaultyard_model::port::rollout::{Rollout, Stale, Standing, VersionChange};
+use vaultyard_model::port::rollout::{Rollout, RolloutPosition, Stale, VersionChange};
 use vaultyard_model::{ServerName, Software, Version};
 use vaultyard_plan::versions;
 use vaultyard_render::kubernetes::Names;
@@ -131,7 +131,7 @@ impl PodRollout {
 
     /// Replaces the rollback snapshot if it was truncated, swapped or removed, while the leader still runs the old
     /// version. After that, the snapshot is the only way to roll back.
-    async fn keep_way_back(&self, what: &str) -> Result<(), HostError> {
+    async fn keep_rollback_path(&self, what: &str) -> Result<(), HostError> {
         let Some(change) = self.change().filter(|change| !change.led) else { return Ok(()) };
         let Some(bound) = &change.snapshot else { return Ok(()) };
         let AskedSnapshot { name, taken, .. } = self.answered(what, Some(bound)).await?;
@@ -220,7 +220,7 @@ impl PodRollout {
 
 #[async_trait]
 impl Rollout for PodRollout {
-    async fn standing(&self) -> Result<Standing, HostError> {
+    async fn standing(&self) -> Result<RolloutPosition, HostError> {
         let pods = self.pods("determine which pods are up to date")?;
         if pods.leads.as_ref() == Some(&self.version) {
             if let Some(rollback) = self.rollback.as_ref().filter(|_| self.change().is_none()) {
@@ -237,7 +237,7 @@ impl Rollout for PodRollout {
         if others == 0 {
             self.ask_no_more().await?;
         }
-        Ok(Standing {
+        Ok(RolloutPosition {
             generation: self.generation,
             version: self.version.clone(),
             servers: self.servers.clone(),
@@ -246,7 +246,7 @@ impl Rollout for PodRollout {
                 .is_some_and(|it| it.covers(begun, self.wants_snapshot, SystemClock.now())),
             unfit,
             stale: pods.stay.into_iter().filter_map(|(it, pod)| Some((it, pod.stale?))).collect(),
-            hindrance: pods.hindrance.or(barred),
+            blocking_error: pods.blocking_error.or(barred),
         })
     }
 
@@ -284,7 +284,7 @@ impl Rollout for PodRollout {
             return Err(refused(&what, &why));
         }
         if leads {
-            self.keep_way_back(&what).await?;
+            self.keep_rollback_path(&what).await?;
             self.note_led().await?;
         }
         let object = Reference::within(POD, self.names.namespace(), server.as_str());

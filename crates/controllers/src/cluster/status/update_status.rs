@@ -26,7 +26,7 @@ pub(in crate::cluster) fn frozen(declared: &Value) -> Option<String> {
 }
 
 /// The last written status.
-pub(super) struct Written {
+pub(super) struct LastStatus {
     status: ClusterStatus,
     /// When it was written, or `None` if a previous controller wrote it.
     at: Option<Instant>,
@@ -35,7 +35,7 @@ pub(super) struct Written {
     resumed: Option<String>,
 }
 
-impl Written {
+impl LastStatus {
     /// Starts from the status that a previous controller wrote.
     pub(super) fn new(declared: &Value) -> Self {
         let cluster = VaultCluster::new(declared);

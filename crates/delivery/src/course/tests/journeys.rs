@@ -67,7 +67,7 @@ impl World {
             (name.clone(), Situation { standing: log.standing(), approvals: Ok(()), promoted })
         };
         let situations = self.logs.iter().map(situation).collect();
-        course(&self.pipeline, &self.wanted, &situations, at(self.minute))
+        next_steps(&self.pipeline, &self.wanted, &situations, at(self.minute))
     }
 
     fn write(&mut self, environment: &ClusterName, release: &Digest, event: Event) {

@@ -22,7 +22,7 @@ const DEEPEST: usize = 8;
 const TAR: std::ops::Range<usize> = 257..262;
 
 /// The content of the input.
-pub(super) enum Found {
+pub(super) enum ImportContent {
     /// Advisories, which were added to the [`Build`].
     Advisories,
     /// KEV or EPSS data.
@@ -43,10 +43,10 @@ pub(super) fn read(
     folder: &Path,
     brought: i64,
     build: &mut Build,
-) -> Result<Found, ImportError> {
+) -> Result<ImportContent, ImportError> {
     let mut reading = Reading { folder, brought, build };
     let found = match fs::metadata(file).map_err(ImportError::io(file))?.is_dir() {
-        true => reading.folder(file, DEEPEST).map(|()| Found::Advisories),
+        true => reading.folder(file, DEEPEST).map(|()| ImportContent::Advisories),
         false => reading.file(file),
     };
     found.map_err(|error| {
@@ -78,7 +78,7 @@ impl Reading<'_> {
         Ok(())
     }
 
-    fn file(&mut self, path: &Path) -> io::Result<Found> {
+    fn file(&mut self, path: &Path) -> io::Result<ImportContent> {
         let file = File::open(path)?;
         let most = expansion::most(file.metadata()?.len());
         let mut file = BufReader::new(file);
@@ -92,7 +92,7 @@ impl Reading<'_> {
         }
     }
 
-    fn zip(&mut self, file: BufReader<File>, most: u64) -> io::Result<Found> {
+    fn zip(&mut self, file: BufReader<File>, most: u64) -> io::Result<ImportContent> {
         let mut archive = ZipArchive::new(file)?;
         let mut left = most;
         for place in 0..archive.len() {
@@ -103,11 +103,11 @@ impl Reading<'_> {
                 left = left.saturating_sub(read);
             }
         }
-        Ok(Found::Advisories)
+        Ok(ImportContent::Advisories)
     }
 
     /// Reads uncompressed or decompressed input.
-    fn plain(&mut self, path: &Path, file: impl BufRead) -> io::Result<Found> {
+    fn plain(&mut self, path: &Path, file: impl BufRead) -> io::Result<ImportContent> {
         let mut head = Vec::new();
         let mut file = file;
         (&mut file).take(512).read_to_end(&mut head)?;
@@ -117,17 +117,17 @@ impl Reading<'_> {
         }
         if head.trim_ascii_start().first() != Some(&b'{') {
             let scores = exploits::scores(whole, self.brought)?;
-            return Ok(scores.map_or(Found::Advisories, Found::Exploits));
+            return Ok(scores.map_or(ImportContent::Advisories, ImportContent::Exploits));
         }
         let json = bounded(whole)?;
         let Some(catalogue) = exploits::catalogue(&json, self.brought) else {
             self.build.add(&path.to_string_lossy(), &json)?;
-            return Ok(Found::Advisories);
+            return Ok(ImportContent::Advisories);
         };
-        Ok(Found::Exploits(catalogue))
+        Ok(ImportContent::Exploits(catalogue))
     }
 
-    fn tar(&mut self, file: impl Read) -> io::Result<Found> {
+    fn tar(&mut self, file: impl Read) -> io::Result<ImportContent> {
         let mut exported = Vec::new();
         let mut archive = tar::Archive::new(file);
         for entry in archive.entries()? {
@@ -146,7 +146,11 @@ impl Reading<'_> {
                 self.advisory(&name, entry)?;
             }
         }
-        Ok(if exported.is_empty() { Found::Advisories } else { Found::Exported(exported) })
+        Ok(if exported.is_empty() {
+            ImportContent::Advisories
+        } else {
+            ImportContent::Exported(exported)
+        })
     }
 
     /// Adds one advisory, and returns its size in bytes.

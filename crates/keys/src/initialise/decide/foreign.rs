@@ -5,7 +5,7 @@ use super::{Decided, Decision, Look, hold};
 use crate::initialise::reason::{Reason, Stuck, Waiting};
 use crate::initialise::seen::{Membership, Refused, UnsealFacts};
 use crate::initialise::step::{Step, Wipe};
-use crate::initialise::{MEMBER_LOOK, OUTSIDE_LASTS, REMOVED_LASTS};
+use crate::initialise::{MEMBER_POLL_INTERVAL, OUTSIDE_LASTS, REMOVED_LASTS};
 
 /// Decides for a server that refuses the stored keys.
 pub(super) fn refuses(seen: &UnsealFacts, refused: &Refused) -> Decided {
@@ -22,7 +22,7 @@ pub(super) fn half_joined(seen: &UnsealFacts, otherwise: Waiting) -> Decided {
 /// receives no more writes. It can rejoin only without its data.
 pub(super) fn taken_out(seen: &UnsealFacts) -> Decided {
     let looked = seen.memory.member_looked;
-    if seen.bucket.is_some() || looked.is_none_or(|at| seen.is_recent(at, MEMBER_LOOK)) {
+    if seen.bucket.is_some() || looked.is_none_or(|at| seen.is_recent(at, MEMBER_POLL_INTERVAL)) {
         return Ok(Decision::Rest);
     }
     let Some(membership) = &seen.membership else {

@@ -9,7 +9,7 @@ use vaultyard_model::cluster::{
 };
 
 use crate::document::Planned;
-use crate::scalar::Written;
+use crate::scalar::FormattedString;
 
 /// How the unseal keys are encrypted.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
@@ -72,7 +72,7 @@ pub(crate) struct GoogleKms {
     /// The resource name of a symmetric key, without a version. Keep its older versions: they decrypt data from before
     /// a rotation.
     #[schemars(extend("x-vaultyard-stand-in" = "projects/p/locations/l/keyRings/r/cryptoKeys/k"))]
-    pub(crate) key: Written<GoogleKey>,
+    pub(crate) key: FormattedString<GoogleKey>,
 }
 
 /// A key in AWS KMS.
@@ -81,14 +81,14 @@ pub(crate) struct GoogleKms {
 pub(crate) struct AwsKms {
     /// The ID, ARN or alias of a symmetric key.
     #[schemars(extend("x-vaultyard-stand-in" = "alias/vault"))]
-    pub(crate) key_id: Written<AwsKey>,
+    pub(crate) key_id: FormattedString<AwsKey>,
     /// The region of the key.
     #[schemars(extend("x-vaultyard-stand-in" = "eu-central-1"))]
-    pub(crate) region: Written<AwsRegion>,
+    pub(crate) region: FormattedString<AwsRegion>,
     /// A custom AWS KMS endpoint.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "the regional endpoint"))]
-    pub(crate) endpoint: Option<Written<Web>>,
+    pub(crate) endpoint: Option<FormattedString<Web>>,
 }
 
 /// A key in the transit engine of another cluster.
@@ -98,18 +98,18 @@ pub(crate) struct AwsKms {
 pub(crate) struct Transit {
     /// The address of the other cluster.
     #[schemars(extend("x-vaultyard-stand-in" = "https://vault.example:8200"))]
-    pub(crate) address: Written<Web>,
+    pub(crate) address: FormattedString<Web>,
     /// The mount path of the transit engine.
     #[serde(default = "transit_mount")]
-    pub(crate) mount: Written<EnginePath>,
+    pub(crate) mount: FormattedString<EnginePath>,
     /// The name of the key. Its type must support associated data: aes256-gcm96, aes128-gcm96 or
     /// chacha20-poly1305.
     #[schemars(extend("x-vaultyard-stand-in" = "vault"))]
-    pub(crate) key: Written<EnginePath>,
+    pub(crate) key: FormattedString<EnginePath>,
     /// A file with the CA certificate that verifies the other cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "the system's trusted CAs"))]
-    pub(crate) ca_cert: Option<Written<PathBuf>>,
+    pub(crate) ca_cert: Option<FormattedString<PathBuf>>,
     /// How Vaultyard logs in to the other cluster.
     #[schemars(extend("x-vaultyard-stand-in" = {"tokenFile": "/run/vaultyard/transit-token"}))]
     pub(crate) auth: TransitAuth,
@@ -121,8 +121,8 @@ const TRANSIT_RULES: [[&str; 2]; 1] = [[
     "the transit address must use https: data keys are sent to it",
 ]];
 
-fn transit_mount() -> Written<EnginePath> {
-    Written::new("transit")
+fn transit_mount() -> FormattedString<EnginePath> {
+    FormattedString::new("transit")
 }
 
 /// How Vaultyard logs in to the other cluster.
@@ -132,7 +132,7 @@ fn transit_mount() -> Written<EnginePath> {
 pub(crate) struct TransitAuth {
     /// A file with a token that is renewed externally. It is read on each use.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) token_file: Option<Written<PathBuf>>,
+    pub(crate) token_file: Option<FormattedString<PathBuf>>,
     /// The Kubernetes auth method of the other cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) kubernetes: Option<KubernetesAuth>,
@@ -144,22 +144,22 @@ pub(crate) struct TransitAuth {
 pub(crate) struct KubernetesAuth {
     /// The mount path of the auth method.
     #[serde(default = "kubernetes_mount")]
-    pub(crate) mount: Written<EnginePath>,
+    pub(crate) mount: FormattedString<EnginePath>,
     /// The role to log in as.
     #[schemars(extend("x-vaultyard-stand-in" = "vault"))]
-    pub(crate) role: Written<EnginePath>,
+    pub(crate) role: FormattedString<EnginePath>,
     /// A file with the service account token, read on each login. The servers' pods mount one at the default path. It
     /// is valid only for the audience `vault`, so the role must set `audience=vault`.
     #[serde(default = "transit_token")]
-    pub(crate) token_file: Written<PathBuf>,
+    pub(crate) token_file: FormattedString<PathBuf>,
 }
 
-fn kubernetes_mount() -> Written<EnginePath> {
-    Written::new("kubernetes")
+fn kubernetes_mount() -> FormattedString<EnginePath> {
+    FormattedString::new("kubernetes")
 }
 
-fn transit_token() -> Written<PathBuf> {
-    Written::new(TRANSIT_TOKEN)
+fn transit_token() -> FormattedString<PathBuf> {
+    FormattedString::new(TRANSIT_TOKEN)
 }
 
 /// An AES key in a hardware security module.
@@ -168,16 +168,16 @@ fn transit_token() -> Written<PathBuf> {
 pub(crate) struct Pkcs11 {
     /// The module's PKCS#11 library. On Kubernetes it must be in the Vaultyard image.
     #[schemars(extend("x-vaultyard-stand-in" = "/usr/lib/softhsm/libsofthsm2.so"))]
-    pub(crate) module: Written<PathBuf>,
+    pub(crate) module: FormattedString<PathBuf>,
     /// The label of the token that holds the key.
     #[schemars(extend("x-vaultyard-stand-in" = "vault"))]
-    pub(crate) token_label: Written<Label>,
+    pub(crate) token_label: FormattedString<Label>,
     /// The label of an AES key that may encrypt and decrypt with GCM.
     #[schemars(extend("x-vaultyard-stand-in" = "vault"))]
-    pub(crate) key_label: Written<Label>,
+    pub(crate) key_label: FormattedString<Label>,
     /// A file with the token's user PIN. It must be readable only by its owner.
     #[schemars(extend("x-vaultyard-stand-in" = "/run/vaultyard/pin"))]
-    pub(crate) pin_file: Written<PathBuf>,
+    pub(crate) pin_file: FormattedString<PathBuf>,
 }
 
 /// A set of age keys.
@@ -187,10 +187,10 @@ pub(crate) struct Pkcs11 {
 pub(crate) struct Age {
     /// The public keys that the shares are encrypted to.
     #[schemars(extend("uniqueItems" = true, "x-vaultyard-stand-in" = []))]
-    pub(crate) recipients: Vec<Written<AgeRecipient>>,
+    pub(crate) recipients: Vec<FormattedString<AgeRecipient>>,
     /// A file with the identity of one of the recipients. It must be readable only by its owner.
     #[schemars(extend("x-vaultyard-stand-in" = "/run/vaultyard/identity"))]
-    pub(crate) identity_file: Written<PathBuf>,
+    pub(crate) identity_file: FormattedString<PathBuf>,
 }
 
 /// CEL rule for the API server; see `rules.rs`.

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use vaultyard_model::cluster::{AwsRegion, Bucket, Prefix, Web};
 
 use crate::document::Planned;
-use crate::scalar::Written;
+use crate::scalar::FormattedString;
 
 /// Where the encrypted unseal keys are stored.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
@@ -55,7 +55,7 @@ pub(crate) struct Directory {
         "x-vaultyard-support" = "local",
         "x-vaultyard-default" = "a subdirectory of the state directory"
     ))]
-    pub(crate) path: Option<Written<PathBuf>>,
+    pub(crate) path: Option<FormattedString<PathBuf>>,
 }
 
 /// A Google Cloud Storage bucket.
@@ -64,11 +64,11 @@ pub(crate) struct Directory {
 pub(crate) struct GoogleStorage {
     /// The name of the bucket. It must exist. Turn on object versioning.
     #[schemars(extend("x-vaultyard-stand-in" = "vault-keys"))]
-    pub(crate) bucket: Written<Bucket>,
+    pub(crate) bucket: FormattedString<Bucket>,
     /// The object name prefix. Use a different one for each cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "the name of the cluster; for snapshots NAME/snapshots"))]
-    pub(crate) prefix: Option<Written<Prefix>>,
+    pub(crate) prefix: Option<FormattedString<Prefix>>,
 }
 
 /// An S3 bucket.
@@ -77,18 +77,18 @@ pub(crate) struct GoogleStorage {
 pub(crate) struct S3 {
     /// The name of the bucket. It must exist. Turn on object versioning.
     #[schemars(extend("x-vaultyard-stand-in" = "vault-keys"))]
-    pub(crate) bucket: Written<Bucket>,
+    pub(crate) bucket: FormattedString<Bucket>,
     /// The object name prefix. Use a different one for each cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "the name of the cluster; for snapshots NAME/snapshots"))]
-    pub(crate) prefix: Option<Written<Prefix>>,
+    pub(crate) prefix: Option<FormattedString<Prefix>>,
     /// The region of the bucket.
     #[schemars(extend("x-vaultyard-stand-in" = "eu-central-1"))]
-    pub(crate) region: Written<AwsRegion>,
+    pub(crate) region: FormattedString<AwsRegion>,
     /// A custom S3 endpoint.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "the regional endpoint"))]
-    pub(crate) endpoint: Option<Written<Web>>,
+    pub(crate) endpoint: Option<FormattedString<Web>>,
 }
 
 /// Kubernetes Secrets. This store has no options.

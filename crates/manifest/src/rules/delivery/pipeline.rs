@@ -2,10 +2,10 @@
 
 use super::{DeliveryRule, Rules, text};
 use crate::document::{Environment, Pipeline};
-use crate::nearest::did_you_mean;
 use crate::node::Node;
 use crate::order::ordered;
 use crate::report::Report;
+use crate::spelling::did_you_mean;
 
 const PATH: &str = "spec.environments";
 /// The maximum number of environments, chosen to keep a pipeline readable.

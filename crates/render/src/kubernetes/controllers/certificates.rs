@@ -21,7 +21,7 @@ pub static CERTIFICATES: Controller = Controller {
     rights,
     wanted: |_| true,
     speaks_to_servers: true,
-    egress: |cluster, release| providers::ways(cluster, &release.ports),
+    egress: |cluster, release| providers::server_clients(cluster, &release.ports),
     equip,
     variables: |_| Vec::new(),
     alert: [

@@ -30,7 +30,7 @@ pub static IMAGES: Controller = Controller {
     rights,
     wanted: |cluster| cluster.images.watch.is_some(),
     speaks_to_servers: false,
-    egress: registries::ways,
+    egress: registries::server_clients,
     equip,
     variables,
     alert: [

@@ -11,7 +11,7 @@ use crate::kubernetes::ports::Ports;
 
 /// Returns the rules, and the ports that they open to all addresses. A rehearsal holds another cluster's data, so it
 /// gets no such port if the API server's addresses are known.
-pub(super) fn ways(
+pub(super) fn server_clients(
     cluster: &Cluster,
     ports: &Ports,
 ) -> (Vec<NetworkPolicyEgressRule>, BTreeSet<u16>) {

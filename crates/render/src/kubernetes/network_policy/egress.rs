@@ -11,7 +11,7 @@ use vaultyard_model::cluster::{Egress, Peer, PeerPort};
 
 use super::port;
 
-pub(super) fn ways(cluster: &Cluster) -> impl Iterator<Item = NetworkPolicyEgressRule> {
+pub(super) fn server_clients(cluster: &Cluster) -> impl Iterator<Item = NetworkPolicyEgressRule> {
     cluster.kubernetes.egress.iter().map(|Egress { to, ports }| NetworkPolicyEgressRule {
         to: (!to.is_empty()).then(|| to.iter().map(peer).collect()),
         ports: (!ports.is_empty()).then(|| ports.iter().map(ports_of).collect()),

@@ -25,7 +25,10 @@ const AZURE_IDENTITY: (&str, &[i32]) = ("169.254.169.254/32", &[80]);
 const CLOUDS: u16 = 443;
 
 /// Returns the rules that this document needs in addition to the ports that are `open` to all addresses.
-pub(super) fn ways(cluster: &Cluster, open: &BTreeSet<u16>) -> Vec<NetworkPolicyEgressRule> {
+pub(super) fn server_clients(
+    cluster: &Cluster,
+    open: &BTreeSet<u16>,
+) -> Vec<NetworkPolicyEgressRule> {
     let mut all = Vec::new();
     let ports = ports(cluster, open);
     if !ports.is_empty() {

@@ -11,7 +11,7 @@ use super::port;
 use crate::kubernetes::ports::Ports;
 
 /// Returns the rules that this document needs. They match by port only, because addresses change.
-pub(crate) fn ways(cluster: &Cluster, open: &Ports) -> Vec<NetworkPolicyEgressRule> {
+pub(crate) fn server_clients(cluster: &Cluster, open: &Ports) -> Vec<NetworkPolicyEgressRule> {
     let provider = &cluster.dns.provider;
     let mut web: BTreeSet<u16> = cluster.acme().iter().map(|acme| acme.directory.port()).collect();
     let listed = provider.name_servers().iter().map(NameServer::address);

@@ -11,7 +11,7 @@ use super::port;
 use crate::kubernetes::release::Release;
 
 /// Returns the rules for the images controller.
-pub(crate) fn ways(cluster: &Cluster, release: &Release) -> Vec<NetworkPolicyEgressRule> {
+pub(crate) fn server_clients(cluster: &Cluster, release: &Release) -> Vec<NetworkPolicyEgressRule> {
     let Some(watch) = &cluster.images.watch else { return Vec::new() };
     let hosts = [&release.vaultyard, &release.server].map(|it| it.split('/').next().unwrap_or(it));
     let hosts = hosts.map(|host| (host, watch.plain_http));

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 use vaultyard_model::Cluster;
-use vaultyard_model::cluster::{DnsProvider, Front, FrontTls, Issuer, Way};
+use vaultyard_model::cluster::{DnsProvider, Front, FrontTls, Issuer, RouteKind};
 
 use super::gateway_api::{self, gateway};
 use super::{Resource, ingress, resource};
@@ -24,8 +24,8 @@ pub(super) fn objects(cluster: &Cluster, names: &Names) -> Vec<Object> {
     match &cluster.ingress.front {
         None => Vec::new(),
         Some(front) => match &front.way {
-            Way::Ingress { class } => ingress::ingress(cluster, names, front, class.as_str()),
-            Way::Gateway { .. } | Way::SharedGateway { .. } => {
+            RouteKind::Ingress { class } => ingress::ingress(cluster, names, front, class.as_str()),
+            RouteKind::Gateway { .. } | RouteKind::SharedGateway { .. } => {
                 gateway_api::objects(cluster, names, front)
             }
         },
@@ -41,9 +41,9 @@ pub fn entrance(cluster: &Cluster, names: &Names) -> Option<(Resource, String)> 
     }
     match cluster.ingress.front.as_ref().map(|front| &front.way) {
         None => Some((resource("v1", "Service", "services"), names.service().to_owned())),
-        Some(Way::Ingress { .. }) => Some((ingress::RESOURCE, names.front().to_owned())),
-        Some(Way::Gateway { .. }) => Some((gateway::RESOURCE, names.front().to_owned())),
-        Some(Way::SharedGateway { .. }) => None,
+        Some(RouteKind::Ingress { .. }) => Some((ingress::RESOURCE, names.front().to_owned())),
+        Some(RouteKind::Gateway { .. }) => Some((gateway::RESOURCE, names.front().to_owned())),
+        Some(RouteKind::SharedGateway { .. }) => None,
     }
 }
 
@@ -66,7 +66,7 @@ pub(in crate::kubernetes) fn service_annotations(
 ) -> Vec<(&'static str, String)> {
     let of_google = |front: &&Front| front.google.is_some();
     match cluster.ingress.front.as_ref().filter(of_google).map(|front| &front.way) {
-        Some(Way::Ingress { .. }) => vec![
+        Some(RouteKind::Ingress { .. }) => vec![
             // Route directly to pods. Through nodes, a terminating proxy would still receive requests.
             ("cloud.google.com/neg", json!({"ingress": true}).to_string()),
             ("cloud.google.com/app-protocols", json!({PORT: "HTTPS"}).to_string()),
@@ -82,7 +82,7 @@ pub(in crate::kubernetes) fn service_annotations(
 /// Returns the `appProtocol` of the proxies' port, if a GKE Gateway needs it.
 pub(in crate::kubernetes) fn application_protocol(cluster: &Cluster) -> Option<String> {
     let front = cluster.ingress.front.as_ref()?;
-    let is_gateway = !matches!(front.way, Way::Ingress { .. });
+    let is_gateway = !matches!(front.way, RouteKind::Ingress { .. });
     // A passthrough Gateway uses plain TCP.
     let speaks = is_gateway && front.tls != FrontTls::Passthrough;
     (speaks && front.google.is_some()).then(|| "HTTPS".to_owned())

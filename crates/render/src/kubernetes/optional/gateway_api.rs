@@ -8,7 +8,7 @@ pub(super) mod tls_route;
 
 use serde_json::{Value as Json, json};
 use vaultyard_model::Cluster;
-use vaultyard_model::cluster::{Front, FrontTls, Way};
+use vaultyard_model::cluster::{Front, FrontTls, RouteKind};
 
 use super::front::PORT_NUMBER;
 use super::google;
@@ -25,7 +25,7 @@ const HTTP: &str = "http";
 /// Returns the Gateway API objects.
 pub(super) fn objects(cluster: &Cluster, names: &Names, front: &Front) -> Vec<Object> {
     let mut all = Vec::new();
-    if let Way::Gateway { class } = &front.way {
+    if let RouteKind::Gateway { class } = &front.way {
         all.push(gateway::gateway(cluster, names, front, class.as_str()));
     }
     if front.tls == FrontTls::Passthrough {
@@ -40,7 +40,7 @@ pub(super) fn objects(cluster: &Cluster, names: &Names, front: &Front) -> Vec<Ob
         all.extend(google::policies(cluster, names, front, google));
     }
     all.push(http_route::http_route(cluster, names, front));
-    if matches!(front.way, Way::Gateway { .. }) {
+    if matches!(front.way, RouteKind::Gateway { .. }) {
         all.push(http_route::redirect(cluster, names));
     }
     all
@@ -54,7 +54,7 @@ pub(super) fn reference(name: &str) -> Json {
 /// Returns a route's parent Gateway, with the listener if it is known.
 fn parent(names: &Names, front: &Front, listener: &str) -> Json {
     match &front.way {
-        Way::SharedGateway { name, namespace, listener } => {
+        RouteKind::SharedGateway { name, namespace, listener } => {
             let mut parent = reference(name.as_str());
             if let Some(namespace) = namespace {
                 parent["namespace"] = json!(namespace.as_str());
@@ -64,7 +64,7 @@ fn parent(names: &Names, front: &Front, listener: &str) -> Json {
             }
             parent
         }
-        Way::Gateway { .. } | Way::Ingress { .. } => own_parent(names, listener),
+        RouteKind::Gateway { .. } | RouteKind::Ingress { .. } => own_parent(names, listener),
     }
 }
 

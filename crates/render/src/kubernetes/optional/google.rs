@@ -8,7 +8,7 @@ pub(super) mod health_check_policy;
 
 use serde_json::{Value as Json, json};
 use vaultyard_model::Cluster;
-use vaultyard_model::cluster::{Front, FrontTls, GoogleLoadBalancer, GoogleName, Way};
+use vaultyard_model::cluster::{Front, FrontTls, GoogleLoadBalancer, GoogleName, RouteKind};
 
 use super::front::{request_seconds, timeout_seconds};
 use crate::kubernetes::names::Names;
@@ -49,7 +49,7 @@ pub(super) fn policies(
     google: &GoogleLoadBalancer,
 ) -> Vec<Object> {
     let mut all = treatments(cluster, names, google);
-    if let (Way::Gateway { .. }, Some(policy)) = (&front.way, &google.ssl_policy) {
+    if let (RouteKind::Gateway { .. }, Some(policy)) = (&front.way, &google.ssl_policy) {
         all.push(gcp_gateway_policy::gcp_gateway_policy(names, policy));
     }
     all

@@ -173,7 +173,7 @@ fn a_persons_annotation_stands_where_vaultyard_has_the_same() {
 fn a_persons_labels_do_not_replace_ours() {
     let labels = BTreeMap::from([
         ("release".to_owned(), "prometheus".to_owned()),
-        ("app.kubernetes.io/managed-by".to_owned(), "somebody".to_owned()),
+        ("app.kubernetes.io/managed-by".to_owned(), "another".to_owned()),
     ]);
     let all = everything(&watched(3, Collector::Operator { labels, namespace: None }));
     let labels = &the(&all, "PodMonitor", "vault")["metadata"]["labels"];

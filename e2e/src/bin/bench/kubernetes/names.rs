@@ -19,7 +19,7 @@ use crate::{Effort, runtime};
 
 const ZONE: &str = "example.test";
 /// The timeout for every wait.
-const PATIENCE: Duration = Duration::from_secs(600);
+const TIMEOUT: Duration = Duration::from_secs(600);
 /// The minimum interval between objects: external-dns handles events at most every five seconds.
 const BETWEEN: Duration = Duration::from_secs(7);
 /// The idle memory of cert-manager's three processes in MiB, measured in a separate setup.
@@ -73,7 +73,7 @@ pub(crate) fn run(effort: Effort) -> Report {
                 scope.spawn(move || {
                     let answers = || answers(side.bind.address, &name);
                     while !answers() {
-                        assert!(began.elapsed() < PATIENCE, "{name} is not published");
+                        assert!(began.elapsed() < TIMEOUT, "{name} is not published");
                         std::thread::sleep(Duration::from_millis(5));
                     }
                     side.appeared.push(began.elapsed().as_secs_f64());
@@ -86,7 +86,7 @@ pub(crate) fn run(effort: Effort) -> Report {
     let many = effort.of(5_000, 100);
     create(&cluster, many);
     for side in [&ours, &theirs] {
-        wait("all names are published", PATIENCE, || (side.count() > many).then_some(()));
+        wait("all names are published", TIMEOUT, || (side.count() > many).then_some(()));
     }
     let controllers = controllers(&cluster);
     let whose = [(&ours, &controllers[..]), (&theirs, &[external_dns.id()][..])];

@@ -10,7 +10,7 @@ use serde_json::{Deserializer, Value};
 use crate::process::Owned;
 
 /// The timeout for every wait.
-const PATIENCE: Duration = Duration::from_secs(180);
+const TIMEOUT: Duration = Duration::from_secs(180);
 
 /// The observed pods of a namespace.
 pub(super) struct Pods {
@@ -47,7 +47,7 @@ impl Pods {
         what: &str,
         look: impl Fn(&BTreeMap<String, Value>) -> Option<T>,
     ) -> (Instant, T) {
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + TIMEOUT;
         let mut at = Instant::now();
         loop {
             if let Some(found) = look(&self.known) {
@@ -55,7 +55,7 @@ impl Pods {
             }
             let left = deadline.saturating_duration_since(Instant::now());
             let Ok((told, mut event)) = self.events.recv_timeout(left) else {
-                panic!("not within {PATIENCE:?}: {what}");
+                panic!("not within {TIMEOUT:?}: {what}");
             };
             at = told;
             let pod = event["object"].take();

@@ -15,7 +15,7 @@ use vaultyard_runtime::failure::{Failure, Kind, failed};
 use vaultyard_target_kubernetes::Reference;
 use vaultyard_target_kubernetes::cluster::ClusterObject;
 use vaultyard_target_kubernetes::kind::{LEASE, POD, SECRET};
-use vaultyard_target_kubernetes::lease::hindrance;
+use vaultyard_target_kubernetes::lease::blocking_error;
 use zeroize::Zeroizing;
 
 use super::{Goal, Replacing, not_shown};
@@ -52,7 +52,7 @@ impl Replacing for ClusterHandle {
         let lease =
             Reference::within(LEASE, self.names.operations(), &CERTIFICATES.objects(&self.names));
         let lease = self.api.get(&lease).await.ok().flatten().unwrap_or_default();
-        let Some(why) = hindrance(&lease).and_then(|said| refusal_in(said, step)) else {
+        let Some(why) = blocking_error(&lease).and_then(|said| refusal_in(said, step)) else {
             return Ok(());
         };
         let object = ClusterObject::new(self.api.clone(), &self.names);

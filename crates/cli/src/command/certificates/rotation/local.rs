@@ -7,7 +7,7 @@ use vaultyard_certificates::Folder;
 use vaultyard_certificates::authority::rotation::{self, Asked, Rotation};
 use vaultyard_daemon as local;
 use vaultyard_daemon::control::client::{AskError, Control};
-use vaultyard_daemon::state::Known;
+use vaultyard_daemon::state::LocalState;
 use vaultyard_runtime::failure::{Failure, failed};
 use vaultyard_runtime::progress::Progress;
 use vaultyard_target_local::lock::Lock;
@@ -19,7 +19,7 @@ use crate::output;
 
 /// The cluster of a state directory.
 struct Here<'a> {
-    known: Known,
+    known: LocalState,
     control: Control,
     /// The lock on the state directory, if the cluster is not running.
     lock: Option<Lock>,

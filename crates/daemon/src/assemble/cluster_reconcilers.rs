@@ -1,0 +1,321 @@
+//! The cluster-wide reconcilers (reconcilers), each a row of `vaultyard_plan::reconcilers`. Their work can outlast a scaling
+//! step, so they keep running and read the current servers in each round.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use tokio::sync::watch;
+use vaultyard_certificates::tls::ByHost;
+use vaultyard_dns::plan::Wanted;
+use vaultyard_engine::reconcile_loop::Running;
+use vaultyard_engine::rollout::Roller;
+use vaultyard_keys::generate_root::record::RootRecord;
+use vaultyard_model::cluster::{Acme, Challenge, Dns, Existing};
+use vaultyard_model::port::challenge::Challenges;
+use vaultyard_model::port::zone::{RecordKind, RecordName};
+use vaultyard_model::{Layout, ServerName, chain};
+use vaultyard_plan::reconcilers;
+use vaultyard_proxy::Handle;
+use vaultyard_runtime::acme::PersistentChallenge;
+use vaultyard_runtime::failure::{Failure, failed};
+use vaultyard_runtime::http_challenges::HttpChallenges;
+use vaultyard_runtime::reconcilers::access::{self, ServerClients};
+use vaultyard_runtime::reconcilers::existing_certificate::ExistingCertificate;
+use vaultyard_runtime::reconcilers::image_policy::ImagePolicyReconciler;
+use vaultyard_runtime::reconcilers::names::{Before, Desired, Names};
+use vaultyard_runtime::reconcilers::public_certificate::{CertificateMemory, PublicCertificate};
+use vaultyard_runtime::reconcilers::{After, Ports, never, start_per_cluster};
+use vaultyard_runtime::{faults, identities, images, names, system};
+use vaultyard_target_local::release::Record;
+use vaultyard_vault::Client;
+
+use super::channels::Channels;
+use super::target_ports::TargetPorts;
+use crate::error::DaemonError;
+use crate::members::Members;
+use crate::plugins::LocalSite;
+use crate::public_certificate::{self, ExistingFiles, LocalStore};
+use crate::rollout::LocalRollout;
+use crate::snapshots::Scheduled;
+
+/// The clients of each server for access setup.
+type AllWays = Arc<BTreeMap<ServerName, ServerClients>>;
+
+/// The cluster-wide reconcilers.
+pub(super) struct ClusterReconcilers {
+    /// Their tasks.
+    pub(super) running: Running,
+    /// The ports of the reconcilers that both targets run.
+    pub(super) ports: Ports,
+    members: watch::Sender<Members>,
+    server_clients: watch::Sender<AllWays>,
+}
+
+impl ClusterReconcilers {
+    /// Starts the reconcilers.
+    pub(super) fn start(
+        target_ports: &TargetPorts,
+        members: Members,
+        channels: &Channels,
+        (proxy, by_host): (Handle, Arc<ByHost>),
+    ) -> Result<Self, Failure> {
+        let (members, server_clients) =
+            (watch::Sender::new(members), watch::Sender::new(server_clients(target_ports)?));
+        let ports = ports(target_ports, channels, members.subscribe(), server_clients.subscribe());
+        let mut running = Running::new(target_ports.clock.clone());
+        start_per_cluster(&ports, &mut running);
+        let mut reconcilers = Self { running, ports, members, server_clients };
+        reconcilers.start_rollout(target_ports, channels, proxy);
+        reconcilers.start_image_policy(target_ports, channels);
+        reconcilers.start_names(target_ports, channels, by_host)?;
+        Ok(reconcilers)
+    }
+
+    /// Updates the set of servers.
+    pub(super) fn stand(
+        &mut self,
+        target_ports: &TargetPorts,
+        members: Members,
+    ) -> Result<(), Failure> {
+        self.server_clients.send_replace(server_clients(target_ports)?);
+        self.members.send_replace(members);
+        self.ports.cluster = target_ports.cluster().clone();
+        Ok(())
+    }
+
+    /// Starts the rollout reconciler. A new document wakes it.
+    fn start_rollout(&mut self, target_ports: &TargetPorts, channels: &Channels, proxy: Handle) {
+        let rollout = LocalRollout {
+            launcher: target_ports.launcher.clone(),
+            members: self.members.subscribe(),
+            operator: target_ports.session.clone(),
+            proxy,
+            key_storage: (
+                target_ports.key_storage.clone(),
+                self.running.report(&reconcilers::KEY_CHECK),
+            ),
+            observed: channels.observed.subscribe(),
+            cluster: channels.cluster.subscribe(),
+            standing: channels.standing.clone(),
+            without_snapshot: channels.without_snapshot.subscribe(),
+            generation: channels.generation.subscribe(),
+            clock: target_ports.clock.clone(),
+            faults: faults::hook(),
+        };
+        let roller = Roller::new(Arc::new(rollout), channels.observed.subscribe());
+        let wake = channels.generation.subscribe();
+        self.running.start(&reconcilers::ROLLOUT, None, roller, wake);
+    }
+
+    /// Starts checking the server binary against the image policy, if the document has one.
+    fn start_image_policy(&mut self, target_ports: &TargetPorts, channels: &Channels) {
+        if !(reconcilers::IMAGE_POLICY.wanted)(target_ports.cluster()) {
+            return;
+        }
+        let (members, paths) = (self.members.subscribe(), target_ports.paths().clone());
+        let programs = move || {
+            let standing = members.borrow().processes.keys().cloned().collect::<Vec<_>>();
+            let read = |server: &ServerName| Record::read(&paths.server(server).release());
+            let started = standing.iter().filter_map(|server| read(server).transpose());
+            let program = |it: Record| (it.release.program, it.release.version);
+            started.map(|it| it.map(program).map_err(|error| chain(&error))).collect()
+        };
+        // Use the same directory as the commands.
+        let named = system::variable("VAULTYARD_ADVISORIES").map(PathBuf::from);
+        let folder = images::advisories(named.as_deref()).ok();
+        let reconciler =
+            ImagePolicyReconciler::new(channels.cluster.subscribe(), Box::new(programs), folder);
+        let wake = channels.generation.subscribe();
+        self.running.start(&reconcilers::IMAGE_POLICY, None, reconciler, wake);
+    }
+
+    /// Starts the reconcilers for DNS records and the public certificate, if the document requests them.
+    fn start_names(
+        &mut self,
+        target_ports: &TargetPorts,
+        channels: &Channels,
+        served: Arc<ByHost>,
+    ) -> Result<(), Failure> {
+        let dns = &target_ports.cluster().dns;
+        let provider = names::Provider::of(dns, target_ports.clock.clone())?;
+        let acme = target_ports.cluster().acme();
+        // HTTP-01 needs the host name to resolve first; DNS challenges do not.
+        let name_first = acme.is_none_or(|acme| acme.challenge == Challenge::Http01);
+        let mut certificate = After::NOTHING;
+        let why = "waiting for the certificate to be served before publishing the DNS record";
+        if let Some(Existing::Files { certificate: file, key }) =
+            target_ports.cluster().existing_certificate()
+        {
+            let files = ExistingFiles {
+                certificate: file.clone(),
+                key: key.clone(),
+                served: served.clone(),
+                address: target_ports.layout().proxy,
+                host: dns.host.clone(),
+            };
+            let (host, of) = (dns.host.clone(), Arc::new(files));
+            let reconciler = ExistingCertificate { host, of, served: None };
+            let report =
+                self.running.start(&reconcilers::PUBLIC_CERTIFICATE, None, reconciler, never());
+            certificate = After { report: Some(report), why };
+        }
+        if let Some(acme) = acme.filter(|_| !name_first) {
+            let reconciler =
+                public_certificate(target_ports, acme, provider.as_ref(), served.clone())?;
+            let report =
+                self.running.start(&reconcilers::PUBLIC_CERTIFICATE, None, reconciler, never());
+            certificate = After { report: Some(report), why };
+        }
+        let mut name = After::NOTHING;
+        if let Some(names::Provider { zone, servers }) = provider.clone() {
+            let reconciler = Names {
+                zone,
+                servers,
+                desired: watch::channel(Desired {
+                    records: vec![wanted(dns, target_ports.layout())],
+                    ..Desired::default()
+                })
+                .1,
+                host: RecordName::of(&dns.host),
+                // A single name never has enough deletions to need approval.
+                approved: watch::channel(None).1,
+                owner: dns.ownership.id.clone(),
+                instance: names::instance(
+                    &dns.ownership,
+                    target_ports.prepared.state.instance_id(),
+                ),
+                policy: dns.policy,
+                naming: names::naming(&dns.ownership)?,
+                after: certificate,
+                told: channels.published.clone(),
+                before: Before::default(),
+            };
+            let report = self.running.start(&reconcilers::NAMES, None, reconciler, never());
+            name = After {
+                report: Some(report),
+                why: "waiting for the host name to resolve to this cluster",
+            };
+        }
+        if let Some(acme) = acme.filter(|_| name_first) {
+            let mut reconciler = public_certificate(target_ports, acme, provider.as_ref(), served)?;
+            reconciler.after = name;
+            self.running.start(&reconcilers::PUBLIC_CERTIFICATE, None, reconciler, never());
+        }
+        Ok(())
+    }
+}
+
+/// Returns the local target's ports for the reconcilers that both targets run.
+fn ports(
+    target_ports: &TargetPorts,
+    channels: &Channels,
+    members: watch::Receiver<Members>,
+    server_clients: watch::Receiver<AllWays>,
+) -> Ports {
+    let TargetPorts { prepared, key_storage, launcher, session, .. } = target_ports;
+    let (cluster, paths) = (target_ports.cluster(), target_ports.paths());
+    let scheduled = Arc::new(Scheduled {
+        repository: Arc::new(
+            key_storage.stores.snapshots(paths.snapshots(), &cluster.snapshots.store),
+        ),
+        key_storage: key_storage.clone(),
+        members,
+        observed: channels.observed.subscribe(),
+    });
+    let client_authorities = prepared.authority.clients_pem();
+    Ports {
+        cluster: cluster.clone(),
+        server: None,
+        generation: channels.generation.subscribe(),
+        observed: channels.observed.subscribe(),
+        store: key_storage.store.clone(),
+        encryption: key_storage.encryption.clone(),
+        stores: watch::channel(key_storage.stores.clone()).1,
+        session: session.clone(),
+        server_clients: server_clients.clone(),
+        settings: access::settings(cluster, prepared.document.built_in, client_authorities),
+        record: RootRecord::new(paths.root_tokens()),
+        root_token: watch::Sender::new(None),
+        plugins: Arc::new(LocalSite {
+            paths: paths.clone(),
+            launcher: launcher.clone(),
+            cluster: channels.cluster.subscribe(),
+            observed: channels.observed.subscribe(),
+            server_clients,
+        }),
+        // Schedule changes take effect after `down` and `up`.
+        snapshots: watch::channel(cluster.snapshots.clone()).1,
+        taking: scheduled.clone(),
+        restoring: scheduled,
+    }
+}
+
+/// Returns the DNS record that points to the proxy.
+fn wanted(dns: &Dns, layout: &Layout) -> Wanted {
+    let address = layout.proxy.ip();
+    Wanted {
+        name: RecordName::of(&dns.host),
+        kind: if address.is_ipv4() { RecordKind::A } else { RecordKind::Aaaa },
+        ttl: None,
+        values: BTreeSet::from([address.to_string()]),
+        resource: "vaultyard".to_owned(),
+    }
+}
+
+fn public_certificate(
+    target_ports: &TargetPorts,
+    acme: &Acme,
+    provider: Option<&names::Provider>,
+    served: Arc<ByHost>,
+) -> Result<PublicCertificate, Failure> {
+    let (paths, host) = (target_ports.paths(), &target_ports.cluster().dns.host);
+    let challenges: Arc<dyn Challenges> = match acme.challenge {
+        Challenge::Http01 => {
+            let address = SocketAddr::new(target_ports.layout().proxy.ip(), acme.http_port);
+            Arc::new(HttpChallenges::new(address))
+        }
+        Challenge::DnsPersist01 => Arc::new(PersistentChallenge),
+        Challenge::Dns01 => {
+            let provider = provider.ok_or_else(|| failed(DaemonError::NobodyWritesProofs))?;
+            Arc::new(provider.challenges())
+        }
+    };
+    Ok(PublicCertificate {
+        names: vec![host.clone()],
+        directory: acme.directory.as_str().to_owned(),
+        acme: vaultyard_runtime::acme::authority(acme)?,
+        challenge: acme.challenge,
+        challenges,
+        store: Arc::new(LocalStore {
+            folder: public_certificate::folder(paths),
+            record: paths.pki().join("acme.account"),
+            authority: target_ports.prepared.authority.clone(),
+            random: target_ports.random.clone(),
+            served,
+            address: target_ports.layout().proxy,
+            host: host.clone(),
+        }),
+        after: After::NOTHING,
+        found: CertificateMemory::default(),
+    })
+}
+
+fn server_clients(target_ports: &TargetPorts) -> Result<AllWays, Failure> {
+    let tls = identities::tls(
+        target_ports.prepared.authority.root_pem(),
+        &target_ports.prepared.administrator,
+    )?;
+    let software = target_ports.cluster().servers.software;
+    let mut administrators = identities::clients(&target_ports.layout().sites(), software, &tls)?;
+    let server_clients = |(name, vaultyard): (&ServerName, &Arc<Client>)| {
+        let server_clients = ServerClients {
+            vaultyard: vaultyard.clone(),
+            administrator: administrators.remove(name)?,
+            socket: Client::unix(target_ports.paths().server(name).admin_socket()),
+        };
+        Some((name.clone(), server_clients))
+    };
+    Ok(Arc::new(target_ports.clients.iter().filter_map(server_clients).collect()))
+}

@@ -1,0 +1,109 @@
+//! The per-server reconcilers (reconcilers), each a row of `vaultyard_plan::reconcilers`. When the number of servers changes,
+//! they stop after their current round and new ones are started.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use tokio::sync::watch;
+use vaultyard_certificates::tls::Swappable;
+use vaultyard_engine::reconcile_loop::Running;
+use vaultyard_engine::supervisor::Supervised;
+use vaultyard_keys::volume::directory::DirectoryVolume;
+use vaultyard_model::ServerName;
+use vaultyard_model::layout::ServerPlace;
+use vaultyard_model::port::host::{Host, HostError};
+use vaultyard_model::status::CertificateStatus;
+use vaultyard_plan::reconcilers;
+use vaultyard_runtime::failure::{Failure, cannot, failed};
+use vaultyard_runtime::reconcilers::reload::Configuration;
+use vaultyard_runtime::reconcilers::served_certificate::Loading;
+use vaultyard_runtime::reconcilers::{Ports, ServerPorts, never, start_per_server};
+use vaultyard_target_local::LocalLauncher;
+
+use super::target_ports::TargetPorts;
+use crate::certificates::{
+    CertificateReconciler, Public, ServerCertificate, of_proxy, of_server, proxy_folder,
+};
+use crate::error::DaemonError;
+
+/// Starts the reconcilers that both targets run for each server.
+pub(super) fn start_shared(
+    target_ports: &TargetPorts,
+    ports: &Ports,
+    servers: &BTreeMap<ServerName, Supervised>,
+    running: &mut Running,
+) -> Result<(), Failure> {
+    for (name, server) in servers {
+        let unknown = || failed(DaemonError::NoClient(name.clone()));
+        let records = target_ports.paths().server(name).unsealer();
+        let volume = DirectoryVolume::open(records.clone()).map_err(cannot("use", &records))?;
+        let server = ServerPorts {
+            name,
+            client: target_ports.clients.get(name).ok_or_else(unknown)?,
+            clients: &target_ports.clients,
+            authority: target_ports.prepared.authority.root_pem(),
+            operator: target_ports.session.clone(),
+            host: Arc::new(server.clone()),
+            process: server.watch_process(),
+            volume: Arc::new(volume),
+            log: &target_ports.key_storage.log,
+            configuration: Arc::new(Configured(target_ports.launcher.clone(), name.clone())),
+        };
+        start_per_server(ports, &server, running);
+    }
+    Ok(())
+}
+
+/// Starts the certificate reconciler, and returns the certificates that it sees in handshakes.
+pub(super) fn start_certificates(
+    target_ports: &TargetPorts,
+    servers: &BTreeMap<ServerName, Supervised>,
+    public: Arc<Swappable>,
+    running: &mut Running,
+) -> watch::Receiver<BTreeMap<ServerName, CertificateStatus>> {
+    let held = |place: &ServerPlace| {
+        let host: Arc<dyn Host> = Arc::new(servers.get(&place.name)?.clone());
+        Some(ServerCertificate {
+            name: place.name.clone(),
+            wanted: of_server(target_ports.cluster(), place),
+            folder: target_ports.paths().server(&place.name),
+            address: place.api,
+            host,
+            loading: Loading::default(),
+        })
+    };
+    let (publish, served) = watch::channel(BTreeMap::new());
+    let reconciler = CertificateReconciler {
+        authority: target_ports.prepared.authority.clone(),
+        random: target_ports.random.clone(),
+        servers: target_ports.layout().servers.iter().filter_map(held).collect(),
+        proxy: Public {
+            wanted: of_proxy(target_ports.cluster(), target_ports.layout()),
+            folder: proxy_folder(target_ports.paths()),
+            served: public,
+            address: target_ports.layout().proxy,
+        },
+        pki: target_ports.paths().pki(),
+        own: target_ports.own.clone(),
+        own_serial: target_ports.prepared.own.certificate.serial.clone(),
+        trust: target_ports.trust.clone(),
+        served: publish,
+    };
+    running.start(&reconcilers::CERTIFICATES, None, reconciler, never());
+    served
+}
+
+/// The configuration of one local server.
+struct Configured(Arc<LocalLauncher>, ServerName);
+
+#[async_trait]
+impl Configuration for Configured {
+    async fn write(&self) -> Result<Option<String>, HostError> {
+        self.0.reconfigure(&self.1).await
+    }
+
+    async fn note_told(&self, configuration: String) -> Result<(), HostError> {
+        self.0.note_told(&self.1, configuration)
+    }
+}

@@ -1,0 +1,36 @@
+//! The context shared by all steps of a delivery.
+
+use vaultyard_admin::KubernetesLocation;
+use vaultyard_admin::images::ImageOptions;
+use vaultyard_delivery::canonical::Digest;
+use vaultyard_delivery::release::Release;
+use vaultyard_model::pipeline::Pipeline;
+use vaultyard_model::port::clock::Clock;
+use vaultyard_runtime::progress::Progress;
+
+use crate::{Clusters, Folder};
+
+/// The context for delivering one release.
+pub struct DeliveryContext<'a> {
+    /// The pipeline's state directory.
+    pub folder: &'a Folder,
+    /// The environments.
+    pub pipeline: &'a Pipeline,
+    /// Access to their clusters.
+    pub clusters: &'a dyn Clusters,
+    /// The API server, for a release with images.
+    pub kubernetes: &'a KubernetesLocation,
+    /// How to reach registries and advisories. The images are those of the release.
+    pub images: &'a ImageOptions,
+    /// The release.
+    pub release: (Digest, Release),
+    /// The progress reporter.
+    pub progress: &'a Progress,
+    /// The clock.
+    pub clock: &'a dyn Clock,
+}
+
+/// Returns the display name of a release.
+pub(crate) fn name(context: &DeliveryContext<'_>, digest: &Digest) -> String {
+    format!("{}-{}", context.pipeline.name, digest.short())
+}

@@ -1,0 +1,82 @@
+//! Handles a failed release: the environment is rolled back if that loses no data, and stopped otherwise.
+
+use vaultyard_delivery::canonical::Digest;
+use vaultyard_delivery::log::{Event, Log, Refusal};
+use vaultyard_delivery::release::Release;
+use vaultyard_model::ClusterName;
+use vaultyard_plan::rollback_class::RollbackClass;
+use vaultyard_runtime::failure::Failure;
+
+use crate::context::{DeliveryContext, name};
+use crate::documents::declared;
+
+/// Returns what a rollback from the second release to the first requires.
+pub(crate) fn between(
+    [old, new]: [&Release; 2],
+    environment: &ClusterName,
+) -> Result<RollbackClass, Failure> {
+    let (before, after) = (declared(old, environment)?, declared(new, environment)?);
+    Ok(RollbackClass::between(&before, &after, old.images != new.images))
+}
+
+/// Returns why the environment cannot safely roll back to this release. Only fully applied releases count: the cluster
+/// itself checks whether a partly applied version has already been the leader.
+pub(crate) fn barred(
+    context: &DeliveryContext<'_>,
+    environment: &ClusterName,
+    log: &Log,
+    to: &Digest,
+) -> Result<Option<RollbackClass>, Failure> {
+    let applied = log.entries().iter().rfind(|it| it.event == Event::Applied);
+    let Some(applied) = applied.and_then(|it| it.release.as_ref()) else { return Ok(None) };
+    let class =
+        between([&context.folder.release(to)?, &context.folder.release(applied)?], environment)?;
+    Ok((!class.is_safe()).then_some(class))
+}
+
+/// Returns whether the last decision was a rollback that has not passed its checks yet.
+pub(crate) fn is_under_way(log: &Log) -> bool {
+    let decided = log.entries().iter().rev().find_map(|entry| match entry.event {
+        Event::RolledBack { .. } => Some(true),
+        Event::Accepted { .. } | Event::Promoted { .. } | Event::Verified { .. } => Some(false),
+        _ => None,
+    });
+    decided.unwrap_or_default()
+}
+
+/// Rolls back or stops each environment with an unhandled failed release. Returns a message for each.
+pub(crate) async fn decide(context: &DeliveryContext<'_>) -> Result<Vec<String>, Failure> {
+    let mut told = Vec::new();
+    for environment in context.pipeline.environments.iter().filter(|it| it.rehearsal.is_none()) {
+        let environment = &environment.name;
+        let log = context.folder.history(environment)?;
+        let standing = log.standing();
+        // A later manual promotion counts as handling it.
+        let since = |refusal: &&Refusal| standing.promoted.values().all(|at| *at <= refusal.at);
+        let (Some(refusal), Some(running)) =
+            (standing.undecided().filter(since), &standing.running)
+        else {
+            continue;
+        };
+        let back = match standing.last_good.clone() {
+            _ if is_under_way(&log) => Err("the rollback failed too".to_owned()),
+            None => Err("there is no earlier release to roll back to".to_owned()),
+            Some(to) => {
+                barred(context, environment, &log, &to)?.map_or(Ok(to), |it| Err(it.to_string()))
+            }
+        };
+        let reason = refusal.reason.clone();
+        let event = match back {
+            Ok(to) => {
+                told.push(format!("{environment} is rolled back to {}", name(context, &to)));
+                Event::RolledBack { to, reason }
+            }
+            Err(why) => {
+                told.push(format!("delivery to {environment} is stopped: {why}"));
+                Event::Frozen { reason: format!("{reason}; {why}") }
+            }
+        };
+        context.note(environment, running, event).await?;
+    }
+    Ok(told)
+}

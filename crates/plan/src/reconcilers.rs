@@ -1,0 +1,216 @@
+//! The table of reconcilers (reconcilers). `status`, conditions, metrics and unsealer reports iterate over its rows, and
+//! both targets start the shared reconcilers from it.
+
+mod reports;
+
+use vaultyard_model::Cluster;
+use vaultyard_model::cluster::{DnsProvider, Issuer};
+use vaultyard_model::port::reconciler::Waiting;
+
+pub use reports::Reports;
+
+/// The description of one reconciler.
+#[derive(Debug)]
+pub struct Row {
+    /// Its name in `status` and in logs.
+    pub name: &'static str,
+    /// Where its state is reported.
+    pub told: ReportScope,
+    /// Its name in unsealer reports. Must not change: pods of other versions read it.
+    pub reported_as: &'static str,
+    /// Whether the cluster needs this reconciler.
+    pub wanted: fn(&Cluster) -> bool,
+    /// Whether it counts as healthy before its first check.
+    pub trusted: bool,
+    /// Whether it is omitted while it has nothing to report.
+    pub quiet: bool,
+    /// The condition that it adds to `status`.
+    pub condition: Option<Shown>,
+}
+
+/// Where a reconciler's state is reported.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ReportScope {
+    /// In `status`. One runs per server, and the first with a problem represents all.
+    OfEveryServer,
+    /// In `status`, from the leader's instance.
+    OfLeader,
+    /// In `status`, from the cluster's only instance.
+    OfCluster,
+    /// Only to other Vaultyard components and in logs.
+    Within,
+}
+
+/// The status condition of a reconciler.
+#[derive(Debug)]
+pub struct Shown {
+    /// Its type.
+    pub kind: &'static str,
+    /// The reason and message when healthy.
+    pub holds: (&'static str, &'static str),
+    /// The reason while the reconciler is waiting, and when it needs an operator.
+    pub waits: [&'static str; 2],
+}
+
+impl Shown {
+    pub(crate) fn reason(&self, waiting: &Waiting) -> &'static str {
+        self.waits[usize::from(waiting.stuck)]
+    }
+}
+
+/// Passes the table of reconcilers, in `status` order, to the macro `$expand`.
+///
+/// An entry that ends in `per_server` or `per_cluster` runs on both targets, and names the function in
+/// `vaultyard_runtime::reconcilers` that builds it. Each target starts the other entries itself. The table is a macro
+/// because this crate performs no I/O and cannot depend on those functions.
+#[macro_export]
+macro_rules! reconciler_table {
+    ($expand:ident) => { $expand! {
+        /// Initialises and unseals a server.
+        UNSEALER = row("unsealer", ReportScope::OfEveryServer), per_server: unseal::build;
+        /// Applies reloadable configuration with SIGHUP.
+        CONFIGURATION = row("configuration", ReportScope::OfEveryServer), per_server: reload::build;
+        /// Keeps logins working without a root token.
+        ACCESS = row("access", ReportScope::OfLeader), per_cluster: access::build;
+        /// Keeps logins with service accounts working, on Kubernetes.
+        LOGINS = Row {
+            condition: Some(Shown {
+                kind: "ServiceAccountLogins",
+                holds: ("Proven", "a login with a service account works"),
+                waits: ["Refused"; 2],
+            }),
+            ..row("logins", ReportScope::OfLeader)
+        };
+        /// Checks that the keys are still stored and can be decrypted.
+        KEY_CHECK = Row {
+            trusted: true,
+            condition: Some(Shown {
+                kind: "KeysKept",
+                holds: ("Readable", "the keys are in their store and can be decrypted"),
+                waits: ["Lost"; 2],
+            }),
+            ..row("custody", ReportScope::OfLeader)
+        }, per_cluster: key_check::build;
+        /// Claims the stores outside the cluster, and reports those that another cluster owns.
+        OWNERSHIP = Row {
+            trusted: true,
+            quiet: true,
+            condition: Some(Shown {
+                kind: "StoresOwned",
+                holds: ("Owned", "no other cluster owns a store of this one"),
+                waits: ["Unknown", "Foreign"],
+            }),
+            ..row("ownership", ReportScope::OfLeader)
+        }, per_cluster: ownership::build;
+        /// Renews certificates and makes the servers load them.
+        CERTIFICATES = row("certificates", ReportScope::OfEveryServer);
+        /// Maintains the publicly trusted certificate, if the document requests one.
+        PUBLIC_CERTIFICATE = Row {
+            wanted: |cluster| !matches!(cluster.certificates.public, Issuer::PrivateCa(_)),
+            condition: Some(Shown {
+                kind: "PublicCertificate",
+                holds: ("Served", "the certificate is served to clients that connect by host name"),
+                waits: ["NotServed", "Refused"],
+            }),
+            ..row("public-certificate", ReportScope::OfCluster)
+        };
+        /// Reconciles the cluster's DNS records, if the document specifies a provider.
+        NAMES = Row {
+            wanted: |cluster| cluster.dns.provider != DnsProvider::Embedded,
+            condition: Some(Shown {
+                kind: "NamesPublished",
+                holds: ("Answered", "every authoritative server returns the desired records"),
+                waits: ["NotAnswered", "Refused"],
+            }),
+            ..row("names", ReportScope::OfCluster)
+        };
+        /// Replaces servers that do not match the document.
+        ROLLOUT = Row {
+            condition: Some(Shown {
+                kind: "RolledOut",
+                holds: ("Complete", "every server matches the document"),
+                waits: ["Progressing", "Frozen"],
+            }),
+            ..row("rollout", ReportScope::OfCluster)
+        };
+        /// Registers plugins and moves mounts to them. Also runs after the last plugin is removed from the document.
+        PLUGINS = Row {
+            quiet: true,
+            condition: Some(Shown {
+                kind: "PluginsRunning",
+                holds: ("AsDeclared", "the plugin catalog and mounts match the document"),
+                waits: ["Progressing", "Failed"],
+            }),
+            ..row("plugins", ReportScope::OfLeader)
+        }, per_cluster: plugins::build;
+        /// Takes scheduled snapshots.
+        SNAPSHOTS = Row {
+            reported_as: "schedule",
+            wanted: |cluster| cluster.snapshots.interval.is_some(),
+            ..row("snapshots", ReportScope::OfLeader)
+        }, per_cluster: snapshot_schedule::build;
+        /// Runs scheduled restore tests on a temporary server.
+        RESTORE_TEST = Row {
+            wanted: |cluster| cluster.snapshots.restore_test.is_some(),
+            condition: Some(Shown {
+                kind: "SnapshotRestored",
+                holds: ("Proven", "a snapshot was restored and its data was read"),
+                waits: ["NotProven"; 2],
+            }),
+            ..row("restore-test", ReportScope::OfLeader)
+        }, per_cluster: restore_schedule::build;
+        /// Checks running images against the image policy, if the document has one.
+        IMAGE_POLICY = Row {
+            wanted: |cluster| cluster.images.policy.is_some(),
+            condition: Some(Shown {
+                kind: "ImagesAllowed",
+                holds: ("Allowed", "the policy allows the running images"),
+                waits: ["NotKnown", "Refused"],
+            }),
+            ..row("image-policy", ReportScope::OfCluster)
+        };
+        /// Takes the snapshot before a version change, on Kubernetes.
+        ASKED_SNAPSHOTS = Row { reported_as: "snapshots", ..row("asked-snapshots", ReportScope::Within) };
+        /// Maintains the accounts that an unsealer uses to test logins, on Kubernetes.
+        OWN_LOGINS = row("own-logins", ReportScope::Within);
+        /// Removes a departing server from raft, on Kubernetes.
+        DEPARTURES = row("departures", ReportScope::Within);
+        /// Runs operations that users request, on Kubernetes.
+        OPERATIONS = row("operations", ReportScope::Within);
+    } };
+}
+
+macro_rules! declare_rows {
+    ($($(#[$doc:meta])* $name:ident = $row:expr $(, $scope:ident: $build:path)?;)*) => {
+        $($(#[$doc])* pub static $name: Row = $row;)*
+        /// All reconcilers, in `status` order.
+        pub static ALL: [&Row; [$(stringify!($name)),*].len()] = [$(&$name),*];
+    };
+}
+reconciler_table!(declare_rows);
+
+const fn row(name: &'static str, told: ReportScope) -> Row {
+    Row {
+        name,
+        told,
+        reported_as: name,
+        wanted: |_| true,
+        trusted: false,
+        quiet: false,
+        condition: None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+
+    #[test]
+    fn no_two_keepers_share_a_name() {
+        let names: BTreeSet<_> = ALL.iter().map(|row| row.name).collect();
+        let reported: BTreeSet<_> = ALL.iter().map(|row| row.reported_as).collect();
+        assert_eq!((names.len(), reported.len()), (ALL.len(), ALL.len()));
+    }
+}

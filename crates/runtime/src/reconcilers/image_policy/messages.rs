@@ -1,0 +1,169 @@
+//! Status messages for image policy verdicts, with the command that fixes each problem.
+
+use std::path::Path;
+
+use vaultyard_images::gate::{Note, Refusal, Verdict, fix};
+use vaultyard_model::port::reconciler::Waiting;
+use vaultyard_model::{Software, Version};
+
+use crate::shell::quoted;
+
+/// Returns this machine's architecture as Go names it.
+pub(super) fn architecture() -> &'static str {
+    match std::env::consts::ARCH {
+        "x86_64" => "amd64",
+        "aarch64" => "arm64",
+        other => other,
+    }
+}
+
+/// Returns the state for a verdict that cannot be determined.
+pub(super) fn unknown(reason: String) -> Waiting {
+    Waiting { reason, stuck: false }
+}
+
+pub(super) fn no_folder() -> Waiting {
+    unknown(
+        "cannot locate the advisories without a home directory; set VAULTYARD_ADVISORIES for `vaultyard up`"
+            .to_owned(),
+    )
+}
+
+/// Returns the status message for allowed binaries, or why one is rejected.
+pub(super) fn told(
+    software: Software,
+    verdicts: &[(Version, Verdict)],
+    folder: Option<&Path>,
+) -> Result<String, Waiting> {
+    let refused = verdicts.iter().filter(|(_, verdict)| !verdict.is_allowed());
+    // A known vulnerability matters more than missing advisories.
+    let refused =
+        refused.min_by_key(|(_, verdict)| !verdict.refusals.iter().any(Refusal::is_vulnerability));
+    let Some((version, verdict)) = refused else {
+        let versions: Vec<_> = verdicts.iter().map(|(version, _)| version.to_string()).collect();
+        let ending = verdicts.iter().flat_map(|(_, verdict)| &verdict.notes);
+        let ending = ending.filter(|note| matches!(note, Note::AllowanceEnds(_)));
+        let ending: String = ending.map(|note| format!("; {note}")).collect();
+        return Ok(format!("the policy allows {software} {}{ending}", versions.join(" and ")));
+    };
+    let fixed = fix::of_server(verdict);
+    let first = fixed.map(|(refusal, _)| refusal).or(verdict.refusals.first());
+    let Some(first) = first else { return Ok(String::new()) };
+    let command = match (first, fixed) {
+        (_, Some((_, fixed))) => {
+            format!("run `vaultyard upgrade --to {fixed}` to fix it")
+        }
+        (Refusal::Vulnerable { finding, .. }, None) => match &finding.fixed {
+            Some(fixed) => {
+                let name = &finding.package.name;
+                let part = if name == "stdlib" { "Go" } else { name };
+                format!(
+                    "use a release that was built with {part} {fixed} or later: `vaultyard upgrade --to VERSION`"
+                )
+            }
+            None => "no fixed version is known".to_owned(),
+        },
+        _ => {
+            let folder = folder.map(Path::to_string_lossy).unwrap_or_default();
+            let folder = quoted(&folder);
+            format!("run `vaultyard images advisories update --advisories {folder}` to fetch them")
+        }
+    };
+    let others = match verdict.refusals.len() - 1 {
+        0 => String::new(),
+        1 => "; there is 1 more reason".to_owned(),
+        more => format!("; there are {more} more reasons"),
+    };
+    let reason = format!("{software} {version}: {first}; {command}{others}");
+    Err(Waiting { reason, stuck: first.is_vulnerability() })
+}
+
+#[cfg(test)]
+mod tests {
+    use vaultyard_images::gate::Excess;
+    use vaultyard_images::inventory::Ecosystem;
+    use vaultyard_images::{Finding, Package};
+    use vaultyard_model::cluster::Severity;
+
+    use super::*;
+
+    fn vulnerable(id: &str, name: &str, fixed: Option<&str>) -> Refusal {
+        let package = Package {
+            ecosystem: Ecosystem::Go,
+            name: name.to_owned(),
+            version: "v2.7.2".to_owned(),
+            source: None,
+            path: "bao".to_owned(),
+            functions: None,
+        };
+        let finding = Finding {
+            id: id.to_owned(),
+            aliases: Vec::new(),
+            summary: String::new(),
+            package,
+            fixed: fixed.map(str::to_owned),
+            severity: Severity::High,
+            score: None,
+            exploited: false,
+            likelihood: None,
+            published: None,
+            reachable: None,
+            sources: Vec::new(),
+        };
+        let why = Excess::Fixable { limit: Severity::Medium };
+        Refusal::Vulnerable { finding: Box::new(finding), why, expired: None }
+    }
+
+    #[track_caller]
+    fn check(refusals: Vec<Refusal>, expected: Result<&str, (&str, bool)>) {
+        let (passed, notes) = (Vec::new(), Vec::new());
+        let verdict = Verdict { image: None, refusals, passed, notes, again: None };
+        let verdicts = [(Version::new("2.7.2").unwrap(), verdict)];
+        let told = told(Software::OpenBao, &verdicts, Some(Path::new("/a b")));
+        let told = told.map_err(|waiting| (waiting.reason, waiting.stuck));
+        let told = told.as_deref().map_err(|(reason, stuck)| (reason.as_str(), *stuck));
+        assert_eq!(told, expected);
+    }
+
+    #[test]
+    fn the_release_is_named_that_mends_all_of_the_servers_own_vulnerabilities() {
+        check(
+            vec![
+                vulnerable("CVE-1", "stdlib", Some("1.27.9")),
+                vulnerable("CVE-2", "github.com/openbao/openbao/v2", Some("2.7.10")),
+                vulnerable("CVE-3", "github.com/openbao/openbao/v2", Some("2.7.9")),
+                vulnerable("CVE-4", "github.com/openbao/openbao/api/v2", Some("2.9.0")),
+            ],
+            Err((
+                "openbao 2.7.2: CVE-2 (high) in github.com/openbao/openbao/v2 v2.7.2 is fixable and worse than medium; \
+                 run `vaultyard upgrade --to 2.7.10` to fix it; there are 3 more reasons",
+                true,
+            )),
+        );
+    }
+
+    #[test]
+    fn of_a_part_it_is_said_which_one_a_release_needs() {
+        check(
+            vec![vulnerable("CVE-1", "stdlib", Some("1.27.9"))],
+            Err((
+                "openbao 2.7.2: CVE-1 (high) in stdlib v2.7.2 is fixable and worse than medium; use a release that was \
+                 built with Go 1.27.9 or later: `vaultyard upgrade --to VERSION`",
+                true,
+            )),
+        );
+    }
+
+    #[test]
+    fn missing_advisories_are_no_vulnerability() {
+        check(
+            vec![Refusal::NoAdvisories { ecosystem: Ecosystem::Go }],
+            Err((
+                "openbao 2.7.2: there are no advisories for its Go packages; run `vaultyard images advisories update \
+                 --advisories '/a b'` to fetch them",
+                false,
+            )),
+        );
+        check(Vec::new(), Ok("the policy allows openbao 2.7.2"));
+    }
+}
