@@ -70,7 +70,7 @@ spec:
             type: object
             properties:
               servers:
-                description: "The servers: software, version, number, zones and storage."
+                description: "The servers: software, version, replicas, zones and storage."
                 type: object
                 properties:
                   software:
@@ -86,7 +86,9 @@ spec:
                     type: string
                     pattern: ^v?[0-9]+\.[0-9]+\.[0-9]+([-+].+)?$
                   replicas:
-                    description: The number of servers. A single server has no standby; use it for trials.
+                    description: >-
+                      The number of servers. A single server has no standby; use it only for
+                      evaluation.
                     type: integer
                     enum:
                     - 1
@@ -109,7 +111,7 @@ spec:
                     maxProperties: 1
                     properties:
                       raft:
-                        description: "Integrated storage (raft): every server has all data, and a majority confirms each write."
+                        description: "Integrated storage (raft): every server has all data, and a quorum confirms each write."
                         type: object
                         properties:
                           size:
@@ -121,9 +123,9 @@ spec:
                             pattern: ^[0-9]+(\.[0-9]+)?([KMGTPE]i|[kMGTPE])?$
                           performanceMultiplier:
                             description: >-
-                              Makes raft timeouts longer. A leader that reaches no majority for half a second
-                              times this number steps down; a lost leader is replaced after two to four
-                              seconds times this number. Raise it on slow machines or networks.
+                              The multiplier for raft timeouts. A leader without quorum steps down after half
+                              a second times this number; a lost leader is replaced after two to four seconds
+                              times this number. Raise it on slow machines or networks.
                             type: integer
                             minimum: 1
                             maximum: 10
@@ -131,30 +133,30 @@ spec:
                             description: |-
                               The StorageClass of the servers' volumes on Kubernetes. It cannot be changed later. Ignored on one machine.
 
-                              Default: the default StorageClass there.
+                              Default: the default StorageClass.
                             type: string
                             pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                             maxLength: 253
                       googleStorage:
                         description: >-
-                          A bucket of Google Cloud Storage that all servers share (HashiCorp Vault only).
-                          After a planned stop another server leads within five seconds, after a crash
-                          within twenty. There are no snapshots; turn on object versioning.
+                          A Google Cloud Storage bucket that all servers share (HashiCorp Vault only).
+                          Failover takes up to five seconds after a planned stop and up to twenty after a
+                          crash. Snapshots are not available; turn on object versioning.
                         type: object
                         required:
                         - bucket
                         properties:
                           bucket:
                             description: >-
-                              The name of the bucket. It must exist and be used for nothing else. Credentials
-                              are those of the machine, or of the servers' service account.
+                              The name of the bucket. It must exist and be used for nothing else. Access uses
+                              the credentials of the machine or of the servers' service account.
                             type: string
                             pattern: ^[a-z0-9][a-z0-9._-]*[a-z0-9]$
                             maxLength: 222
                   configuration:
                     description: >-
-                      Further settings of the server's configuration file. Settings that Vaultyard
-                      sets itself (listeners, storage, audit, seal, ...) are refused here.
+                      Additional settings for the server's configuration file. Settings that
+                      Vaultyard manages (listeners, storage, audit, seal, ...) are rejected.
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                   environment:
@@ -167,7 +169,7 @@ spec:
                       type: string
                   plugins:
                     description: |-
-                      Plugins for logins, secret engines, databases and the seal (OpenBao 2.6 and later). Vaultyard gives them to each server, registers them and moves their mounts to them.
+                      Plugins for auth methods, secrets engines, databases and the seal (OpenBao 2.6 and later). Vaultyard installs them on each server, registers them and switches their mounts to them.
 
                       Default: none.
                     type: array
@@ -181,7 +183,7 @@ spec:
                       - sha256sum
                       properties:
                         type:
-                          description: What it is for.
+                          description: The plugin type.
                           type: string
                           enum:
                           - auth
@@ -189,55 +191,55 @@ spec:
                           - database
                           - kms
                         name:
-                          description: "The type of its mounts, or of the seal: `ldap`, `gcpckms`."
+                          description: "The plugin name, which is the type of its mounts or of the seal: `ldap`, `gcpckms`."
                           type: string
                           pattern: ^[A-Za-z0-9_-]{1,63}$
                         version:
-                          description: Its version. Changing it rolls the plugin out.
+                          description: The plugin version. Changing it rolls the plugin out.
                           type: string
                           pattern: ^v?[0-9]+\.[0-9]+\.[0-9]+([-+].+)?$
                         sha256sum:
-                          description: The checksum of the plugin's program, not of its image.
+                          description: The checksum of the plugin binary, not of its image.
                           type: string
                           pattern: ^[0-9a-fA-F]{64}$
                         image:
                           description: |-
-                            The image with the program. Without a tag or digest, the version is its tag.
+                            The image that contains the binary. Without a tag or digest, `version` is used as the tag.
 
                             Default: none.
                           type: string
                           pattern: ^[A-Za-z0-9.\[\]:-]+/[A-Za-z0-9._/:@-]+$
                         file:
                           description: |-
-                            The program itself, in place of an image. It is copied.
+                            The path of the binary, instead of an image. The file is copied.
 
                             Default: none.
                           type: string
                           pattern: ^/
                         binaryName:
                           description: |-
-                            The name of the program in the image.
+                            The name of the binary in the image.
 
-                            Default: the file with that checksum.
+                            Default: the file that matches sha256sum.
                           type: string
                           maxLength: 255
                         plainHttp:
                           description: Fetch the image without TLS.
                           type: boolean
                         args:
-                          description: Arguments for the program.
+                          description: Arguments for the plugin.
                           type: array
                           items:
                             type: string
                         env:
                           description: >-
-                            Environment variables for the program, each as `NAME=value`. Do not put secrets
+                            Environment variables for the plugin, each as `NAME=value`. Do not put secrets
                             here.
                           type: array
                           items:
                             type: string
                   binary:
-                    description: "The path of the server program. Default: the program that Vaultyard fetched, else the one on the PATH. It must be of the declared version."
+                    description: "The path of the server binary. Default: the binary that Vaultyard downloaded, or else the one on the PATH. Its version must match `version`."
                     type: string
                     pattern: ^/
                   serviceAccount:
@@ -259,30 +261,32 @@ spec:
                     type: object
                     properties:
                       requests:
-                        description: What a node must have free for a server.
+                        description: The resources reserved for each server.
                         type: object
                         properties:
                           cpu:
                             description: |-
-                              CPU: whole cores, or thousandths with `m`.
+                              The CPU request, in cores or in millicores with `m`.
 
                               From 1m to 1024.
                             x-kubernetes-int-or-string: true
                             pattern: ^([0-9]+m|[0-9]+(\.[0-9]{1,3})?)$
                           memory:
                             description: |-
-                              Memory.
+                              The memory request.
 
                               From 64Mi to 16Ti.
                             x-kubernetes-int-or-string: true
                             pattern: ^[0-9]+(\.[0-9]+)?([KMGTPE]i|[kMGTPE])?$
                       limits:
-                        description: The most that a server can use. A limit cannot be below the request.
+                        description: >-
+                          The maximum resources that a server can use. A limit cannot be below the
+                          request.
                         type: object
                         properties:
                           cpu:
                             description: |-
-                              The CPU limit. A throttled server misses leader elections, so leave this out unless your Kubernetes requires it.
+                              The CPU limit. A throttled server misses leader elections, so leave this out unless your Kubernetes cluster requires it.
 
                               Default: none.
 
@@ -298,14 +302,12 @@ spec:
                             pattern: ^[0-9]+(\.[0-9]+)?([KMGTPE]i|[kMGTPE])?$
                 x-kubernetes-validations:
                 - rule: "!has(self.zones) || size(self.zones) <= (has(self.replicas) ? self.replicas : 3)"
-                  message: >-
-                    there are at most as many zones as replicas, which are 3 where they are not
-                    given
+                  message: "the number of zones must not exceed replicas (default: 3)"
                 - rule: "!has(self.storage) || !has(self.storage.googleStorage) || (has(self.software) && self.software == 'vault')"
-                  message: OpenBao keeps no data in a bucket
+                  message: OpenBao does not support bucket storage
               seal:
                 description: |-
-                  Auto-unseal: the seal that unseals the servers when they start. `spec.keys` then keeps the recovery keys. They do not unseal servers; they are used to create root tokens.
+                  Auto-unseal: the seal that unseals the servers when they start. `spec.keys` then applies to the recovery keys, which generate root tokens but cannot unseal servers.
 
                   Default: none: Vaultyard unseals the servers.
                 type: object
@@ -321,11 +323,11 @@ spec:
                     - tokenFile
                     properties:
                       address:
-                        description: Where the other cluster answers.
+                        description: The address of the other cluster.
                         type: string
                         pattern: ^https?://[^/]+/?$
                       mountPath:
-                        description: Where the engine is mounted.
+                        description: The mount path of the transit engine.
                         type: string
                         pattern: ^[A-Za-z0-9._-]+(/[A-Za-z0-9._-]+)*$
                         maxLength: 200
@@ -336,24 +338,27 @@ spec:
                         maxLength: 200
                       namespace:
                         description: |-
-                          The namespace of the engine there.
+                          The namespace of the transit engine.
 
                           Default: the root namespace.
                         type: string
                         pattern: ^[A-Za-z0-9._-]+(/[A-Za-z0-9._-]+)*$
                         maxLength: 200
                       tokenFile:
-                        description: "A file with the token only, without a line break at its end: the server refuses other files. It is read when a server starts. On Kubernetes it is an entry of the Secret in `spec.keys.filesSecret`, named like the file; so is `tlsCaCert`."
+                        description: >-
+                          A file with only the token and no trailing newline, which the server rejects.
+                          It is read when a server starts. On Kubernetes, this file and `tlsCaCert` come
+                          from the Secret in `spec.keys.filesSecret`, keyed by file name.
                         type: string
                         pattern: ^/
                       disableRenewal:
-                        description: Do not renew the token, because something else does.
+                        description: Do not renew the token. Use this if it is renewed externally.
                         type: boolean
                       tlsCaCert:
                         description: |-
-                          A file with the certificate of the authority that the other cluster's certificate comes from.
+                          A file with the CA certificate that verifies the other cluster.
 
-                          Default: the authorities that this machine trusts.
+                          Default: the system's trusted CAs.
                         type: string
                         pattern: ^/
                   gcpckms:
@@ -373,12 +378,12 @@ spec:
                         pattern: ^[A-Za-z0-9.:_-]+$
                         maxLength: 63
                       region:
-                        description: The location of its key ring.
+                        description: The location of the key ring.
                         type: string
                         pattern: ^[A-Za-z0-9.:_-]+$
                         maxLength: 63
                       keyRing:
-                        description: Its key ring.
+                        description: The name of the key ring.
                         type: string
                         pattern: ^[A-Za-z0-9.:_-]+$
                         maxLength: 63
@@ -389,15 +394,15 @@ spec:
                         maxLength: 63
                       credentials:
                         description: |-
-                          A file with credentials of Google.
+                          A Google Cloud credentials file.
 
-                          Default: the machine's account, or workload identity.
+                          Default: the machine's service account, or workload identity.
                         type: string
                         pattern: ^/
                   awskms:
                     description: >-
                       A key in AWS KMS. From OpenBao 2.7 on it needs the `kms` plugin of this name.
-                      Credentials are those of the machine's role or of the pod's account.
+                      Credentials are taken from the machine's role or the pod's service account.
                     type: object
                     required:
                     - region
@@ -409,21 +414,21 @@ spec:
                         pattern: ^[a-z0-9-]+$
                         maxLength: 32
                       kmsKeyId:
-                        description: The id, ARN or alias of a symmetric key.
+                        description: The ID, ARN or alias of a symmetric key.
                         type: string
                         pattern: ^[A-Za-z0-9:/_-]+$
                         maxLength: 2048
                       endpoint:
                         description: |-
-                          Where to find AWS KMS, when it is not at the region's own address.
+                          A custom AWS KMS endpoint.
 
-                          Default: the region's own address.
+                          Default: the regional endpoint.
                         type: string
                         pattern: ^https?://[^/]+/?$
                   azurekeyvault:
                     description: >-
                       A key in Azure Key Vault. From OpenBao 2.7 on it needs the `kms` plugin of this
-                      name. Credentials are those of the machine's managed identity.
+                      name. It uses the machine's managed identity.
                     type: object
                     required:
                     - tenantId
@@ -467,18 +472,18 @@ spec:
                         type: string
                         maxLength: 255
                       pinFile:
-                        description: A file with the PIN only, without a line break at its end.
+                        description: A file with only the PIN and no trailing newline.
                         type: string
                         pattern: ^/
                       mechanism:
                         description: |-
-                          How the key encrypts, such as `CKM_AES_GCM`.
+                          The encryption mechanism, such as `CKM_AES_GCM`.
 
-                          Default: the best that the key can do.
+                          Default: the best mechanism that the key supports.
                         type: string
                         maxLength: 255
                   kmip:
-                    description: A key at a KMIP server (OpenBao).
+                    description: A key on a KMIP server (OpenBao).
                     type: object
                     required:
                     - endpoint
@@ -487,68 +492,68 @@ spec:
                     - clientKey
                     properties:
                       endpoint:
-                        description: Where the server listens.
+                        description: The host and port of the KMIP server.
                         type: string
                         pattern: ^[a-z0-9.\[\]:-]+$
                       kmsKeyId:
-                        description: The id of an AES key or of a private RSA key.
+                        description: The ID of an AES key or a private RSA key.
                         type: string
                         maxLength: 255
                       clientCert:
-                        description: A file with the certificate to log in with.
+                        description: A file with the client certificate.
                         type: string
                         pattern: ^/
                       clientKey:
-                        description: A file with its private key.
+                        description: A file with the client's private key.
                         type: string
                         pattern: ^/
                       caCert:
                         description: |-
-                          A file with the certificate of the server's authority.
+                          A file with the CA certificate that verifies the KMIP server.
 
-                          Default: the authorities that this machine trusts.
+                          Default: the system's trusted CAs.
                         type: string
                         pattern: ^/
                       serverName:
                         description: |-
                           The name in the server's certificate.
 
-                          Default: its host.
+                          Default: the host of the endpoint.
                         type: string
                         maxLength: 255
                       encryptAlg:
                         description: |-
-                          How the key encrypts.
+                          The encryption algorithm.
 
                           Default: AES_GCM.
                         type: string
                         maxLength: 255
                   static:
                     description: >-
-                      A key in a file (OpenBao). Whoever can read the file and the data has all
+                      A key in a file (OpenBao). Read access to the file and the data exposes all
                       secrets.
                     type: object
                     required:
                     - current
                     properties:
                       current:
-                        description: The key that encrypts.
+                        description: The key used for encryption.
                         type: object
                         required:
                         - id
                         - file
                         properties:
                           id:
-                            description: A name that no other key has had.
+                            description: The key ID. Never reuse it for another key.
                             type: string
                             maxLength: 255
                           file:
-                            description: "A file with 32 random bytes: as they are, or hexadecimal or in base64 without a line break."
+                            description: "A file with 32 random bytes: raw, or as hex or base64 without a newline."
                             type: string
                             pattern: ^/
                       previous:
                         description: |-
-                          The key that was current before, while the key is rotated.
+                          The previous key, during a key rotation.
 
                           Default: none.
                         type: object
@@ -557,11 +562,11 @@ spec:
                         - file
                         properties:
                           id:
-                            description: A name that no other key has had.
+                            description: The key ID. Never reuse it for another key.
                             type: string
                             maxLength: 255
                           file:
-                            description: "A file with 32 random bytes: as they are, or hexadecimal or in base64 without a line break."
+                            description: "A file with 32 random bytes: raw, or as hex or base64 without a newline."
                             type: string
                             pattern: ^/
               formerSeal:
@@ -582,11 +587,11 @@ spec:
                     - tokenFile
                     properties:
                       address:
-                        description: Where the other cluster answers.
+                        description: The address of the other cluster.
                         type: string
                         pattern: ^https?://[^/]+/?$
                       mountPath:
-                        description: Where the engine is mounted.
+                        description: The mount path of the transit engine.
                         type: string
                         pattern: ^[A-Za-z0-9._-]+(/[A-Za-z0-9._-]+)*$
                         maxLength: 200
@@ -597,24 +602,27 @@ spec:
                         maxLength: 200
                       namespace:
                         description: |-
-                          The namespace of the engine there.
+                          The namespace of the transit engine.
 
                           Default: the root namespace.
                         type: string
                         pattern: ^[A-Za-z0-9._-]+(/[A-Za-z0-9._-]+)*$
                         maxLength: 200
                       tokenFile:
-                        description: "A file with the token only, without a line break at its end: the server refuses other files. It is read when a server starts. On Kubernetes it is an entry of the Secret in `spec.keys.filesSecret`, named like the file; so is `tlsCaCert`."
+                        description: >-
+                          A file with only the token and no trailing newline, which the server rejects.
+                          It is read when a server starts. On Kubernetes, this file and `tlsCaCert` come
+                          from the Secret in `spec.keys.filesSecret`, keyed by file name.
                         type: string
                         pattern: ^/
                       disableRenewal:
-                        description: Do not renew the token, because something else does.
+                        description: Do not renew the token. Use this if it is renewed externally.
                         type: boolean
                       tlsCaCert:
                         description: |-
-                          A file with the certificate of the authority that the other cluster's certificate comes from.
+                          A file with the CA certificate that verifies the other cluster.
 
-                          Default: the authorities that this machine trusts.
+                          Default: the system's trusted CAs.
                         type: string
                         pattern: ^/
                   gcpckms:
@@ -634,12 +642,12 @@ spec:
                         pattern: ^[A-Za-z0-9.:_-]+$
                         maxLength: 63
                       region:
-                        description: The location of its key ring.
+                        description: The location of the key ring.
                         type: string
                         pattern: ^[A-Za-z0-9.:_-]+$
                         maxLength: 63
                       keyRing:
-                        description: Its key ring.
+                        description: The name of the key ring.
                         type: string
                         pattern: ^[A-Za-z0-9.:_-]+$
                         maxLength: 63
@@ -650,15 +658,15 @@ spec:
                         maxLength: 63
                       credentials:
                         description: |-
-                          A file with credentials of Google.
+                          A Google Cloud credentials file.
 
-                          Default: the machine's account, or workload identity.
+                          Default: the machine's service account, or workload identity.
                         type: string
                         pattern: ^/
                   awskms:
                     description: >-
                       A key in AWS KMS. From OpenBao 2.7 on it needs the `kms` plugin of this name.
-                      Credentials are those of the machine's role or of the pod's account.
+                      Credentials are taken from the machine's role or the pod's service account.
                     type: object
                     required:
                     - region
@@ -670,21 +678,21 @@ spec:
                         pattern: ^[a-z0-9-]+$
                         maxLength: 32
                       kmsKeyId:
-                        description: The id, ARN or alias of a symmetric key.
+                        description: The ID, ARN or alias of a symmetric key.
                         type: string
                         pattern: ^[A-Za-z0-9:/_-]+$
                         maxLength: 2048
                       endpoint:
                         description: |-
-                          Where to find AWS KMS, when it is not at the region's own address.
+                          A custom AWS KMS endpoint.
 
-                          Default: the region's own address.
+                          Default: the regional endpoint.
                         type: string
                         pattern: ^https?://[^/]+/?$
                   azurekeyvault:
                     description: >-
                       A key in Azure Key Vault. From OpenBao 2.7 on it needs the `kms` plugin of this
-                      name. Credentials are those of the machine's managed identity.
+                      name. It uses the machine's managed identity.
                     type: object
                     required:
                     - tenantId
@@ -728,18 +736,18 @@ spec:
                         type: string
                         maxLength: 255
                       pinFile:
-                        description: A file with the PIN only, without a line break at its end.
+                        description: A file with only the PIN and no trailing newline.
                         type: string
                         pattern: ^/
                       mechanism:
                         description: |-
-                          How the key encrypts, such as `CKM_AES_GCM`.
+                          The encryption mechanism, such as `CKM_AES_GCM`.
 
-                          Default: the best that the key can do.
+                          Default: the best mechanism that the key supports.
                         type: string
                         maxLength: 255
                   kmip:
-                    description: A key at a KMIP server (OpenBao).
+                    description: A key on a KMIP server (OpenBao).
                     type: object
                     required:
                     - endpoint
@@ -748,68 +756,68 @@ spec:
                     - clientKey
                     properties:
                       endpoint:
-                        description: Where the server listens.
+                        description: The host and port of the KMIP server.
                         type: string
                         pattern: ^[a-z0-9.\[\]:-]+$
                       kmsKeyId:
-                        description: The id of an AES key or of a private RSA key.
+                        description: The ID of an AES key or a private RSA key.
                         type: string
                         maxLength: 255
                       clientCert:
-                        description: A file with the certificate to log in with.
+                        description: A file with the client certificate.
                         type: string
                         pattern: ^/
                       clientKey:
-                        description: A file with its private key.
+                        description: A file with the client's private key.
                         type: string
                         pattern: ^/
                       caCert:
                         description: |-
-                          A file with the certificate of the server's authority.
+                          A file with the CA certificate that verifies the KMIP server.
 
-                          Default: the authorities that this machine trusts.
+                          Default: the system's trusted CAs.
                         type: string
                         pattern: ^/
                       serverName:
                         description: |-
                           The name in the server's certificate.
 
-                          Default: its host.
+                          Default: the host of the endpoint.
                         type: string
                         maxLength: 255
                       encryptAlg:
                         description: |-
-                          How the key encrypts.
+                          The encryption algorithm.
 
                           Default: AES_GCM.
                         type: string
                         maxLength: 255
                   static:
                     description: >-
-                      A key in a file (OpenBao). Whoever can read the file and the data has all
+                      A key in a file (OpenBao). Read access to the file and the data exposes all
                       secrets.
                     type: object
                     required:
                     - current
                     properties:
                       current:
-                        description: The key that encrypts.
+                        description: The key used for encryption.
                         type: object
                         required:
                         - id
                         - file
                         properties:
                           id:
-                            description: A name that no other key has had.
+                            description: The key ID. Never reuse it for another key.
                             type: string
                             maxLength: 255
                           file:
-                            description: "A file with 32 random bytes: as they are, or hexadecimal or in base64 without a line break."
+                            description: "A file with 32 random bytes: raw, or as hex or base64 without a newline."
                             type: string
                             pattern: ^/
                       previous:
                         description: |-
-                          The key that was current before, while the key is rotated.
+                          The previous key, during a key rotation.
 
                           Default: none.
                         type: object
@@ -818,11 +826,11 @@ spec:
                         - file
                         properties:
                           id:
-                            description: A name that no other key has had.
+                            description: The key ID. Never reuse it for another key.
                             type: string
                             maxLength: 255
                           file:
-                            description: "A file with 32 random bytes: as they are, or hexadecimal or in base64 without a line break."
+                            description: "A file with 32 random bytes: raw, or as hex or base64 without a newline."
                             type: string
                             pattern: ^/
               keys:
@@ -835,41 +843,43 @@ spec:
                     minimum: 1
                     maximum: 255
                   threshold:
-                    description: "How many of them unseal a server (key threshold): at most `shares`, and 1 only if there is one share."
+                    description: >-
+                      The number of shares required to unseal a server (key threshold). It must not
+                      exceed `shares`, and can be 1 only if `shares` is 1.
                     type: integer
                     minimum: 1
                     maximum: 255
                   encryption:
-                    description: What encrypts the unseal keys before they are stored.
+                    description: How the unseal keys are encrypted before they are stored.
                     type: object
                     minProperties: 1
                     maxProperties: 1
                     properties:
                       local:
                         description: |-
-                          A key-encryption key that Vaultyard makes and keeps beside the data, in a file of its own that only its owner reads. Status calls this "key beside data".
+                          A key-encryption key that Vaultyard generates and stores with the data, in a separate file that only its owner can read. The status reports this as `KeyBesideData`.
 
-                          It is good for trials, laptops and CI jobs: nothing else is needed, and a cluster that was stopped starts again by itself. It is not for production: who copies the disk has both the encrypted shares and the key that opens them.
+                          Use it for evaluation, laptops and CI jobs: it has no dependencies, and a stopped cluster restarts unattended. Do not use it in production: a copy of the disk contains both the encrypted shares and their key.
                         type: object
                       googleKms:
-                        description: "A key in Google Cloud KMS. Credentials are those of the platform: workload identity, the machine's service account, or the file that GOOGLE_APPLICATION_CREDENTIALS names."
+                        description: "A key in Google Cloud KMS. It uses the platform's credentials: workload identity, the machine's service account, or the file in GOOGLE_APPLICATION_CREDENTIALS."
                         type: object
                         required:
                         - key
                         properties:
                           key:
-                            description: "The full name of a symmetric key, without a version. Its older versions must be kept: they open what was encrypted before a rotation."
+                            description: "The resource name of a symmetric key, without a version. Keep its older versions: they decrypt data from before a rotation."
                             type: string
                             pattern: ^projects/[^/]+/locations/[^/]+/keyRings/[^/]+/cryptoKeys/[^/]+$
                       awsKms:
-                        description: "A key in AWS KMS. Credentials are those of the platform: web identity, pod identity, the machine's role, or the variables AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY."
+                        description: "A key in AWS KMS. It uses the platform's credentials: web identity, pod identity, the machine's role, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY."
                         type: object
                         required:
                         - keyId
                         - region
                         properties:
                           keyId:
-                            description: The id, ARN or alias of a symmetric key.
+                            description: The ID, ARN or alias of a symmetric key.
                             type: string
                             pattern: ^[A-Za-z0-9:/_-]+$
                             maxLength: 2048
@@ -880,9 +890,9 @@ spec:
                             maxLength: 32
                           endpoint:
                             description: |-
-                              Where to find AWS KMS, when it is not at the region's own address.
+                              A custom AWS KMS endpoint.
 
-                              Default: the region's own address.
+                              Default: the regional endpoint.
                             type: string
                             pattern: ^https?://[^/]+/?$
                       transit:
@@ -894,24 +904,24 @@ spec:
                         - auth
                         properties:
                           address:
-                            description: Where the other cluster answers.
+                            description: The address of the other cluster.
                             type: string
                             pattern: ^https?://[^/]+/?$
                           mount:
-                            description: Where the engine is mounted.
+                            description: The mount path of the transit engine.
                             type: string
                             pattern: ^[A-Za-z0-9._-]+(/[A-Za-z0-9._-]+)*$
                             maxLength: 200
                           key:
-                            description: "The name of the key. Its type must take associated data: aes256-gcm96, aes128-gcm96 or chacha20-poly1305."
+                            description: "The name of the key. Its type must support associated data: aes256-gcm96, aes128-gcm96 or chacha20-poly1305."
                             type: string
                             pattern: ^[A-Za-z0-9._-]+(/[A-Za-z0-9._-]+)*$
                             maxLength: 200
                           caCert:
                             description: |-
-                              A file with the certificate of the authority that the other cluster's certificate comes from.
+                              A file with the CA certificate that verifies the other cluster.
 
-                              Default: the authorities that this machine trusts.
+                              Default: the system's trusted CAs.
                             type: string
                             pattern: ^/
                           auth:
@@ -921,7 +931,7 @@ spec:
                             maxProperties: 1
                             properties:
                               tokenFile:
-                                description: A file with a token that something else renews. It is read for each use.
+                                description: A file with a token that is renewed externally. It is read on each use.
                                 type: string
                                 pattern: ^/
                               kubernetes:
@@ -931,7 +941,7 @@ spec:
                                 - role
                                 properties:
                                   mount:
-                                    description: Where it is mounted.
+                                    description: The mount path of the auth method.
                                     type: string
                                     pattern: ^[A-Za-z0-9._-]+(/[A-Za-z0-9._-]+)*$
                                     maxLength: 200
@@ -941,14 +951,17 @@ spec:
                                     pattern: ^[A-Za-z0-9._-]+(/[A-Za-z0-9._-]+)*$
                                     maxLength: 200
                                   tokenFile:
-                                    description: "A file with the token of the service account. It is read anew for each login. The servers' pods have one there for the audience `vault`, which the role has to ask for (`audience=vault`): nothing else takes it."
+                                    description: >-
+                                      A file with the service account token, read on each login. The servers' pods
+                                      mount one at the default path. It is valid only for the audience `vault`, so the
+                                      role must set `audience=vault`.
                                     type: string
                                     pattern: ^/
                         x-kubernetes-validations:
                         - rule: self.address.startsWith('https://')
-                          message: "the transit engine is spoken to over https only: data keys go there"
+                          message: "the transit address must use https: data keys are sent to it"
                       pkcs11:
-                        description: "A key in a hardware security module, spoken to by its own library. On Kubernetes this takes an image of your own for Vaultyard, with the library in it: the usual one holds one static program, which cannot load any."
+                        description: "A key in a hardware security module, accessed through its PKCS#11 library. On Kubernetes this requires a custom Vaultyard image that includes the library: the standard image has a static binary, which cannot load libraries."
                         type: object
                         required:
                         - module
@@ -957,7 +970,7 @@ spec:
                         - pinFile
                         properties:
                           module:
-                            description: The PKCS#11 library of the module; on Kubernetes within the image of Vaultyard.
+                            description: The module's PKCS#11 library. On Kubernetes it must be in the Vaultyard image.
                             type: string
                             pattern: ^/
                           tokenLabel:
@@ -969,13 +982,13 @@ spec:
                             type: string
                             maxLength: 255
                           pinFile:
-                            description: A file with the PIN of the token's user, which only its owner may read.
+                            description: A file with the token's user PIN. It must be readable only by its owner.
                             type: string
                             pattern: ^/
                       age:
                         description: >-
-                          Keys of age, of which any one opens the shares. One of them is kept where
-                          Vaultyard runs.
+                          A set of age keys, any one of which decrypts the shares. One of them must be
+                          stored where Vaultyard runs.
                         type: object
                         required:
                         - recipients
@@ -989,46 +1002,48 @@ spec:
                               pattern: ^age1[a-z0-9]+$
                             x-kubernetes-list-type: set
                           identityFile:
-                            description: A file with the identity of one of them, which only its owner may read.
+                            description: >-
+                              A file with the identity of one of the recipients. It must be readable only by
+                              its owner.
                             type: string
                             pattern: ^/
                         x-kubernetes-validations:
                         - rule: size(self.recipients) > 0
-                          message: "age encrypts to nobody: there are no recipients"
+                          message: age requires at least one recipient
                   formerEncryption:
                     description: |-
-                      The previous `encryption`. It decrypts keys and snapshots from before the change, and encrypts nothing new. Run `vaultyard keys rekey` or `keys rewrap` to encrypt the keys again. Without this field, snapshots from before cannot be opened.
+                      The previous `encryption`. It decrypts keys and snapshots from before the change, and encrypts nothing new. Run `vaultyard keys rekey` or `keys rewrap` to encrypt the keys again. Without this field, older snapshots cannot be decrypted.
 
-                      Default: none: nothing was encrypted by anything else.
+                      Default: none.
                     type: object
                     minProperties: 1
                     maxProperties: 1
                     properties:
                       local:
                         description: |-
-                          A key-encryption key that Vaultyard makes and keeps beside the data, in a file of its own that only its owner reads. Status calls this "key beside data".
+                          A key-encryption key that Vaultyard generates and stores with the data, in a separate file that only its owner can read. The status reports this as `KeyBesideData`.
 
-                          It is good for trials, laptops and CI jobs: nothing else is needed, and a cluster that was stopped starts again by itself. It is not for production: who copies the disk has both the encrypted shares and the key that opens them.
+                          Use it for evaluation, laptops and CI jobs: it has no dependencies, and a stopped cluster restarts unattended. Do not use it in production: a copy of the disk contains both the encrypted shares and their key.
                         type: object
                       googleKms:
-                        description: "A key in Google Cloud KMS. Credentials are those of the platform: workload identity, the machine's service account, or the file that GOOGLE_APPLICATION_CREDENTIALS names."
+                        description: "A key in Google Cloud KMS. It uses the platform's credentials: workload identity, the machine's service account, or the file in GOOGLE_APPLICATION_CREDENTIALS."
                         type: object
                         required:
                         - key
                         properties:
                           key:
-                            description: "The full name of a symmetric key, without a version. Its older versions must be kept: they open what was encrypted before a rotation."
+                            description: "The resource name of a symmetric key, without a version. Keep its older versions: they decrypt data from before a rotation."
                             type: string
                             pattern: ^projects/[^/]+/locations/[^/]+/keyRings/[^/]+/cryptoKeys/[^/]+$
                       awsKms:
-                        description: "A key in AWS KMS. Credentials are those of the platform: web identity, pod identity, the machine's role, or the variables AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY."
+                        description: "A key in AWS KMS. It uses the platform's credentials: web identity, pod identity, the machine's role, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY."
                         type: object
                         required:
                         - keyId
                         - region
                         properties:
                           keyId:
-                            description: The id, ARN or alias of a symmetric key.
+                            description: The ID, ARN or alias of a symmetric key.
                             type: string
                             pattern: ^[A-Za-z0-9:/_-]+$
                             maxLength: 2048
@@ -1039,9 +1054,9 @@ spec:
                             maxLength: 32
                           endpoint:
                             description: |-
-                              Where to find AWS KMS, when it is not at the region's own address.
+                              A custom AWS KMS endpoint.
 
-                              Default: the region's own address.
+                              Default: the regional endpoint.
                             type: string
                             pattern: ^https?://[^/]+/?$
                       transit:
@@ -1053,24 +1068,24 @@ spec:
                         - auth
                         properties:
                           address:
-                            description: Where the other cluster answers.
+                            description: The address of the other cluster.
                             type: string
                             pattern: ^https?://[^/]+/?$
                           mount:
-                            description: Where the engine is mounted.
+                            description: The mount path of the transit engine.
                             type: string
                             pattern: ^[A-Za-z0-9._-]+(/[A-Za-z0-9._-]+)*$
                             maxLength: 200
                           key:
-                            description: "The name of the key. Its type must take associated data: aes256-gcm96, aes128-gcm96 or chacha20-poly1305."
+                            description: "The name of the key. Its type must support associated data: aes256-gcm96, aes128-gcm96 or chacha20-poly1305."
                             type: string
                             pattern: ^[A-Za-z0-9._-]+(/[A-Za-z0-9._-]+)*$
                             maxLength: 200
                           caCert:
                             description: |-
-                              A file with the certificate of the authority that the other cluster's certificate comes from.
+                              A file with the CA certificate that verifies the other cluster.
 
-                              Default: the authorities that this machine trusts.
+                              Default: the system's trusted CAs.
                             type: string
                             pattern: ^/
                           auth:
@@ -1080,7 +1095,7 @@ spec:
                             maxProperties: 1
                             properties:
                               tokenFile:
-                                description: A file with a token that something else renews. It is read for each use.
+                                description: A file with a token that is renewed externally. It is read on each use.
                                 type: string
                                 pattern: ^/
                               kubernetes:
@@ -1090,7 +1105,7 @@ spec:
                                 - role
                                 properties:
                                   mount:
-                                    description: Where it is mounted.
+                                    description: The mount path of the auth method.
                                     type: string
                                     pattern: ^[A-Za-z0-9._-]+(/[A-Za-z0-9._-]+)*$
                                     maxLength: 200
@@ -1100,14 +1115,17 @@ spec:
                                     pattern: ^[A-Za-z0-9._-]+(/[A-Za-z0-9._-]+)*$
                                     maxLength: 200
                                   tokenFile:
-                                    description: "A file with the token of the service account. It is read anew for each login. The servers' pods have one there for the audience `vault`, which the role has to ask for (`audience=vault`): nothing else takes it."
+                                    description: >-
+                                      A file with the service account token, read on each login. The servers' pods
+                                      mount one at the default path. It is valid only for the audience `vault`, so the
+                                      role must set `audience=vault`.
                                     type: string
                                     pattern: ^/
                         x-kubernetes-validations:
                         - rule: self.address.startsWith('https://')
-                          message: "the transit engine is spoken to over https only: data keys go there"
+                          message: "the transit address must use https: data keys are sent to it"
                       pkcs11:
-                        description: "A key in a hardware security module, spoken to by its own library. On Kubernetes this takes an image of your own for Vaultyard, with the library in it: the usual one holds one static program, which cannot load any."
+                        description: "A key in a hardware security module, accessed through its PKCS#11 library. On Kubernetes this requires a custom Vaultyard image that includes the library: the standard image has a static binary, which cannot load libraries."
                         type: object
                         required:
                         - module
@@ -1116,7 +1134,7 @@ spec:
                         - pinFile
                         properties:
                           module:
-                            description: The PKCS#11 library of the module; on Kubernetes within the image of Vaultyard.
+                            description: The module's PKCS#11 library. On Kubernetes it must be in the Vaultyard image.
                             type: string
                             pattern: ^/
                           tokenLabel:
@@ -1128,13 +1146,13 @@ spec:
                             type: string
                             maxLength: 255
                           pinFile:
-                            description: A file with the PIN of the token's user, which only its owner may read.
+                            description: A file with the token's user PIN. It must be readable only by its owner.
                             type: string
                             pattern: ^/
                       age:
                         description: >-
-                          Keys of age, of which any one opens the shares. One of them is kept where
-                          Vaultyard runs.
+                          A set of age keys, any one of which decrypts the shares. One of them must be
+                          stored where Vaultyard runs.
                         type: object
                         required:
                         - recipients
@@ -1148,12 +1166,14 @@ spec:
                               pattern: ^age1[a-z0-9]+$
                             x-kubernetes-list-type: set
                           identityFile:
-                            description: A file with the identity of one of them, which only its owner may read.
+                            description: >-
+                              A file with the identity of one of the recipients. It must be readable only by
+                              its owner.
                             type: string
                             pattern: ^/
                         x-kubernetes-validations:
                         - rule: size(self.recipients) > 0
-                          message: "age encrypts to nobody: there are no recipients"
+                          message: age requires at least one recipient
                   store:
                     description: Where the encrypted unseal keys are stored. Stored keys are never overwritten.
                     type: object
@@ -1161,20 +1181,20 @@ spec:
                     maxProperties: 1
                     properties:
                       directory:
-                        description: A folder on one machine, Secrets on Kubernetes.
+                        description: A directory on one machine, Secrets on Kubernetes.
                         type: object
                         properties:
                           path:
                             description: |-
-                              The folder. Use a disk that outlives the cluster.
+                              The path of the directory. Use a disk that outlives the cluster.
 
-                              Default: a folder of its own within the state directory.
+                              Default: a subdirectory of the state directory.
                             type: string
                             pattern: ^/
                       googleStorage:
                         description: >-
-                          A bucket of Google Cloud Storage. Credentials are those of the platform, as for
-                          a key in Google Cloud KMS.
+                          A Google Cloud Storage bucket. It uses the platform's credentials, as Google
+                          Cloud KMS does.
                         type: object
                         required:
                         - bucket
@@ -1186,7 +1206,7 @@ spec:
                             maxLength: 222
                           prefix:
                             description: |-
-                              A folder within the bucket. Use another one for each cluster.
+                              The object name prefix. Use a different one for each cluster.
 
                               Default: the name of the cluster; for snapshots NAME/snapshots.
                             type: string
@@ -1194,9 +1214,8 @@ spec:
                             maxLength: 200
                       s3:
                         description: >-
-                          A bucket of S3 or of a store that speaks its protocol and refuses to overwrite
-                          when it is asked to (If-None-Match). Credentials are those of the platform, as
-                          for a key in AWS KMS.
+                          A bucket in S3, or in an S3-compatible store that supports conditional writes
+                          (If-None-Match). It uses the platform's credentials, as AWS KMS does.
                         type: object
                         required:
                         - bucket
@@ -1209,7 +1228,7 @@ spec:
                             maxLength: 222
                           prefix:
                             description: |-
-                              A folder within the bucket. Use another one for each cluster.
+                              The object name prefix. Use a different one for each cluster.
 
                               Default: the name of the cluster; for snapshots NAME/snapshots.
                             type: string
@@ -1222,27 +1241,29 @@ spec:
                             maxLength: 32
                           endpoint:
                             description: |-
-                              Where to find the store, when it is not at the region's own address.
+                              A custom S3 endpoint.
 
-                              Default: the region's own address.
+                              Default: the regional endpoint.
                             type: string
                             pattern: ^https?://[^/]+/?$
                       kubernetesSecret:
-                        description: Secrets in the namespace of the cluster. It is what a folder is on one machine.
+                        description: >-
+                          Secrets in the cluster's namespace. They are the equivalent of a directory on
+                          one machine.
                         type: object
                   filesSecret:
                     description: |-
-                      On Kubernetes, the Secret with the files that `encryption`, `formerEncryption` and `seal` name. Each entry is called like the file: `identityFile: /run/vaultyard/identity` is the entry `identity`. It must be in the namespace of the cluster. Ignored on one machine.
+                      On Kubernetes, the Secret with the files that `encryption`, `formerEncryption` and `seal` refer to. Each key is a file name: `identityFile: /run/vaultyard/identity` uses the key `identity`. The Secret must be in the cluster's namespace. Ignored on one machine.
 
-                      Default: the name of the cluster with -key-files behind it.
+                      Default: the cluster name, followed by -key-files.
                     type: string
                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                     maxLength: 253
                 x-kubernetes-validations:
                 - rule: "(has(self.threshold) ? self.threshold : 3) <= (has(self.shares) ? self.shares : 5)"
-                  message: threshold is at most shares, which are 3 and 5 where they are not given
+                  message: "threshold (default: 3) must not exceed shares (default: 5)"
                 - rule: "!has(self.threshold) || self.threshold != 1 || has(self.shares) && self.shares == 1"
-                  message: "a threshold of 1 is for one share: else each share is the whole key"
+                  message: "threshold can be 1 only if shares is 1: otherwise each share is the whole key"
               snapshots:
                 description: Scheduled snapshots, and where snapshots are stored.
                 type: object
@@ -1251,15 +1272,15 @@ spec:
                     description: |-
                       How often a snapshot is taken.
 
-                      Default: none are taken by themselves.
+                      Default: no scheduled snapshots.
 
                       From 10s to 8760h.
                     type: string
                     pattern: ^([0-9]+(h|m|s|ms))+$
                   retain:
                     description: >-
-                      How many scheduled snapshots are kept in each place. Other snapshots are kept
-                      until you delete them.
+                      How many scheduled snapshots are retained in each location. Other snapshots
+                      remain until you delete them.
                     type: integer
                     minimum: 1
                     maximum: 1000
@@ -1284,12 +1305,14 @@ spec:
                     maxProperties: 1
                     properties:
                       directory:
-                        description: The state directory; on Kubernetes the volume of the server that led.
+                        description: >-
+                          The state directory; on Kubernetes, the volume of the server that was the
+                          leader at the time.
                         type: object
                       googleStorage:
                         description: >-
-                          A bucket of Google Cloud Storage. Credentials are those of the platform, as for
-                          a key in Google Cloud KMS.
+                          A Google Cloud Storage bucket. It uses the platform's credentials, as Google
+                          Cloud KMS does.
                         type: object
                         required:
                         - bucket
@@ -1301,7 +1324,7 @@ spec:
                             maxLength: 222
                           prefix:
                             description: |-
-                              A folder within the bucket. Use another one for each cluster.
+                              The object name prefix. Use a different one for each cluster.
 
                               Default: the name of the cluster; for snapshots NAME/snapshots.
                             type: string
@@ -1309,8 +1332,8 @@ spec:
                             maxLength: 200
                       s3:
                         description: >-
-                          A bucket of S3 or of a store that speaks its protocol. Credentials are those of
-                          the platform, as for a key in AWS KMS.
+                          A bucket in S3 or an S3-compatible store. It uses the platform's credentials,
+                          as AWS KMS does.
                         type: object
                         required:
                         - bucket
@@ -1323,7 +1346,7 @@ spec:
                             maxLength: 222
                           prefix:
                             description: |-
-                              A folder within the bucket. Use another one for each cluster.
+                              The object name prefix. Use a different one for each cluster.
 
                               Default: the name of the cluster; for snapshots NAME/snapshots.
                             type: string
@@ -1336,13 +1359,13 @@ spec:
                             maxLength: 32
                           endpoint:
                             description: |-
-                              Where to find the store, when it is not at the region's own address.
+                              A custom S3 endpoint.
 
-                              Default: the region's own address.
+                              Default: the regional endpoint.
                             type: string
                             pattern: ^https?://[^/]+/?$
               certificates:
-                description: Who issues the certificates.
+                description: The certificate issuers.
                 type: object
                 properties:
                   servers:
@@ -1362,24 +1385,24 @@ spec:
                             pattern: ^([0-9]+(h|m|s|ms))+$
                       existingCa:
                         description: |-
-                          A certificate authority of yours, to stand above the cluster's own. It must be allowed to sign other certificate authorities. Its files are read when the cluster is made and by `vaultyard certificates rotate-ca`.
+                          An existing CA that signs the cluster's own CA. It must be allowed to sign other CAs. Its files are read when the cluster is created and by `vaultyard certificates rotate-ca`.
 
-                          Default: a root that Vaultyard makes.
+                          Default: a root CA that Vaultyard generates.
                         type: object
                         required:
                         - certificate
                         - key
                         properties:
                           certificate:
-                            description: The certificate (PEM), and those of its issuers after it.
+                            description: A file with the certificate, followed by its issuer chain (PEM).
                             type: string
                             pattern: ^/
                           key:
-                            description: The key (PEM).
+                            description: A file with the private key (PEM).
                             type: string
                             pattern: ^/
                   public:
-                    description: The certificate that clients see when they come by `spec.dns.host`.
+                    description: The certificate served to clients that connect to `spec.dns.host`.
                     type: object
                     minProperties: 1
                     maxProperties: 1
@@ -1398,21 +1421,21 @@ spec:
                             type: string
                             pattern: ^([0-9]+(h|m|s|ms))+$
                       acme:
-                        description: An authority that speaks ACME (RFC 8555), such as Let's Encrypt.
+                        description: An ACME server (RFC 8555), such as Let's Encrypt.
                         type: object
                         properties:
                           directory:
-                            description: The URL of its directory.
+                            description: The ACME directory URL.
                             type: string
                             pattern: ^https://[^/]+
                           email:
                             description: |-
-                              Your address, for messages about certificates that are about to expire.
+                              The contact address for certificate expiry notices.
 
                               Default: none.
                             type: string
                           challenge:
-                            description: How you prove that the name is yours.
+                            description: The challenge type that validates control of the domain.
                             type: string
                             enum:
                             - http-01
@@ -1420,21 +1443,21 @@ spec:
                             - dns-persist-01
                           httpPort:
                             description: >-
-                              The port on which `http-01` is answered while a certificate is ordered. The
-                              authority comes to port 80; choose another one if something forwards it here.
+                              The port that serves `http-01` challenges during an order. The ACME server
+                              connects to port 80; change this only if port 80 is forwarded to another port.
                             type: integer
                             minimum: 1
                             maximum: 65535
                           authorityFile:
                             description: |-
-                              A file with the certificates (PEM) by which the directory itself is trusted, in addition to those of the system: for an authority within your company.
+                              A file with CA certificates (PEM) to trust for the directory URL, in addition to the system's. Use it for an internal ACME server.
 
                               Default: none.
                             type: string
                             pattern: ^/
                           externalAccount:
                             description: |-
-                              The account that you have with the authority already, where it asks for one (external account binding).
+                              External account binding (EAB) credentials, if the ACME server requires them.
 
                               Default: none.
                             type: object
@@ -1443,49 +1466,49 @@ spec:
                             - keyFile
                             properties:
                               keyId:
-                                description: The id of its key.
+                                description: The key ID.
                                 type: string
                               keyFile:
-                                description: A file with the key (HMAC, base64url), as the authority gives it.
+                                description: A file with the HMAC key (base64url), as provided by the CA.
                                 type: string
                                 pattern: ^/
                           profile:
                             description: |-
-                              The profile to ask for, for example `shortlived`.
+                              The certificate profile to request, for example `shortlived`.
 
-                              Default: the authority's own.
+                              Default: the ACME server's default.
                             type: string
                           preferredChain:
                             description: |-
-                              The common name of the root that the certificate's chain is to lead to, if the authority offers several chains.
+                              The common name of the preferred root CA, if the ACME server offers several chains.
 
-                              Default: the authority's first chain.
+                              Default: the first chain offered.
                             type: string
                       existing:
-                        description: Certificates that somebody else renews.
+                        description: A certificate that is issued and renewed outside Vaultyard.
                         type: object
                         minProperties: 1
                         maxProperties: 1
                         properties:
                           files:
-                            description: Two files.
+                            description: A certificate file and a key file.
                             type: object
                             required:
                             - certificate
                             - key
                             properties:
                               certificate:
-                                description: The certificate (PEM), and those of its issuers after it.
+                                description: A file with the certificate, followed by its issuer chain (PEM).
                                 type: string
                                 pattern: ^/
                               key:
-                                description: The key (PEM).
+                                description: A file with the private key (PEM).
                                 type: string
                                 pattern: ^/
                           secretName:
                             description: >-
-                              A Secret of the type `kubernetes.io/tls` beside the servers, such as
-                              cert-manager writes.
+                              A `kubernetes.io/tls` Secret in the servers' namespace, for example from
+                              cert-manager.
                             type: string
                             pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                             maxLength: 253
@@ -1494,20 +1517,20 @@ spec:
                 type: object
                 properties:
                   zone:
-                    description: The zone that holds the names of the cluster.
+                    description: The DNS zone of the cluster's records.
                     type: string
                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*\.?$
                     maxLength: 254
                   host:
                     description: |-
-                      The name that clients use. It must be in `zone`.
+                      The host name that clients use. It must be in `zone`.
 
-                      Default: the name of the cluster, then the zone.
+                      Default: the cluster name, followed by the zone.
                     type: string
                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*\.?$
                     maxLength: 254
                   provider:
-                    description: Who answers for the zone.
+                    description: The DNS provider that hosts the zone.
                     type: object
                     minProperties: 1
                     maxProperties: 1
@@ -1516,9 +1539,7 @@ spec:
                         description: Vaultyard's own DNS server. It needs no setup.
                         type: object
                       googleCloudDns:
-                        description: >-
-                          A zone of Google Cloud DNS. Credentials are those of the platform, as for a key
-                          in Cloud KMS.
+                        description: A Google Cloud DNS zone. It uses the platform's credentials, as Cloud KMS does.
                         type: object
                         required:
                         - project
@@ -1530,20 +1551,20 @@ spec:
                             maxLength: 63
                           managedZone:
                             description: |-
-                              The name that the zone has in the project.
+                              The name of the managed zone in the project.
 
-                              Default: that of the nearest zone above `spec.dns.host`.
+                              Default: the closest zone that contains `spec.dns.host`.
                             type: string
                             pattern: ^[A-Za-z0-9.:_-]+$
                             maxLength: 63
                           visibility:
-                            description: Whether the zone is for everybody or for your networks.
+                            description: Whether the zone is public or private.
                             type: string
                             enum:
                             - public
                             - private
                       rfc2136:
-                        description: A server that takes dynamic updates (RFC 2136), such as BIND.
+                        description: A server that accepts dynamic updates (RFC 2136), such as BIND.
                         type: object
                         required:
                         - server
@@ -1554,93 +1575,93 @@ spec:
                             pattern: ^[a-z0-9.\[\]:-]+$
                           nameServers:
                             description: |-
-                              All servers that answer for the zone. A record counts as published when each of them has it.
+                              The zone's authoritative servers. A record counts as published once all of them serve it.
 
-                              Default: those that the zone's NS records name.
+                              Default: the servers in the zone's NS records.
                             type: array
                             items:
                               type: string
                               pattern: ^[a-z0-9.\[\]:-]+$
                           keyFile:
                             description: |-
-                              The file with the key that signs the updates (TSIG), as `tsig-keygen` writes it and `nsupdate -k` reads it.
+                              A file with the TSIG key that signs updates, in the format of `tsig-keygen` and `nsupdate -k`.
 
                               Default: updates are not signed.
                             type: string
                             pattern: ^/
                       powerdns:
-                        description: The API of PowerDNS.
+                        description: The PowerDNS HTTP API.
                         type: object
                         required:
                         - address
                         - keyFile
                         properties:
                           address:
-                            description: "Where its API is: https, or http on this machine."
+                            description: The API URL. Plain http is allowed only for the local machine.
                             type: string
                             pattern: ^https?://[^/]+/?$
                           keyFile:
-                            description: The file with the key of the API (`api-key`).
+                            description: A file with the API key (`api-key`).
                             type: string
                             pattern: ^/
                           nameServers:
                             description: |-
-                              All servers that answer for the zone. A record counts as published when each of them has it.
+                              The zone's authoritative servers. A record counts as published once all of them serve it.
 
-                              Default: those that the zone's NS records name, asked at port 53 of `address`.
+                              Default: the servers in the zone's NS records, looked up at port 53 of `address`.
                             type: array
                             items:
                               type: string
                               pattern: ^[a-z0-9.\[\]:-]+$
                   policy:
-                    description: Which DNS changes are made without asking you.
+                    description: Which DNS changes are applied automatically.
                     type: string
                     enum:
                     - create-only
                     - upsert-only
                     - sync
                   ownership:
-                    description: "How records at a provider are marked as the cluster's own. The marks are those of external-dns (its TXT registry): to take over from it, write what it was started with."
+                    description: "The TXT records that mark DNS records as owned by this cluster. The format is that of the external-dns TXT registry: to take over from external-dns, use the values of its flags."
                     type: object
                     properties:
                       id:
                         description: |-
-                          Who the cluster is in these marks (`--txt-owner-id`). Two clusters must not have the same.
+                          The owner ID (`--txt-owner-id`). It must be unique to the cluster.
 
-                          Default: vaultyard-, then the name of the cluster.
+                          Default: vaultyard-, followed by the cluster name.
                         type: string
                       prefix:
-                        description: What their names begin with (`--txt-prefix`). It cannot be changed later.
+                        description: The prefix of TXT record names (`--txt-prefix`). It cannot be changed later.
                         type: string
                       suffix:
                         description: >-
-                          What follows the first part of their names (`--txt-suffix`). It cannot be
-                          changed later.
+                          The suffix of the first label of TXT record names (`--txt-suffix`). It cannot
+                          be changed later.
                         type: string
                       wildcardReplacement:
-                        description: What stands in their names for a `*` (`--txt-wildcard-replacement`).
+                        description: The replacement for `*` in TXT record names (`--txt-wildcard-replacement`).
                         type: string
                       encryptionKeyFile:
                         description: |-
-                          The file with the key that encrypts their texts (`--txt-encrypt-aes-key`): 32 bytes, or base64 of them.
+                          A file with the key that encrypts the TXT records (`--txt-encrypt-aes-key`): 32 bytes, raw or base64.
 
-                          Default: they are not encrypted.
+                          Default: no encryption.
                         type: string
                         pattern: ^/
                   sources:
                     description: |-
-                      Objects of other applications whose names are published too, as external-dns does it.
+                      Other applications' objects to publish DNS records for, as external-dns does.
 
                       Default: none.
                     type: array
                     items:
-                      description: Objects that ask for names.
+                      description: A set of objects to publish DNS records for.
                       type: object
                       required:
                       - kind
                       properties:
                         kind:
-                          description: Their kind.
+                          description: The kind of the objects.
                           type: string
                           enum:
                           - Ingress
@@ -1648,7 +1669,7 @@ spec:
                           - HTTPRoute
                         namespaces:
                           description: |-
-                            The namespaces in which they are.
+                            The namespaces of the objects.
 
                             Default: all.
                           type: array
@@ -1658,41 +1679,41 @@ spec:
                             maxLength: 253
                 x-kubernetes-validations:
                 - rule: "!has(self.host) || self.host.endsWith('.') || has(self.zone) && self.zone.endsWith('.') || self.host == (has(self.zone) ? self.zone : 'vault.test') || self.host.endsWith('.' + (has(self.zone) ? self.zone : 'vault.test'))"
-                  message: host lies in zone, which is vault.test where it is not given
+                  message: "host must be in zone (default: vault.test)"
               ingress:
                 description: "How clients reach the cluster: Vaultyard's proxy and, on Kubernetes, an Ingress or Gateway in front of it. On one machine only `proxy` is used."
                 type: object
                 properties:
                   proxy:
                     description: >-
-                      Vaultyard's own proxy, which sends requests to the leader and holds them while
-                      it changes.
+                      Vaultyard's own proxy, which sends requests to the leader and holds them during
+                      a leader change.
                     type: object
                     properties:
                       maxInFlight:
                         description: >-
-                          The most requests that the leader gets at a time. Others wait, fairly
-                          distributed among clients.
+                          The maximum number of concurrent requests to the leader. Further requests are
+                          queued fairly among clients.
                         type: integer
                         minimum: 1
                         maximum: 60
                       hold:
                         description: |-
-                          How long a request can wait while there is no leader. After that it is answered with 503.
+                          How long a request can wait while there is no leader. It then fails with status 503.
 
                           From 1s to 5m.
                         type: string
                         pattern: ^([0-9]+(h|m|s|ms))+$
                       maxHeld:
                         description: >-
-                          The most requests that can wait in one proxy. Others are answered with 503 at
-                          once.
+                          The maximum number of waiting requests per proxy. Further requests fail
+                          immediately with status 503.
                         type: integer
                         minimum: 0
                         maximum: 65536
                       maxHeldBytes:
                         description: |-
-                          The most memory for the bodies of waiting requests in one proxy.
+                          The maximum memory for the bodies of waiting requests, per proxy.
 
                           From 1Mi to 4Gi.
                         type: string
@@ -1709,8 +1730,8 @@ spec:
                         type: boolean
                       open:
                         description: >-
-                          Operations that clients can use although they are refused by default. Allow one
-                          only while you need it.
+                          Operations to allow that the proxy blocks by default. Allow one only while you
+                          need it.
                         type: array
                         items:
                           type: string
@@ -1726,14 +1747,14 @@ spec:
                         x-kubernetes-list-type: set
                     x-kubernetes-validations:
                     - rule: "!has(self.proxyProtocol) || !self.proxyProtocol || has(self.trustedProxies) && size(self.trustedProxies) > 0"
-                      message: "proxyProtocol needs trustedProxies: without one, every connection would be refused"
+                      message: "proxyProtocol requires trustedProxies: otherwise every connection is refused"
                   className:
                     description: |-
                       The class of an Ingress in front of the proxy, for `spec.dns.host`.
 
-                      What else a controller must be told (TLS to the proxy, timeouts above `proxy.hold`, no second try of a request) is added for GKE's `gce` and `gce-internal`, and for classes whose name contains nginx. Others get the bare Ingress: tell theirs by `annotations` that the proxy speaks TLS.
+                      Vaultyard adds the required controller settings (TLS to the proxy, timeouts above `proxy.hold`, no retries) for GKE's `gce` and `gce-internal`, and for classes whose name contains nginx. Other classes get a plain Ingress: use `annotations` to make the controller connect to the proxy with TLS.
 
-                      List the addresses of the controller in `proxy.trustedProxies`, so that its word about a client's address is taken. For `gce` these are 130.211.0.0/22, 35.191.0.0/16 and the load balancer's own.
+                      List the controller's addresses in `proxy.trustedProxies`, so that the client address it forwards is trusted. For `gce` these are 130.211.0.0/22, 35.191.0.0/16 and the load balancer's own address.
 
                       Default: no Ingress.
                     type: string
@@ -1741,7 +1762,7 @@ spec:
                     maxLength: 253
                   gatewayApi:
                     description: |-
-                      A Gateway of the Gateway API in front of the proxy, or a route at one that exists, for `spec.dns.host`.
+                      A Gateway in front of the proxy, or a route on an existing Gateway, for `spec.dns.host`.
 
                       Default: no Gateway and no route.
                     type: object
@@ -1750,29 +1771,29 @@ spec:
                     properties:
                       gatewayClassName:
                         description: >-
-                          The class of a Gateway that Vaultyard makes, with a route that verifies the
-                          proxy's certificate, and one that sends http to https. For `gke-l7-*` GKE's own
-                          policies are made too; GKE verifies that certificate from 1.35.2 on; an older one
-                          takes any.
+                          The class of a Gateway that Vaultyard creates, with a route that verifies the
+                          proxy's certificate and one that redirects http to https. For `gke-l7-*`, GKE's
+                          own policies are created too. GKE verifies the certificate from 1.35.2 on; older
+                          versions accept any certificate.
                         type: string
                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                         maxLength: 253
                       gateway:
                         description: >-
-                          A Gateway that somebody else keeps. Vaultyard makes the route only. Give `gce`,
-                          be it empty, when it is one of GKE's.
+                          An existing Gateway that Vaultyard does not manage. Vaultyard creates only the
+                          route. For a GKE Gateway, also set `gce`, even if empty.
                         type: object
                         required:
                         - name
                         properties:
                           name:
-                            description: Its name.
+                            description: The name of the Gateway.
                             type: string
                             pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                             maxLength: 253
                           namespace:
                             description: |-
-                              Its namespace.
+                              The namespace of the Gateway.
 
                               Default: the namespace of the cluster.
                             type: string
@@ -1780,9 +1801,9 @@ spec:
                             maxLength: 253
                           listener:
                             description: |-
-                              The name of its listener.
+                              The name of the listener to attach the route to.
 
-                              Default: every listener that takes the route.
+                              Default: every listener that accepts the route.
                             type: string
                             pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                             maxLength: 253
@@ -1806,7 +1827,7 @@ spec:
                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                         maxLength: 253
                       preSharedCertificates:
-                        description: Names of certificates stored at Google. For GKE's classes only.
+                        description: Names of SSL certificates stored in Google Cloud. For GKE classes only.
                         type: array
                         items:
                           type: string
@@ -1820,50 +1841,50 @@ spec:
                         type: object
                     x-kubernetes-validations:
                     - rule: "!has(self.preSharedCertificates) || size(self.preSharedCertificates) > 0"
-                      message: there is no certificate in the list
+                      message: preSharedCertificates must not be empty
                   gce:
                     description: |-
-                      Settings of Google's load balancer, for the classes `gce` and `gce-internal` and for Gateways of GKE.
+                      Google Cloud load balancer settings, for the classes `gce` and `gce-internal` and for GKE Gateways.
 
-                      Default: Google's own settings.
+                      Default: Google's defaults.
                     type: object
                     properties:
                       staticIpName:
                         description: |-
-                          The name of a reserved address: a global one for `gce` and the global classes of Gateway, else one of the region.
+                          The name of a reserved IP address: global for `gce` and the global Gateway classes, otherwise regional.
 
-                          Default: an address that may change.
+                          Default: an ephemeral address.
                         type: string
                         pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                         maxLength: 63
                       sslPolicy:
                         description: |-
-                          The name of an SSL policy: which versions and ciphers of TLS clients may use.
+                          The name of an SSL policy, which limits the TLS versions and ciphers that clients may use.
 
-                          Default: Google's.
+                          Default: Google's default policy.
                         type: string
                         pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                         maxLength: 63
                       securityPolicy:
                         description: |-
-                          The name of a security policy of Cloud Armor: which requests are let in. Not with `gce-internal`.
+                          The name of a Cloud Armor security policy, which filters requests. Not supported with `gce-internal`.
 
-                          Default: none: all are.
+                          Default: none: all requests are allowed.
                         type: string
                         pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                         maxLength: 63
                       connectionDraining:
                         description: |-
-                          How long requests may take to end when the proxy that has them goes away. Parts of a second are cut off.
+                          How long in-flight requests have to finish when their proxy is removed. Rounded down to whole seconds.
 
-                          Default: as long as a request can take: proxy.hold and 90s.
+                          Default: the longest a request can take: proxy.hold plus 90s.
 
                           From 0s to 1h.
                         type: string
                         pattern: ^([0-9]+(h|m|s|ms))+$
                   annotations:
                     description: |-
-                      Annotations that are added to the Ingress or Gateway. Where Vaultyard gives the same one, yours stands.
+                      Annotations to add to the Ingress or Gateway. They override Vaultyard's annotations with the same key.
 
                       Default: none.
                     type: object
@@ -1871,35 +1892,37 @@ spec:
                       type: string
                 x-kubernetes-validations:
                 - rule: "!has(self.className) || !has(self.gatewayApi)"
-                  message: className and gatewayApi exclude each other
+                  message: className and gatewayApi are mutually exclusive
                 - rule: >-
                     has(self.className) || has(self.gatewayApi) || !has(self.tls) && !has(self.gce)
                     && !has(self.annotations)
-                  message: tls, gce and annotations need className or gatewayApi
+                  message: tls, gce and annotations require className or gatewayApi
                 - rule: "!has(self.gce) || (has(self.className) ? self.className in ['gce', 'gce-internal'] : !has(self.gatewayApi) || has(self.gatewayApi.gateway) || self.gatewayApi.gatewayClassName.startsWith('gke-l7-'))"
-                  message: "gce needs a class of GKE: gce, gce-internal or gke-l7-*"
+                  message: "gce requires a GKE class: gce, gce-internal or gke-l7-*"
                 - rule: "!has(self.tls) || !has(self.tls.passthrough) || has(self.gatewayApi)"
-                  message: tls.passthrough needs gatewayApi
+                  message: tls.passthrough requires gatewayApi
                 - rule: "!has(self.gatewayApi) || !has(self.gatewayApi.gateway) || !has(self.annotations)"
-                  message: annotations belong to the Gateway, which is not Vaultyard's
+                  message: annotations cannot be set for a Gateway that Vaultyard does not manage
                 - rule: "!has(self.annotations) || !('kubernetes.io/ingress.class' in self.annotations)"
                   message: "the annotation kubernetes.io/ingress.class is set by Vaultyard: use className"
                 - rule: "!has(self.tls) || !has(self.tls.secretName) || !has(self.gatewayApi) || !has(self.gatewayApi.gateway)"
-                  message: tls.secretName belongs to the Gateway, which is not Vaultyard's
+                  message: tls.secretName cannot be set for a Gateway that Vaultyard does not manage
                 - rule: "!has(self.tls) || !has(self.tls.preSharedCertificates) || (has(self.className) ? self.className in ['gce', 'gce-internal'] : has(self.gatewayApi) && has(self.gatewayApi.gatewayClassName) && self.gatewayApi.gatewayClassName.startsWith('gke-l7-'))"
-                  message: "tls.preSharedCertificates needs a class of GKE: gce, gce-internal or gke-l7-*"
+                  message: "tls.preSharedCertificates requires a GKE class: gce, gce-internal or gke-l7-*"
                 - rule: "!has(self.tls) || !has(self.tls.passthrough) || !has(self.gatewayApi) || !has(self.gatewayApi.gatewayClassName) || !self.gatewayApi.gatewayClassName.startsWith('gke-l7-global-') && !self.gatewayApi.gatewayClassName.startsWith('gke-l7-gxlb')"
-                  message: tls.passthrough cannot be had with Google's global load balancers, which end TLS
+                  message: >-
+                    tls.passthrough cannot be used with Google's global load balancers, which
+                    terminate TLS
                 - rule: "!has(self.tls) || !has(self.tls.passthrough) || !has(self.gce) || !has(self.gce.sslPolicy)"
-                  message: "gce.sslPolicy cannot be had with tls.passthrough: the load balancer speaks no TLS"
+                  message: "gce.sslPolicy cannot be used with tls.passthrough: the load balancer does not terminate TLS"
                 - rule: "!has(self.gce) || !has(self.className) || self.className != 'gce-internal' || !has(self.gce.sslPolicy) && !has(self.gce.securityPolicy)"
-                  message: gce.sslPolicy and gce.securityPolicy cannot be had with gce-internal
+                  message: gce.sslPolicy and gce.securityPolicy cannot be used with gce-internal
                 - rule: "!has(self.gce) || !has(self.gatewayApi) || !has(self.gatewayApi.gateway) || !has(self.gce.staticIpName) && !has(self.gce.sslPolicy)"
                   message: >-
-                    gce.staticIpName and gce.sslPolicy belong to the Gateway, which is not
-                    Vaultyard's
+                    gce.staticIpName and gce.sslPolicy cannot be set for a Gateway that Vaultyard
+                    does not manage
                 - rule: "!has(self.proxy) || !has(self.proxy.proxyProtocol) || !self.proxy.proxyProtocol || (has(self.className) ? !(self.className in ['gce', 'gce-internal']) : !has(self.gatewayApi) || !has(self.gatewayApi.gatewayClassName) || !self.gatewayApi.gatewayClassName.startsWith('gke-l7-'))"
-                  message: "proxy.proxyProtocol cannot be had with a class of GKE: the address comes in a header"
+                  message: "proxy.proxyProtocol cannot be used with a GKE class: the client address is sent in a header"
               monitoring:
                 description: >-
                   Monitoring on Kubernetes. Nothing is created by default. On one machine this is
@@ -1914,7 +1937,7 @@ spec:
                     type: object
                   podMonitor:
                     description: |-
-                      Metrics are collected by a Prometheus of prometheus-operator.
+                      Metrics are collected by a Prometheus that prometheus-operator manages.
 
                       Default: no PodMonitor.
                     type: object
@@ -1931,7 +1954,7 @@ spec:
                         description: |-
                           The namespace of Prometheus. Only pods there can read the metrics.
 
-                          Default: any: every pod is let in to the metrics.
+                          Default: any: every pod can read the metrics.
                         type: string
                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                         maxLength: 253
@@ -1943,9 +1966,9 @@ spec:
                     type: boolean
                 x-kubernetes-validations:
                 - rule: "!has(self.podMonitoring) || !has(self.podMonitor)"
-                  message: podMonitoring and podMonitor exclude each other
+                  message: podMonitoring and podMonitor are mutually exclusive
                 - rule: "!has(self.alerts) || !self.alerts || has(self.podMonitoring) || has(self.podMonitor)"
-                  message: alerts need podMonitoring or podMonitor
+                  message: alerts require podMonitoring or podMonitor
               kubernetes:
                 description: >-
                   Settings for all objects and pods on Kubernetes, named as in a pod. Ignored on
@@ -1965,7 +1988,7 @@ spec:
                       - name
                       properties:
                         name:
-                          description: Its name.
+                          description: The name of the Secret.
                           type: string
                           pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                           maxLength: 253
@@ -1993,7 +2016,7 @@ spec:
                         description: |-
                           Labels that a node must have.
 
-                          Default: any node with Linux.
+                          Default: any Linux node.
                         type: object
                         additionalProperties:
                           type: string
@@ -2019,7 +2042,7 @@ spec:
                               - Equal
                               - Exists
                             value:
-                              description: The value that it must have.
+                              description: The taint value to match.
                               type: string
                             effect:
                               description: The effect of the taint. When empty, all effects are tolerated.
@@ -2037,7 +2060,7 @@ spec:
                         description: |-
                           The PriorityClass of these pods. It must exist.
 
-                          Default: the default one there.
+                          Default: the default PriorityClass.
                         type: string
                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                         maxLength: 253
@@ -2049,7 +2072,7 @@ spec:
                         description: |-
                           Labels that a node must have.
 
-                          Default: any node with Linux.
+                          Default: any Linux node.
                         type: object
                         additionalProperties:
                           type: string
@@ -2075,7 +2098,7 @@ spec:
                               - Equal
                               - Exists
                             value:
-                              description: The value that it must have.
+                              description: The taint value to match.
                               type: string
                             effect:
                               description: The effect of the taint. When empty, all effects are tolerated.
@@ -2093,7 +2116,7 @@ spec:
                         description: |-
                           The PriorityClass of these pods. It must exist.
 
-                          Default: the default one there.
+                          Default: the default PriorityClass.
                         type: string
                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                         maxLength: 253
@@ -2104,22 +2127,22 @@ spec:
                       Default: none.
                     type: array
                     items:
-                      description: A way out, as NetworkPolicies have it.
+                      description: An egress rule, as in a NetworkPolicy.
                       type: object
                       properties:
                         to:
                           description: |-
-                            Whom it leads to.
+                            The allowed destinations.
 
-                            Default: everybody.
+                            Default: all.
                           type: array
                           items:
-                            description: "Who is reached: a network, or pods."
+                            description: "A destination: an IP block or a set of pods."
                             type: object
                             properties:
                               ipBlock:
                                 description: |-
-                                  Addresses.
+                                  A range of IP addresses.
 
                                   Default: none.
                                 type: object
@@ -2127,12 +2150,12 @@ spec:
                                 - cidr
                                 properties:
                                   cidr:
-                                    description: The network.
+                                    description: The CIDR range.
                                     type: string
                                     pattern: ^[0-9a-fA-F.:]+(/[0-9]+)?$
                                   except:
                                     description: |-
-                                      Those within it that are not reached.
+                                      Ranges within `cidr` to exclude.
 
                                       Default: none.
                                     type: array
@@ -2143,12 +2166,12 @@ spec:
                                 description: |-
                                   The namespaces of the pods.
 
-                                  Default: that of the servers.
+                                  Default: the servers' namespace.
                                 type: object
                                 properties:
                                   matchLabels:
                                     description: |-
-                                      Labels that it must have. Without any, all are chosen.
+                                      The labels to match. An empty selector matches everything.
 
                                       Default: none.
                                     type: object
@@ -2156,14 +2179,14 @@ spec:
                                       type: string
                               podSelector:
                                 description: |-
-                                  The pods there.
+                                  The pods in those namespaces.
 
                                   Default: all.
                                 type: object
                                 properties:
                                   matchLabels:
                                     description: |-
-                                      Labels that it must have. Without any, all are chosen.
+                                      The labels to match. An empty selector matches everything.
 
                                       Default: none.
                                     type: object
@@ -2171,37 +2194,37 @@ spec:
                                       type: string
                         ports:
                           description: |-
-                            The ports there. Behind a Service it is the port of the pods that counts.
+                            The destination ports. For a Service, use the target port of its pods.
 
                             Default: all.
                           type: array
                           items:
-                            description: A port, or several in a row.
+                            description: A port or port range.
                             type: object
                             required:
                             - port
                             properties:
                               protocol:
-                                description: How it is spoken to.
+                                description: The transport protocol.
                                 type: string
                                 enum:
                                 - TCP
                                 - UDP
                                 - SCTP
                               port:
-                                description: The port, or the first of several.
+                                description: The port, or the first port of a range.
                                 type: integer
                                 minimum: 1
                                 maximum: 65535
                               endPort:
-                                description: The last of several.
+                                description: The last port of the range.
                                 type: integer
                                 minimum: 1
                                 maximum: 65535
               settings:
                 description: >-
-                  Files with `VaultSettings` documents (policies, auth methods, secret engines),
-                  relative to this one.
+                  Files with `VaultSettings` documents (policies, auth methods, secrets engines),
+                  relative to this file.
                 type: array
                 maxItems: 0
                 items:
@@ -2212,23 +2235,23 @@ spec:
                 properties:
                   mirror:
                     description: |-
-                      A registry of your own, and the path in it. `up` and `upgrade` copy there what the cluster needs, and it runs from there alone. Ignored on one machine.
+                      Your own registry and a path in it. `up` and `upgrade` copy the cluster's images there, and the cluster pulls only from it. Ignored on one machine.
 
-                      Default: images are taken from where they are.
+                      Default: images are pulled from their original registries.
                     type: string
                     pattern: ^[A-Za-z0-9.\[\]:-]+/[a-z0-9._/-]+$
                     maxLength: 200
                   policy:
                     description: |-
-                      Which images are refused. `up`, `upgrade` and `vaultyard images check` go by it.
+                      The policy that images must meet. `up`, `upgrade` and `vaultyard images check` enforce it.
 
-                      Default: none are.
+                      Default: all images are allowed.
                     type: object
                     properties:
                       maximumFixableSeverity:
                         description: >-
-                          The worst vulnerability that an image may have although a version without it
-                          exists. One that nobody has rated counts as `high`.
+                          The highest severity allowed for a vulnerability that has a fix. Unrated
+                          vulnerabilities count as `high`.
                         type: string
                         enum:
                         - negligible
@@ -2237,7 +2260,7 @@ spec:
                         - high
                         - critical
                       maximumUnfixableSeverity:
-                        description: The worst that it may have as long as there is no version without it.
+                        description: The highest severity allowed for a vulnerability that has no fix.
                         type: string
                         enum:
                         - negligible
@@ -2247,19 +2270,19 @@ spec:
                         - critical
                       gracePeriod:
                         description: |-
-                          For so long after it was published a vulnerability refuses nothing.
+                          How long a vulnerability is tolerated after its publication.
 
                           From 0s to 8760h.
                         type: string
                         pattern: ^([0-9]+(h|m|s|ms))+$
                       allowed:
                         description: |-
-                          Vulnerabilities that are allowed for a time.
+                          Temporarily allowed vulnerabilities.
 
                           Default: none.
                         type: array
                         items:
-                          description: A vulnerability that is allowed for a time.
+                          description: A temporarily allowed vulnerability.
                           type: object
                           required:
                           - id
@@ -2268,15 +2291,15 @@ spec:
                           - expires
                           properties:
                             id:
-                              description: Its name, such as CVE-2026-1234.
+                              description: The vulnerability ID, such as CVE-2026-1234.
                               type: string
                               maxLength: 255
                             owner:
-                              description: Who answers for it.
+                              description: The person or team responsible for the exception.
                               type: string
                               maxLength: 255
                             reason:
-                              description: Why it may stay.
+                              description: The reason for the exception.
                               type: string
                               maxLength: 255
                             expires:
@@ -2285,14 +2308,14 @@ spec:
                               pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}$
                       maximumAdvisoryAge:
                         description: |-
-                          How old the advisories may be that images are matched against.
+                          The maximum age of the advisory data that images are checked against.
 
                           From 1h to 8760h.
                         type: string
                         pattern: ^([0-9]+(h|m|s|ms))+$
                       maximumImageAge:
                         description: |-
-                          How old an image may be.
+                          The maximum age of an image.
 
                           Default: any age.
 
@@ -2301,7 +2324,7 @@ spec:
                         pattern: ^([0-9]+(h|m|s|ms))+$
                       signatureKeys:
                         description: |-
-                          Files with public keys (PEM). An image must be signed with one of them, as `cosign sign --key` does it.
+                          Files with public keys (PEM). An image must have a `cosign sign --key` signature from one of them.
 
                           Default: images need no signature.
                         type: array
@@ -2310,7 +2333,7 @@ spec:
                           pattern: ^/
                       vex:
                         description: |-
-                          Files with OpenVEX documents, which say what does not concern an image.
+                          Files with OpenVEX documents, which state the vulnerabilities that do not affect an image.
 
                           Default: none.
                         type: array
@@ -2319,7 +2342,7 @@ spec:
                           pattern: ^/
                   watch:
                     description: |-
-                      Has a controller fetch advisories and hold the images that run against `policy`, or against its defaults. It tells by the condition `ImagesAllowed`, and stops nothing. Ignored on one machine, where `policy` is enough.
+                      Periodic checks of the running images against new advisories, using `policy` or its defaults. A controller reports the result in the `ImagesAllowed` condition and stops nothing. Ignored on one machine, where `policy` is enough.
 
                       Default: images are checked only before they run.
                     type: object
@@ -2333,14 +2356,399 @@ spec:
                         pattern: ^([0-9]+(h|m|s|ms))+$
                       advisories:
                         description: |-
-                          The address of a file that `vaultyard images advisories export` has written.
+                          The URL of a file written by `vaultyard images advisories export`.
 
-                          Default: they come from OSV and CISA.
+                          Default: advisories are fetched from OSV and CISA.
                         type: string
                         pattern: ^https://[^/]+
                       plainHttp:
-                        description: Whether the registry of the images speaks HTTP without TLS.
+                        description: Whether the image registry uses HTTP without TLS.
                         type: boolean
           status:
             type: object
+            nullable: true
             x-kubernetes-preserve-unknown-fields: true
+            properties:
+              name:
+                type: string
+                nullable: true
+                description: The cluster's name.
+              target:
+                type: string
+                nullable: true
+                description: The target that the cluster runs on. Always `kubernetes`.
+              phase:
+                type: string
+                nullable: true
+                description: "The cluster's phase: Pending, Initialising, Ready, Degraded, Upgrading or Failed."
+              reason:
+                type: string
+                nullable: true
+                description: Why the cluster is not Ready, or a summary of its state.
+              address:
+                type: string
+                nullable: true
+                description: The URL that clients connect to.
+              servers:
+                type: array
+                nullable: true
+                items:
+                  type: object
+                  nullable: true
+                  x-kubernetes-preserve-unknown-fields: true
+                  properties:
+                    name:
+                      type: string
+                      nullable: true
+                      description: The server's name, which is also the name of its pod.
+                    zone:
+                      type: string
+                      nullable: true
+                      description: The server's zone, if known.
+                    address:
+                      type: string
+                      nullable: true
+                      description: The URL of the server's API.
+                    version:
+                      type: string
+                      nullable: true
+                      description: The version that the server reports.
+                    initialized:
+                      type: boolean
+                      nullable: true
+                      description: Whether the server is initialised.
+                    sealed:
+                      type: boolean
+                      nullable: true
+                      description: Whether the server is sealed.
+                    role:
+                      type: string
+                      nullable: true
+                      description: "The server's role: leader, standby or none."
+                    voter:
+                      type: boolean
+                      nullable: true
+                      description: Whether the server is a Raft voter.
+                    appliedIndex:
+                      type: integer
+                      nullable: true
+                      description: The highest Raft index that the server has applied. It can be two minutes old.
+                    certificate:
+                      type: object
+                      nullable: true
+                      x-kubernetes-preserve-unknown-fields: true
+                      properties:
+                        serial:
+                          type: string
+                          nullable: true
+                          description: The serial number, in hexadecimal.
+                        notAfter:
+                          type: string
+                          nullable: true
+                          description: The expiry time.
+                      description: The TLS certificate that the server presents.
+                    image:
+                      type: string
+                      nullable: true
+                      description: The server's container image.
+                    lastEnd:
+                      type: object
+                      nullable: true
+                      x-kubernetes-preserve-unknown-fields: true
+                      properties:
+                        at:
+                          type: string
+                          nullable: true
+                          description: When the process terminated.
+                        reason:
+                          type: string
+                          nullable: true
+                          description: Why the process terminated.
+                      description: The last unplanned termination of the server process.
+                    why:
+                      type: array
+                      nullable: true
+                      items:
+                        type: string
+                        nullable: true
+                      description: The server's health issues. Empty if it is healthy.
+                description: The servers, by ordinal.
+              controllers:
+                type: array
+                nullable: true
+                items:
+                  type: object
+                  nullable: true
+                  x-kubernetes-preserve-unknown-fields: true
+                  properties:
+                    name:
+                      type: string
+                      nullable: true
+                      description: The name of the control loop.
+                    ready:
+                      type: boolean
+                      nullable: true
+                      description: Whether its last reconciliation succeeded.
+                    lastSuccess:
+                      type: string
+                      nullable: true
+                      description: The time of its last success. It can be two minutes old.
+                    lastError:
+                      type: string
+                      nullable: true
+                      description: Its last error, if that is more recent than its last success.
+                description: The control loops and their health.
+              conditions:
+                type: array
+                nullable: true
+                items:
+                  type: object
+                  nullable: true
+                  x-kubernetes-preserve-unknown-fields: true
+                  properties:
+                    type:
+                      type: string
+                      nullable: true
+                      description: The condition type, such as Ready or RolledOut.
+                    status:
+                      type: string
+                      nullable: true
+                      description: "Whether the condition holds: True or False."
+                    reason:
+                      type: string
+                      nullable: true
+                      description: A machine-readable reason, in CamelCase.
+                    message:
+                      type: string
+                      nullable: true
+                      description: A human-readable explanation.
+                    lastTransitionTime:
+                      type: string
+                      nullable: true
+                      description: When the condition's status last changed.
+                description: The latest observations of the cluster's state.
+              observedGeneration:
+                type: integer
+                nullable: true
+                description: The `metadata.generation` that this status describes.
+              frozen:
+                type: object
+                nullable: true
+                x-kubernetes-preserve-unknown-fields: true
+                properties:
+                  why:
+                    type: string
+                    nullable: true
+                    description: Why the rollout is frozen.
+                  resumed:
+                    type: string
+                    nullable: true
+                    description: >-
+                      The value of the annotation vaultyard.dev/rollout-resumed when the rollout
+                      froze.
+                description: >-
+                  Set while a rollout is frozen. It continues when the spec changes or a user
+                  resumes it.
+              standing:
+                type: integer
+                nullable: true
+                description: >-
+                  The current number of servers. It differs from `spec.servers.replicas` during
+                  scaling.
+              coming:
+                type: string
+                nullable: true
+                description: The name of the server that is joining the cluster.
+              leaving:
+                type: object
+                nullable: true
+                x-kubernetes-preserve-unknown-fields: true
+                properties:
+                  server:
+                    type: string
+                    nullable: true
+                    description: The server's name.
+                  generation:
+                    type: integer
+                    nullable: true
+                    description: >-
+                      The generation that removed the server. The removal applies to no other
+                      generation.
+                description: The server that is being removed from the cluster.
+              versionChange:
+                type: object
+                nullable: true
+                x-kubernetes-preserve-unknown-fields: true
+                properties:
+                  from:
+                    type: array
+                    nullable: true
+                    items:
+                      type: string
+                      nullable: true
+                    description: The previous versions.
+                  towards:
+                    type: string
+                    nullable: true
+                    description: The target version.
+                  snapshot:
+                    type: string
+                    nullable: true
+                    description: The snapshot taken before the change, as SERVER/NAME.
+                  withoutSnapshot:
+                    type: boolean
+                    nullable: true
+                    description: True if the user chose to skip the snapshot.
+                  taken:
+                    type: string
+                    nullable: true
+                    description: When the snapshot was taken or skipped.
+                  led:
+                    type: boolean
+                    nullable: true
+                    description: >-
+                      Whether a server of the target version may have been the leader. If so, a
+                      rollback requires the snapshot.
+                description: The current or most recent change of the servers' version.
+              snapshotAsked:
+                type: string
+                nullable: true
+                description: "The pending request for a snapshot before a version change: its time, optionally followed by a snapshot to reuse."
+              operation:
+                type: object
+                nullable: true
+                x-kubernetes-preserve-unknown-fields: true
+                properties:
+                  asked:
+                    type: string
+                    nullable: true
+                    description: The time of the request, which also identifies it.
+                  phase:
+                    type: string
+                    nullable: true
+                    description: "The operation's phase: Running, Failed or Succeeded."
+                  server:
+                    type: string
+                    nullable: true
+                    description: The server whose unsealer runs the operation.
+                  message:
+                    type: string
+                    nullable: true
+                    description: The error, if the operation failed.
+                  result:
+                    type: object
+                    nullable: true
+                    x-kubernetes-preserve-unknown-fields: true
+                    description: The result. Its fields depend on the operation.
+                description: >-
+                  The progress of the last one-off operation, such as a snapshot, restore or
+                  rekey.
+              snapshots:
+                type: array
+                nullable: true
+                items:
+                  type: object
+                  nullable: true
+                  x-kubernetes-preserve-unknown-fields: true
+                  properties:
+                    name:
+                      type: string
+                      nullable: true
+                      description: The snapshot's name.
+                    bytes:
+                      type: integer
+                      nullable: true
+                      description: The size in bytes.
+                    fault:
+                      type: string
+                      nullable: true
+                      description: The error, if the snapshot's header cannot be read.
+                    taken:
+                      type: string
+                      nullable: true
+                      description: When the snapshot was taken.
+                    server:
+                      type: string
+                      nullable: true
+                      description: The server that the snapshot was taken from.
+                    version:
+                      type: string
+                      nullable: true
+                      description: That server's version.
+                    scheduled:
+                      type: boolean
+                      nullable: true
+                      description: Whether the snapshot was taken on a schedule, not on request.
+                    proven:
+                      type: string
+                      nullable: true
+                      description: The time of the last successful restore test.
+                    bucket:
+                      type: string
+                      nullable: true
+                      description: The bucket that stores the snapshot. Absent if it is on a volume.
+                description: The newest snapshots, oldest first.
+              names:
+                type: array
+                nullable: true
+                items:
+                  type: object
+                  nullable: true
+                  x-kubernetes-preserve-unknown-fields: true
+                  properties:
+                    name:
+                      type: string
+                      nullable: true
+                      description: The DNS name.
+                    ttl:
+                      type: integer
+                      nullable: true
+                      description: The TTL in seconds.
+                    type:
+                      type: string
+                      nullable: true
+                      description: The record type, such as A or CNAME.
+                    value:
+                      type: string
+                      nullable: true
+                      description: The record's value.
+                    published:
+                      type: object
+                      nullable: true
+                      x-kubernetes-preserve-unknown-fields: true
+                      properties:
+                        owner:
+                          type: string
+                          nullable: true
+                          description: The owner, according to the ownership record.
+                        servers:
+                          type: array
+                          nullable: true
+                          items:
+                            type: object
+                            nullable: true
+                            x-kubernetes-preserve-unknown-fields: true
+                            properties:
+                              server:
+                                type: string
+                                nullable: true
+                                description: The name server.
+                              values:
+                                type: array
+                                nullable: true
+                                items:
+                                  type: string
+                                  nullable: true
+                                description: The values that the name server returned.
+                              error:
+                                type: string
+                                nullable: true
+                                description: The error, if the query failed.
+                          description: The answer of each authoritative name server.
+                        error:
+                          type: string
+                          nullable: true
+                          description: Why the record is not in the desired state.
+                      description: The state of the record in the provider's zone.
+                description: The records at the DNS provider. Absent until the zone has been read once.
+            description: The observed state of the cluster. Written by Vaultyard's controllers.

@@ -204,7 +204,7 @@ mod tests {
     #[tokio::test]
     async fn nothing_is_put_beside_records_that_are_there() {
         let store = FakeStore::default();
-        store.create(&ObjectName::Intent(1), b"of somebody").await.unwrap();
+        store.create(&ObjectName::Intent(1), b"foreign").await.unwrap();
         let refused = taken(left(3), &store).await;
         assert!(matches!(refused, Err(TakeOverError::NotEmpty { .. })), "{refused:?}");
         assert_eq!(store.names(), [ObjectName::Intent(1)]);

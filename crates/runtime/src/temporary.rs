@@ -88,7 +88,8 @@ mod tests {
         let place = tempfile::tempdir().unwrap();
         let (now, later) = (SystemTime::now(), SystemTime::now() + YOUNG * 2);
         let in_use = TemporaryFolder::make_in(place.path(), now).unwrap();
-        let [left, other] = ["vaultyard.left", "somebody.else"].map(|name| place.path().join(name));
+        let [left, other] =
+            ["vaultyard.left", "another.program"].map(|name| place.path().join(name));
         [&left, &other].iter().for_each(|folder| std::fs::create_dir(folder).unwrap());
         TemporaryFolder::make_in(place.path(), now).unwrap().remove().unwrap();
         assert!(left.exists(), "it may be about to be used");

@@ -59,7 +59,7 @@ mod tests {
         let (place, random) = (FakeSnapshots::default(), SeededRandom::new(1));
         let mut id = [0; 16];
         assert!(random.fill(&mut id).is_ok());
-        place.put(&format!("probe-{}", hex(&id)), b"somebody's");
+        place.put(&format!("probe-{}", hex(&id)), b"foreign");
         // The same seed generates the same name.
         let refused = store(&place, &SeededRandom::new(1)).await;
         assert!(matches!(refused, Err(KeyStorageError::Fatal(_))), "{refused:?}");

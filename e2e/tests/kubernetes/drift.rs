@@ -67,7 +67,7 @@ fn a_lost_authority(cluster: &Kube, name: &str) {
     let (operations, secret) = (cluster.operations(), format!("{name}-authority"));
     let kept = cluster.object_in(&operations, &["secret", &secret]).unwrap();
     let slip = cluster.try_kubectl(&["-n", &operations, "delete", "secret", &secret]);
-    assert!(slip.stderr.contains("nobody can make it again"), "{slip:#?}");
+    assert!(slip.stderr.contains("cannot be recovered without it"), "{slip:#?}");
     let meant = format!("{MAY_BE_DELETED}=true");
     let _ = cluster.kubectl_in(&operations, &["annotate", "secret", &secret, &meant]);
     let _ = cluster.kubectl_in(&operations, &["delete", "secret", &secret]);

@@ -78,7 +78,7 @@ fn an_interrupt_while_followers_join_does_not_keep_the_next_up_from_working() {
                 let home = Home::new();
                 let mut up = home.up(&[]);
                 let leads = || up.said().contains("is unsealed and is the leader").then_some(());
-                wait("somebody leads", Duration::from_secs(60), leads);
+                wait("a leader is elected", Duration::from_secs(60), leads);
                 thread::sleep(joining * quarter / 4);
                 up.interrupt();
                 assert_eq!(up.wait(Duration::from_secs(60)).code(), Some(130), "{}", up.said());

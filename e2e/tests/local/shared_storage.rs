@@ -62,7 +62,7 @@ fn a_lost_answer_asks_for_an_empty_bucket_and_begins_anew() {
     let point = "keys/request/after".to_owned();
     home.up_until(&Faults { point, servers_live: false }).wait(SOON);
     let mut up = home.up(&[]);
-    wait("somebody is told what to do", SOON, || {
+    wait("the remedy is reported", SOON, || {
         home.run(&["why"]).stdout.contains("Delete all its objects").then_some(())
     });
     up.interrupt();

@@ -40,7 +40,7 @@ pub(super) fn deletion_policy(names: &Names) -> [Object; 2] {
                 // A `deletecollection` request has no name, so use the object's.
                 condition("keys", format!("oldObject.metadata.name in {}", json!(kept))),
                 condition(
-                    "somebody",
+                    "not-namespace-deletion",
                     format!("!(request.userInfo.username in {})", json!(EMPTIES_NAMESPACES)),
                 ),
             ]),
@@ -49,8 +49,8 @@ pub(super) fn deletion_policy(names: &Names) -> [Object; 2] {
                     "oldObject.metadata.?annotations[?'{MAY_BE_DELETED}'].orValue('') == 'true'"
                 ),
                 message_expression: Some(format!(
-                    "'without the Secret ' + oldObject.metadata.name + ' the cluster {} is lost, and nobody can make it again. \
-                     To delete it all the same: kubectl -n ' + oldObject.metadata.namespace + ' annotate secret ' + \
+                    "'cannot delete the Secret ' + oldObject.metadata.name + ': the cluster {} cannot be recovered without it. \
+                     To delete it anyway: kubectl -n ' + oldObject.metadata.namespace + ' annotate secret ' + \
                      oldObject.metadata.name + ' {MAY_BE_DELETED}=true'",
                     names.cluster()
                 )),

@@ -17,7 +17,7 @@ use vaultyard_target_kubernetes::kind::{NAMESPACE, SECRET};
 use vaultyard_target_kubernetes::lease::Candidate;
 use vaultyard_target_kubernetes::{Api, Kind, Reference};
 
-const MANAGER: &str = "somebody-else";
+const MANAGER: &str = "another-manager";
 
 /// The wall clock.
 pub(crate) struct WallClock;

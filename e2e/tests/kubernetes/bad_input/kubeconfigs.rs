@@ -91,7 +91,7 @@ fn credentials_that_are_not_accepted() {
     let _machines = Machines::shared();
     let cluster = Kube::declared("");
     let words = ["rejected the credentials", "may have expired", "log in again"];
-    let token = cluster.kubeconfig(&json!({"token": "of-somebody-who-was-never-here"}));
+    let token = cluster.kubeconfig(&json!({"token": "unknown"}));
     says(&cluster, &cluster.write("bad-token", &token), BAD_INPUT, &words);
     let (certificate, key) = cluster.expired_certificate();
     let user = json!({"client-certificate": certificate, "client-key": key});

@@ -8,7 +8,7 @@ type Call = (&'static str, &'static str, &'static str, &'static str);
 /// Calls denied to every account: method, path, and the verb and resource in the error.
 const NOBODY: &[Call] = &[
     ("GET", "/api/v1/namespaces/NAME/secrets", "list", "secrets"),
-    ("GET", "/api/v1/namespaces/NAME/secrets/somebody-elses", "get", "secrets"),
+    ("GET", "/api/v1/namespaces/NAME/secrets/unrelated", "get", "secrets"),
     ("GET", "/api/v1/namespaces/NAME-operations/secrets", "list", "secrets"),
     ("GET", "/api/v1/namespaces/default/secrets", "list", "secrets"),
     ("GET", "/api/v1/namespaces/default/configmaps/NAME-document", "get", "configmaps"),
@@ -149,7 +149,7 @@ fn is_refused(cluster: &Kube, who: &str, account: &Account, call: &Call) {
 
 /// Tries every call as each account.
 pub(super) fn every_account(cluster: &Kube) {
-    let secret = ["create", "secret", "generic", "somebody-elses", "--from-literal=a=b"];
+    let secret = ["create", "secret", "generic", "unrelated", "--from-literal=a=b"];
     let _ = cluster.kubectl(&secret);
     std::thread::scope(|scope| {
         for (ending, who, own) in ACCOUNTS {
@@ -172,7 +172,7 @@ fn applies_nothing_else(cluster: &Kube, who: &str, account: &Account) {
         ("v1", "Pod", "pods", name, format!("{name}-0")),
         ("v1", "ConfigMap", "configmaps", name, "another".to_owned()),
         ("v1", "ConfigMap", "configmaps", "default", format!("{name}-document")),
-        ("v1", "Secret", "secrets", name, "somebody-elses".to_owned()),
+        ("v1", "Secret", "secrets", name, "unrelated".to_owned()),
         ("v1", "ServiceAccount", "serviceaccounts", name, name.to_owned()),
         ("rbac.authorization.k8s.io/v1", "Role", "roles", name, format!("{name}-unsealer")),
         (

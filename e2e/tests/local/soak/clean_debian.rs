@@ -10,8 +10,7 @@ const DEBIAN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../target/test-parts/
 
 /// Returns the README's commands from `vaultyard up` to reading the secret.
 fn lines_of_the_readme() -> String {
-    let commands = README.lines().filter_map(|line| line.strip_prefix("    "));
-    let commands = commands.skip_while(|line| !line.starts_with("vaultyard up"));
+    let commands = README.lines().skip_while(|line| !line.starts_with("vaultyard up"));
     let commands: Vec<_> = commands.take_while(|line| !line.contains("--watch")).collect();
     commands.join("\n")
 }

@@ -550,8 +550,8 @@ spec:
       annotations:
         summary: "{{ $labels.pod }} is sealed"
         description: >-
-          Its unsealer should have unsealed it within seconds. `vaultyard why` and the
-          log of the container unsealer say what it waits for.
+          Its unsealer should have unsealed it within seconds. Run `vaultyard why` and
+          check the log of the unsealer container.
     - alert: VaultyardNoLeader
       expr: >-
         (sum(vaultyard_server_leader{namespace="vault",pod=~"vault-[0-8]"}) or
@@ -561,10 +561,10 @@ spec:
         severity: critical
         namespace: vault
       annotations:
-        summary: No server of vault/vault leads
+        summary: vault/vault has no leader
         description: >-
-          Requests wait at the proxies and are then answered with 503. A majority of the
-          servers must be unsealed and reach each other.
+          The proxies hold requests and then return 503. A quorum of servers must be
+          unsealed and able to reach each other.
     - alert: VaultyardServersMissing
       expr: >-
         (count(vaultyard_server_sealed{namespace="vault",pod=~"vault-[0-8]"}) or
@@ -576,8 +576,8 @@ spec:
       annotations:
         summary: vault/vault has {{ $value }} of 1 servers
         description: >-
-          A pod does not run, or its metrics cannot be read. Without a majority of the
-          servers nobody leads, and nothing is answered.
+          A pod is not running, or its metrics cannot be scraped. Without a quorum of
+          servers there is no leader, and no requests are served.
     - alert: VaultyardMajorityMissing
       expr: >-
         (count(vaultyard_server_sealed{namespace="vault",pod=~"vault-[0-8]"}) or
@@ -589,8 +589,8 @@ spec:
       annotations:
         summary: vault/vault has {{ $value }} of 1 servers
         description: >-
-          A pod does not run, or its metrics cannot be read. Without a majority of the
-          servers nobody leads, and nothing is answered.
+          A pod is not running, or its metrics cannot be scraped. Without a quorum of
+          servers there is no leader, and no requests are served.
     - alert: VaultyardRequestsFailed
       expr: >-
         sum(increase(vaultyard_proxy_requests_total{namespace="vault",pod=~"vault-proxy-.+",outcome=~"unavailable|broken|silent"}[5m])) > 0
@@ -599,8 +599,10 @@ spec:
         severity: warning
         namespace: vault
       annotations:
-        summary: Requests to vault/vault found no leader in time, or lost it
-        description: Clients saw a 502, 503 or 504. The metric's label outcome says why.
+        summary: Requests to vault/vault timed out waiting for the leader, or lost it
+        description: >-
+          Clients received a 502, 503 or 504. The metric's `outcome` label gives the
+          cause.
     - alert: VaultyardLeaderUnsteady
       expr: >-
         max(increase(vaultyard_proxy_leader_changes_total{namespace="vault",pod=~"vault-proxy-.+"}[1h])) > 5
@@ -609,8 +611,8 @@ spec:
         severity: warning
         namespace: vault
       annotations:
-        summary: The leader of vault/vault changes again and again
-        description: Look for slow disks, a slow network or servers without CPU.
+        summary: The leader of vault/vault is changing frequently
+        description: Check for slow disks, a slow network or CPU starvation on the servers.
     - alert: VaultyardServerCertificateEnds
       expr: >-
         vaultyard_certificate_expiry_timestamp_seconds{namespace="vault",pod=~"vault-[0-8]"} - time() < 432000
@@ -620,11 +622,11 @@ spec:
         namespace: vault
       annotations:
         summary: >-
-          A certificate of {{ $labels.pod }} ends in {{ $value | humanizeDuration }} and
-          was not renewed
+          A certificate of {{ $labels.pod }} expires in {{ $value | humanizeDuration }}
+          and has not been renewed
         description: >-
-          Look at the log of the certificates controller. When the certificate ends,
-          nobody can connect any more.
+          Check the log of the certificates controller. Connections will fail once the
+          certificate expires.
     - alert: VaultyardProxyCertificateEnds
       expr: >-
         vaultyard_certificate_expiry_timestamp_seconds{namespace="vault",pod=~"vault-proxy-.+"} - time() < 432000
@@ -634,11 +636,11 @@ spec:
         namespace: vault
       annotations:
         summary: >-
-          A certificate of {{ $labels.pod }} ends in {{ $value | humanizeDuration }} and
-          was not renewed
+          A certificate of {{ $labels.pod }} expires in {{ $value | humanizeDuration }}
+          and has not been renewed
         description: >-
-          Look at the log of the certificates controller. When the certificate ends,
-          nobody can connect any more.
+          Check the log of the certificates controller. Connections will fail once the
+          certificate expires.
   - name: vaultyard-vault-operations-vault
     interval: 30s
     rules:
@@ -650,11 +652,10 @@ spec:
         severity: warning
         namespace: vault
       annotations:
-        summary: No pod of vault-cluster-controller in vault-operations works
+        summary: vault-cluster-controller in vault-operations has no active pod
         description: >-
-          Servers and proxies go on by themselves. Meanwhile nothing that is changed or
-          deleted by hand is put back, no change of the document is followed, and the status
-          is not kept true.
+          Servers and proxies keep running, but drift is not corrected, changes to the
+          document are not applied, and the status is not updated.
     - alert: VaultyardNoCertificatesController
       expr: >-
         (max(vaultyard_controller_leads{namespace="vault-operations",pod=~"vault-certificates-controller-.+"}) or vector(0)) < 1
@@ -663,8 +664,10 @@ spec:
         severity: warning
         namespace: vault
       annotations:
-        summary: No pod of vault-certificates-controller in vault-operations works
-        description: "Servers and proxies go on by themselves until their certificates end: meanwhile nobody renews them."
+        summary: vault-certificates-controller in vault-operations has no active pod
+        description: >-
+          Certificates are not being renewed. Servers and proxies keep running until
+          their certificates expire.
     - alert: VaultyardDriftCorrected
       expr: >-
         sum(increase(vaultyard_drift_corrected_total{namespace="vault-operations",pod=~"vault-cluster-controller-.+"}[15m])) > 0
@@ -673,10 +676,10 @@ spec:
         severity: warning
         namespace: vault
       annotations:
-        summary: Objects of vault/vault were changed, and were put back
+        summary: Objects of vault/vault were changed externally and were reverted
         description: >-
-          Somebody or something changes objects of the cluster by hand. The condition
-          DriftCorrected of the VaultCluster says which.
+          A user or another controller is changing the cluster's objects. The
+          VaultCluster's DriftCorrected condition shows which.
     - alert: VaultyardRolloutFrozen
       expr: >-
         max(vaultyard_condition{type="RolledOut",reason="Frozen",namespace="vault-operations",pod=~"vault-cluster-controller-.+"}) == 1
@@ -685,11 +688,11 @@ spec:
         severity: critical
         namespace: vault
       annotations:
-        summary: A change of the servers of vault/vault does not go on
+        summary: The rollout of vault/vault is frozen
         description: >-
-          What is declared cannot be applied, or a server that was changed did not become
-          as it should be; no other one is touched. `vaultyard why` says more; `vaultyard
-          apply` goes on, and `vaultyard rollback` goes back where that is safe.
+          The document cannot be applied, or an updated server did not become healthy. No
+          other server will be changed. Run `vaultyard why` for details, then `vaultyard
+          apply` to resume, or `vaultyard rollback` to roll back if that is safe.
 ---
 apiVersion: v1
 kind: ConfigMap
@@ -795,7 +798,7 @@ data:
         {
           "id": 3,
           "type": "timeseries",
-          "title": "Life of certificates",
+          "title": "Certificate lifetime",
           "datasource": {
             "type": "prometheus",
             "uid": "${source}"
@@ -828,7 +831,7 @@ data:
         {
           "id": 4,
           "type": "timeseries",
-          "title": "Requests by how they ended",
+          "title": "Requests by outcome",
           "datasource": {
             "type": "prometheus",
             "uid": "${source}"
@@ -861,7 +864,7 @@ data:
         {
           "id": 5,
           "type": "timeseries",
-          "title": "Requests at the leader and waiting",
+          "title": "Requests in flight and held",
           "datasource": {
             "type": "prometheus",
             "uid": "${source}"
@@ -903,7 +906,7 @@ data:
         {
           "id": 6,
           "type": "timeseries",
-          "title": "How long requests wait",
+          "title": "Request hold time",
           "datasource": {
             "type": "prometheus",
             "uid": "${source}"
@@ -945,7 +948,7 @@ data:
         {
           "id": 7,
           "type": "timeseries",
-          "title": "Requests sent once more",
+          "title": "Retried requests",
           "datasource": {
             "type": "prometheus",
             "uid": "${source}"
@@ -978,7 +981,7 @@ data:
         {
           "id": 8,
           "type": "timeseries",
-          "title": "Connections of clients",
+          "title": "Client connections",
           "datasource": {
             "type": "prometheus",
             "uid": "${source}"
@@ -1011,7 +1014,7 @@ data:
         {
           "id": 9,
           "type": "timeseries",
-          "title": "Changes of leader in an hour",
+          "title": "Leader changes per hour",
           "datasource": {
             "type": "prometheus",
             "uid": "${source}"

@@ -70,7 +70,7 @@ fn panels(names: &Names) -> Vec<Panel> {
         ),
         panel("Leader", "none", vec![(of_server("vaultyard_server_leader"), "{{pod}}")]),
         panel(
-            "Life of certificates",
+            "Certificate lifetime",
             "s",
             vec![(
                 format!(
@@ -81,7 +81,7 @@ fn panels(names: &Names) -> Vec<Panel> {
             )],
         ),
         panel(
-            "Requests by how they ended",
+            "Requests by outcome",
             "reqps",
             vec![(
                 format!(
@@ -92,7 +92,7 @@ fn panels(names: &Names) -> Vec<Panel> {
             )],
         ),
         panel(
-            "Requests at the leader and waiting",
+            "Requests in flight and held",
             "none",
             vec![
                 (format!("sum({})", of_proxy("vaultyard_proxy_in_flight")), "at the leader"),
@@ -100,12 +100,12 @@ fn panels(names: &Names) -> Vec<Panel> {
             ],
         ),
         panel(
-            "How long requests wait",
+            "Request hold time",
             "s",
             vec![(quantile("0.5"), "half of them"), (quantile("0.99"), "99 of 100")],
         ),
         panel(
-            "Requests sent once more",
+            "Retried requests",
             "reqps",
             vec![(
                 format!(
@@ -116,12 +116,12 @@ fn panels(names: &Names) -> Vec<Panel> {
             )],
         ),
         panel(
-            "Connections of clients",
+            "Client connections",
             "none",
             vec![(of_proxy("vaultyard_proxy_connections"), "{{pod}}")],
         ),
         panel(
-            "Changes of leader in an hour",
+            "Leader changes per hour",
             "none",
             vec![(
                 format!("increase({}[1h])", of_proxy("vaultyard_proxy_leader_changes_total")),
