@@ -1,6 +1,6 @@
 //! Builds the ports of a prepared cluster and starts the loops on them.
 //!
-//! The listeners, the server processes with their supervisors, and the cluster-wide reconcilers (reconcilers) live as long
+//! The listeners, the server processes with their supervisors, and the cluster-wide reconcilers live as long
 //! as the process. Everything else belongs to the current set of servers, and is restarted when one is added or
 //! removed. Clients and the other servers are not affected by that.
 

@@ -6,7 +6,7 @@
 //! | file | loop |
 //! |---|---|
 //! | [`supervisor`] | start one server's process, and restart it when it exits |
-//! | [`keeping`] | run the rounds of one [`Reconciler`](vaultyard_model::port::reconciler::Reconciler) |
+//! | [`reconcile_loop`] | run the rounds of one [`Reconciler`](vaultyard_model::port::reconciler::Reconciler) |
 //! | [`rollout`] | update the servers to match the document, one at a time |
 //! | [`prober`] | read through the leader with a token, and fetch the raft configuration |
 //! | [`watcher`] | observe all servers, restart those that only appear healthy, publish the status |

@@ -56,7 +56,7 @@ impl Running {
 /// The minimum delay after an idle round, which prevents a busy loop.
 const SHORTEST_PAUSE: Duration = Duration::from_millis(5);
 
-/// Runs `keeper` until `stop` is set, always finishing the current round. A change of `wake` starts a round early.
+/// Runs `reconciler` until `stop` is set, always finishing the current round. A change of `wake` starts a round early.
 /// Dropping its sender does not stop the loop.
 pub async fn keep<T: Clone + Send + Sync>(
     name: &str,

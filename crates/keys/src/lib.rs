@@ -8,7 +8,7 @@
 //! - [`probe`]: tests that a store and an encryption backend work.
 //! - [`loss`]: detects that only a snapshot can restore the data.
 //! - [`rekey`]: replaces the key shares.
-//! - [`generate_root`], [`verify`], [`export`], [`take_over`], [`written`]: operator commands.
+//! - [`generate_root`], [`verify`], [`export`], [`take_over`], [`parsed_shares`]: operator commands.
 //!
 //! [`initialise`] is tested against invariant 1 of ARCHITECTURE.md: a key is never lost.
 

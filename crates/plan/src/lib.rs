@@ -4,7 +4,7 @@
 //! | file | decides |
 //! |---|---|
 //! | [`restart`] | when to restart a server that exited |
-//! | [`life`] | which server to restart because it only appears healthy |
+//! | [`watchdog`] | which server to restart because it only appears healthy |
 //! | [`history`] | which past state the decisions need |
 //! | [`reached`] | whether the leader has reached a server since it was unsealed |
 //! | [`health_issue`] | each server's health issues |

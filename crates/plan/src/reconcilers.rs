@@ -1,4 +1,4 @@
-//! The table of reconcilers (reconcilers). `status`, conditions, metrics and unsealer reports iterate over its rows, and
+//! The table of reconcilers. `status`, conditions, metrics and unsealer reports iterate over its rows, and
 //! both targets start the shared reconcilers from it.
 
 mod reports;

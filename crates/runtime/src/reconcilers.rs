@@ -1,4 +1,4 @@
-//! The reconcilers (reconcilers) that both targets run.
+//! The reconcilers that both targets run.
 //!
 //! To add one, write a module whose `build` function takes the [`Ports`] and returns the reconciler and the channel
 //! that wakes it. Then add an entry to [`vaultyard_plan::reconciler_table`].

@@ -1,4 +1,4 @@
-//! The cluster-wide reconcilers (reconcilers), each a row of `vaultyard_plan::reconcilers`. Their work can outlast a scaling
+//! The cluster-wide reconcilers, each a row of `vaultyard_plan::reconcilers`. Their work can outlast a scaling
 //! step, so they keep running and read the current servers in each round.
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,4 +1,4 @@
-//! The per-server reconcilers (reconcilers), each a row of `vaultyard_plan::reconcilers`. When the number of servers changes,
+//! The per-server reconcilers, each a row of `vaultyard_plan::reconcilers`. When the number of servers changes,
 //! they stop after their current round and new ones are started.
 
 use std::collections::BTreeMap;

@@ -124,8 +124,8 @@ mod tests {
             mount("", "radius", Purpose::Secrets, "kv"),
             plugin,
         ];
-        let expected = "2.7.2 does not include the engines of these mounts, and would skip them: auth/ldap (ldap logins), \
-                        team/auth/corp (kerberos logins), team/passwords (openldap secrets)";
+        let expected = "2.7.2 does not include the engines of these mounts, and would skip them: auth/ldap (ldap auth), \
+                        team/auth/corp (kerberos auth), team/passwords (openldap secrets)";
         assert_eq!(lost_between("2.6.2", "2.7.2", &mounts).unwrap(), expected);
         assert!(lost_between("2.5.3", "2.7.0", std::slice::from_ref(&ldap)).is_some());
         for (from, to) in [("2.7.1", "2.7.2"), ("2.6.2", "2.6.6"), ("2.7.2", "2.6.2")] {

@@ -207,7 +207,7 @@ mod tests {
         }
 
         async fn take_scheduled(&self, _: Timestamp) -> Result<Taken, Failure> {
-            unreachable!("this keeper takes none")
+            unreachable!("this reconciler takes none")
         }
     }
 
