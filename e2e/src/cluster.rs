@@ -33,37 +33,37 @@ impl Cluster {
     #[must_use]
     #[track_caller]
     pub fn new() -> Self {
-        Self::of(Home::new(), &[])
+        Self::from_parts(Home::new(), &[])
     }
 
     /// Starts a single-server cluster and waits for `Ready`.
     #[must_use]
     #[track_caller]
-    pub fn of_one() -> Self {
-        Self::of_one_in(Home::new())
+    pub fn single_server() -> Self {
+        Self::single_server_in(Home::new())
     }
 
-    /// Like [`Self::of_one`], in this home.
+    /// Like [`Self::single_server`], in this home.
     #[must_use]
     #[track_caller]
-    pub fn of_one_in(home: Home) -> Self {
+    pub fn single_server_in(home: Home) -> Self {
         let document = "apiVersion: vaultyard.dev/v1alpha1\nkind: VaultCluster\n\
                         metadata: {name: vault}\nspec: {servers: {replicas: 1}}\n";
         let _ = home.write("vaultyard.yaml", document);
-        Self::of(home, &[])
+        Self::from_parts(home, &[])
     }
 
     /// Runs `up` with `words` in this home, keeping any existing state, and waits for `Ready`.
     #[must_use]
     #[track_caller]
-    pub fn of(home: Home, words: &[&str]) -> Self {
+    pub fn from_parts(home: Home, words: &[&str]) -> Self {
         let mut cluster = Self::starting(home, words);
         cluster.wait_until_said("is ready after");
         cluster.wait_until_ready();
         cluster
     }
 
-    /// Like [`Self::of`], without waiting.
+    /// Like [`Self::from_parts`], without waiting.
     #[must_use]
     pub fn starting(home: Home, words: &[&str]) -> Self {
         Self { up: home.up(words), home }
@@ -254,7 +254,7 @@ impl Cluster {
     #[must_use]
     #[track_caller]
     pub fn restart(self) -> Self {
-        Self::of(self.stop(), &[])
+        Self::from_parts(self.stop(), &[])
     }
 
     /// Returns administrator access, obtained as a script would.

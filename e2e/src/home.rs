@@ -116,7 +116,7 @@ impl Home {
     /// Returns the processes running in this home.
     #[must_use]
     pub fn processes(&self) -> Processes {
-        Processes::of(self.folder())
+        Processes::for_directory(self.folder())
     }
 
     /// Writes an input file and returns its path.
@@ -173,21 +173,21 @@ impl Home {
 
     /// Runs `vaultyard` with these arguments to completion.
     pub fn run(&self, words: &[&str]) -> Said {
-        Said::of(self.vaultyard().args(words))
+        Said::from_command(self.vaultyard().args(words))
     }
 
     /// Runs a shell line as a user would in another terminal, with `vaultyard` on the `PATH`.
     pub fn shell(&self, line: &str) -> Said {
         let mut shell = Command::new("sh");
         self.settle(&mut shell);
-        Said::of(shell.args(["-e", "-c", line]))
+        Said::from_command(shell.args(["-e", "-c", line]))
     }
 
     /// Like [`Self::shell`], without `VAULTYARD_STATE`.
     pub fn new_terminal(&self, line: &str) -> Said {
         let mut shell = Command::new("sh");
         self.settle(&mut shell);
-        Said::of(shell.env_remove("VAULTYARD_STATE").args(["-e", "-c", line]))
+        Said::from_command(shell.env_remove("VAULTYARD_STATE").args(["-e", "-c", line]))
     }
 
     /// Starts `vaultyard up` in the foreground with these extra arguments.
@@ -256,7 +256,7 @@ impl Drop for Home {
 
 impl Said {
     /// Runs a command to completion.
-    pub fn of(command: &mut Command) -> Self {
+    pub fn from_command(command: &mut Command) -> Self {
         let done = command.stdin(Stdio::null()).output().unwrap();
         Self {
             code: done.status.code(),

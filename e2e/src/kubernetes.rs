@@ -217,7 +217,7 @@ impl Kube {
         if !matches!(words.first(), Some(&"up" | &"check" | &"plan" | &"apply" | &"render")) {
             command.args(["--namespace", &self.name]);
         }
-        Said::of(command.args(words))
+        Said::from_command(command.args(words))
     }
 
     /// Runs a shell line in its own session, like a user's terminal for this cluster.
@@ -229,7 +229,7 @@ impl Kube {
         let mut shell = Command::new("setsid");
         shell.args(["--wait", "sh", "-e", "-c", line]).env("PATH", path.unwrap());
         shell.env("VAULTYARD_TARGET", "kubernetes");
-        Said::of(shell.env("HOME", self.folder.path()))
+        Said::from_command(shell.env("HOME", self.folder.path()))
     }
 
     /// Runs `kubectl` in the cluster's namespace and returns its output.
@@ -467,7 +467,7 @@ impl Drop for Kube {
 }
 
 fn kubectl(namespace: &str, words: &[&str]) -> Said {
-    Said::of(Command::new("kubectl").args(["--namespace", namespace]).args(words))
+    Said::from_command(Command::new("kubectl").args(["--namespace", namespace]).args(words))
 }
 
 /// Returns whether a pod is ready and not terminating.

@@ -51,7 +51,7 @@ pub fn program(name: &str) -> PathBuf {
 /// Returns the checksum of a plugin binary.
 #[must_use]
 pub fn checksum(name: &str) -> String {
-    Said::of(Command::new("sha256sum").arg(program(name))).done()[..64].to_owned()
+    Said::from_command(Command::new("sha256sum").arg(program(name))).done()[..64].to_owned()
 }
 
 /// Starts a password-protected registry with an image of each plugin, tagged `v1.0.0`.
@@ -68,9 +68,10 @@ pub fn registry(ip: IpAddr) -> Registry {
              --dest-creds {USER}:{PASSWORD} tarball:layer docker://{}/{name}:v1.0.0",
             registry.address
         );
-        let _ =
-            Said::of(Command::new("sh").args(["-c", &line]).arg(program("")).current_dir(&folder))
-                .done();
+        let _ = Said::from_command(
+            Command::new("sh").args(["-c", &line]).arg(program("")).current_dir(&folder),
+        )
+        .done();
     }
     registry
 }

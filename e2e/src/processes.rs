@@ -17,7 +17,7 @@ pub struct Processes {
 impl Processes {
     /// Selects the processes in this directory.
     #[must_use]
-    pub fn of(folder: &Path) -> Self {
+    pub fn for_directory(folder: &Path) -> Self {
         Self { folder: folder.canonicalize().unwrap_or_else(|_| folder.to_path_buf()) }
     }
 

@@ -17,7 +17,7 @@ impl Home {
     /// When it cannot be unpacked.
     #[must_use]
     #[track_caller]
-    pub fn of_release(commit: &str) -> Self {
+    pub fn from_release(commit: &str) -> Self {
         let home = Self::unpacked(commit);
         std::fs::rename(home.folder().join("state-a"), home.state()).unwrap();
         let network = std::fs::read(home.state().join("network.json")).unwrap();
@@ -31,7 +31,7 @@ impl Home {
     /// When it cannot be unpacked.
     #[must_use]
     #[track_caller]
-    pub fn of_released_pipeline(commit: &str) -> Self {
+    pub fn from_released_pipeline(commit: &str) -> Self {
         let home = Self::unpacked(commit);
         let _ = home.shell("mv pipeline-a/state pipeline-a/repository/* .").done();
         home
@@ -42,7 +42,7 @@ impl Home {
         let home = Self::new();
         let archive = format!("{}/tests/released/{commit}.tar.xz", env!("CARGO_MANIFEST_DIR"));
         let mut python = Command::new("python3");
-        let _ = Said::of(python.args(["-c", UNPACK, &archive]).arg(home.folder())).done();
+        let _ = Said::from_command(python.args(["-c", UNPACK, &archive]).arg(home.folder())).done();
         home
     }
 }

@@ -12,10 +12,10 @@ impl Architecture {
 
     /// Returns the host's architecture.
     pub(crate) fn own() -> Result<Self, String> {
-        Self::of(std::env::consts::ARCH)
+        Self::from_name(std::env::consts::ARCH)
     }
 
-    fn of(name: &str) -> Result<Self, String> {
+    fn from_name(name: &str) -> Result<Self, String> {
         let found = Self::ALL.into_iter().find(|it| it.name() == name);
         found.ok_or_else(|| format!("unsupported architecture {name}: use x86-64 or 64-bit ARM"))
     }
@@ -43,7 +43,7 @@ mod tests {
 
     #[test]
     fn processors_are_known_by_the_name_that_rust_has_for_them() {
-        assert_eq!(Architecture::of("aarch64"), Ok(Architecture::Aarch64));
-        assert!(Architecture::of("riscv64").is_err());
+        assert_eq!(Architecture::from_name("aarch64"), Ok(Architecture::Aarch64));
+        assert!(Architecture::from_name("riscv64").is_err());
     }
 }

@@ -50,7 +50,7 @@ cargo xtask cluster COMMAND
 
 /// Runs a `cluster` subcommand.
 pub(crate) fn run(words: &[&str]) -> Result<(), String> {
-    let layout = Layout::of_this_checkout();
+    let layout = Layout::for_this_checkout();
     let running = || lifecycle::programs_of_running(&layout);
     match words {
         ["up"] => lifecycle::up(&layout),
@@ -86,23 +86,23 @@ pub(crate) fn run(words: &[&str]) -> Result<(), String> {
 
 /// Fails early if this machine cannot run the cluster.
 pub(crate) fn require() -> Result<(), String> {
-    machine::require(&Layout::of_this_checkout())
+    machine::require(&Layout::for_this_checkout())
 }
 
 /// Installs and builds the cluster's components. This takes minutes without a cache.
 pub(crate) fn build() -> Result<(), String> {
-    machine::check(&Layout::of_this_checkout())?;
+    machine::check(&Layout::for_this_checkout())?;
     programs::ready().map(drop)
 }
 
 /// Returns whether the cluster is up.
 pub(crate) fn is_up() -> bool {
-    lifecycle::programs_of_running(&Layout::of_this_checkout()).is_ok()
+    lifecycle::programs_of_running(&Layout::for_this_checkout()).is_ok()
 }
 
 /// Builds the images and pushes them to the registry.
 pub(crate) fn load_images(with_faults: bool) -> Result<References, String> {
-    let layout = Layout::of_this_checkout();
+    let layout = Layout::for_this_checkout();
     let _ = lifecycle::programs_of_running(&layout)?;
     // Concurrent runs would write to the same files.
     let _held = ownership::lock()?;

@@ -133,7 +133,7 @@ pub(crate) fn released(programs: &[Program]) -> Result<(Vec<u8>, String), String
     let images = programs.iter().map(|program| {
         (program.architecture.short(), ours(program.bytes.clone(), VERSION, Packing::Smallest))
     });
-    let archive = archive::of_several(&images.collect::<Vec<_>>());
+    let archive = archive::multi_platform(&images.collect::<Vec<_>>());
     archive.map_err(|error| format!("the image of {VERSION}: {error}"))
 }
 

@@ -37,7 +37,7 @@ type Package = (String, Vec<u8>);
 /// Builds all packages.
 pub(crate) fn run() -> Result<(), String> {
     let own = program::build(Architecture::own()?)?;
-    let contents = Contents::of(&own, Packing::Smallest)?;
+    let contents = Contents::for_binary(&own, Packing::Smallest)?;
     let programs = Architecture::ALL.into_iter().map(|architecture| {
         let program = program::build(architecture)?;
         read(&program).map(|bytes| Program { architecture, bytes })
@@ -50,9 +50,12 @@ pub(crate) fn run() -> Result<(), String> {
     let programs = listed(programs, &own, &archive)?;
     let mut packages = packages(&contents, &programs, &digest)?;
     let image = (format!("vaultyard-{VERSION}-image.tar"), image);
-    packages.push(sbom::of(&programs.iter().map(|(_, list)| list).collect::<Vec<_>>(), &image)?);
+    packages.push(sbom::for_package(
+        &programs.iter().map(|(_, list)| list).collect::<Vec<_>>(),
+        &image,
+    )?);
     packages.push(image);
-    packages.push(provenance::of(&packages)?);
+    packages.push(provenance::for_packages(&packages)?);
     let folder = shell::root().join(format!("target/release-{VERSION}"));
     print!("{}", write(&packages, &folder)?);
     let signed = sign(&own, &packages, &folder)?;
@@ -65,11 +68,11 @@ pub(crate) fn for_tests() -> Result<PathBuf, String> {
     let own = programs::vaultyard(true)?;
     let program = Program { architecture: Architecture::own()?, bytes: read(&own)? };
     let image = image::make(Kind::VaultyardWithFaults)?;
-    let contents = Contents::of(&own, Packing::Stored)?;
+    let contents = Contents::for_binary(&own, Packing::Stored)?;
     let programs = listed(vec![program], &own, &image.path)?;
     let folder = parts::folder().join("packages");
     let mut packages = packages(&contents, &programs, &image.manifest)?;
-    packages.push(provenance::of(&packages)?);
+    packages.push(provenance::for_packages(&packages)?);
     write(&packages, &folder)?;
     Ok(folder)
 }
@@ -99,7 +102,7 @@ fn packages(
             debian::make(contents, program)?,
         ];
         for package in made {
-            all.push(sbom::of(&[list], &package)?);
+            all.push(sbom::for_package(&[list], &package)?);
             all.push(package);
         }
     }

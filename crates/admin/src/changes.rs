@@ -164,26 +164,26 @@ impl fmt::Display for Change {
 pub fn between(before: &Status, after: &Status) -> Vec<Change> {
     let mut all = Vec::new();
     for server in &after.servers {
-        match of_name(before, &server.name) {
-            Some(was) => all.extend(of_server(was, server)),
+        match server_by_name(before, &server.name) {
+            Some(was) => all.extend(server_changes(was, server)),
             None => all.push(Change::Added { server: server.name.clone() }),
         }
     }
-    let removed = before.servers.iter().filter(|was| of_name(after, &was.name).is_none());
+    let removed = before.servers.iter().filter(|was| server_by_name(after, &was.name).is_none());
     all.extend(removed.map(|was| Change::Removed { server: was.name.clone() }));
     let (was, is) = (before.leader(), after.leader());
     if was != is {
         all.push(Change::Leader { now: is.map(str::to_owned), before: was.map(str::to_owned) });
     }
-    all.extend(of_controllers(before, after));
-    all.extend(of_conditions(before, after));
+    all.extend(controller_changes(before, after));
+    all.extend(condition_changes(before, after));
     if before.phase != after.phase {
         all.push(Change::Phase(after.phase));
     }
     all
 }
 
-fn of_name<'a>(status: &'a Status, name: &str) -> Option<&'a Server> {
+fn server_by_name<'a>(status: &'a Status, name: &str) -> Option<&'a Server> {
     status.servers.iter().find(|server| server.name == name)
 }
 
@@ -202,7 +202,7 @@ pub fn leads(server: &Server) -> bool {
     server.role == Role::Leader
 }
 
-fn of_server(before: &Server, after: &Server) -> Vec<Change> {
+fn server_changes(before: &Server, after: &Server) -> Vec<Change> {
     let mut all = Vec::new();
     let server = || after.name.clone();
     if let Some(end) = after.last_end.as_ref().filter(|end| before.last_end.as_ref() != Some(end)) {
@@ -231,7 +231,7 @@ fn news<'a, T: PartialEq>(before: Option<&T>, after: Option<&'a T>) -> Option<&'
     after.filter(|after| before.is_some_and(|before| before != *after))
 }
 
-fn of_controllers(before: &Status, after: &Status) -> Vec<Change> {
+fn controller_changes(before: &Status, after: &Status) -> Vec<Change> {
     let changed = after.controllers.iter().filter(|controller| {
         let was = before.controllers.iter().find(|was| was.name == controller.name);
         was.is_some_and(|was| was.ready != controller.ready)
@@ -248,7 +248,7 @@ fn of_controllers(before: &Status, after: &Status) -> Vec<Change> {
 }
 
 /// Returns the changed conditions, except `Ready`, which the phase covers.
-fn of_conditions(before: &Status, after: &Status) -> Vec<Change> {
+fn condition_changes(before: &Status, after: &Status) -> Vec<Change> {
     let find = |status: &Status, kind: &str| {
         status.conditions.iter().find(|it| it.kind == kind).map(|it| it.status == "True")
     };

@@ -172,7 +172,7 @@ impl ClusterAdmin for Kubernetes {
 
     async fn protect(&self, cluster: &Cluster, protection: &Protection) -> Result<()> {
         let permit = serde_json::to_string_pretty(&protection.permit).map_err(failed)?;
-        protection::show(self.api().await?, &Names::of(cluster), &permit).await
+        protection::show(self.api().await?, &Names::for_cluster(cluster), &permit).await
     }
 
     async fn copy_from(

@@ -31,7 +31,7 @@ impl Declared {
         let Self { target, document, former, version_change } = self;
         match rollback::back(version_change.as_ref(), &document.cluster, former)? {
             Back::Version(to) => edit::with_version(file, document.text, &to, target),
-            Back::Document(former) => Ok((Edit::of_declared(file, &document.text), *former)),
+            Back::Document(former) => Ok((Edit::from_declared(file, &document.text), *former)),
         }
     }
 

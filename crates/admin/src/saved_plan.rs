@@ -90,7 +90,7 @@ impl SavedPlan {
     }
 
     fn digest(&self) -> Result<Digest, Failure> {
-        Ok(Digest::of(text(self).map_err(failed)?.as_bytes()))
+        Ok(Digest::compute(text(self).map_err(failed)?.as_bytes()))
     }
 
     /// Reads and validates a plan, and copies its images to `images`.

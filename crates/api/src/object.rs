@@ -63,7 +63,7 @@ impl<'a> VaultCluster<'a> {
 }
 
 /// Sets the number of servers in a local copy of a `VaultCluster`, to match the stored one.
-pub fn set_standing(object: &mut Value, servers: u8) {
+pub fn set_current_replicas(object: &mut Value, servers: u8) {
     object["status"]["standing"] = servers.into();
 }
 

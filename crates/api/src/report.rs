@@ -244,9 +244,9 @@ impl Report {
 
     /// Returns the Raft configuration, without peers that are not servers of this cluster.
     pub fn peers(&self, cluster: &ClusterName) -> Option<Vec<Peer>> {
-        let peer = |told: &PeerReport| {
-            let server = cluster.server_named(&told.server)?;
-            Some(Peer { server, voter: told.voter, leader: told.leader })
+        let peer = |reported: &PeerReport| {
+            let server = cluster.server_named(&reported.server)?;
+            Some(Peer { server, voter: reported.voter, leader: reported.leader })
         };
         Some(self.peers.as_ref()?.iter().filter_map(peer).collect())
     }
@@ -257,9 +257,10 @@ impl Report {
             ProbeReport::NotTried => Probe::NotTried,
             ProbeReport::Read { micros } => Probe::Read(Duration::from_micros(*micros)),
             ProbeReport::Answered { error, failing } => {
-                let failing = failing.as_ref().and_then(|told| {
-                    let (lasted, times) = (Duration::from_micros(told.lasted_micros), told.times);
-                    let leader = cluster.server_named(&told.leader)?;
+                let failing = failing.as_ref().and_then(|reported| {
+                    let (lasted, times) =
+                        (Duration::from_micros(reported.lasted_micros), reported.times);
+                    let leader = cluster.server_named(&reported.leader)?;
                     Some(Probe::Failing { leader, lasted, times, error: error.clone() })
                 });
                 failing.unwrap_or_else(|| Probe::Answered(error.clone()))
@@ -295,15 +296,15 @@ impl From<&Health> for HealthReport {
 }
 
 impl From<&HealthReport> for Health {
-    fn from(told: &HealthReport) -> Self {
-        let state = match told.state {
+    fn from(reported: &HealthReport) -> Self {
+        let state = match reported.state {
             StateReport::Uninitialised => State::Uninitialised,
             StateReport::Sealed => State::Sealed,
             StateReport::Standby => State::Standby,
             StateReport::Active => State::Active,
             StateReport::Removed => State::Removed,
         };
-        let version = told.version.as_deref().and_then(|text| Version::new(text).ok());
+        let version = reported.version.as_deref().and_then(|text| Version::new(text).ok());
         Self { state, version }
     }
 }
@@ -316,8 +317,8 @@ impl From<&LeaderSeen> for RaftReport {
 }
 
 impl From<&RaftReport> for LeaderSeen {
-    fn from(told: &RaftReport) -> Self {
-        let RaftReport { is_self, leader_address, committed, applied } = told.clone();
+    fn from(reported: &RaftReport) -> Self {
+        let RaftReport { is_self, leader_address, committed, applied } = reported.clone();
         Self { is_self, leader_address, committed, applied }
     }
 }
@@ -431,10 +432,10 @@ mod tests {
             silent,
         ];
         for probe in probes {
-            let told = sources(&cluster, probe.clone());
-            let text = serde_json::to_string(&told).unwrap();
+            let reported = sources(&cluster, probe.clone());
+            let text = serde_json::to_string(&reported).unwrap();
             let read: Report = serde_json::from_str(&text).unwrap();
-            assert_eq!(read, told);
+            assert_eq!(read, reported);
             assert_eq!(read.probe(&cluster), probe);
             let seen = read.seen();
             assert_eq!(seen.process, ProcessSeen::Elsewhere);
@@ -443,15 +444,15 @@ mod tests {
             assert_eq!(seen.raft.map(|raft| (raft.committed, raft.applied)), Some((9, 8)));
             assert_eq!(read.peers(&cluster).map(|peers| peers.len()), Some(1));
             assert_eq!(read.served().map(|served| served.not_after), Some(at(99)));
-            let unsealer = read.reconcilers.of(&UNSEALER);
+            let unsealer = read.reconcilers.report_for(&UNSEALER);
             assert!(unsealer.waiting.is_some_and(|waiting| waiting.stuck));
         }
     }
 
     #[test]
     fn strangers_are_no_peers() {
-        let told = sources(&ClusterName::new("vault").unwrap(), Probe::NotTried);
+        let reported = sources(&ClusterName::new("vault").unwrap(), Probe::NotTried);
         let other = ClusterName::new("other").unwrap();
-        assert_eq!(told.peers(&other), Some(Vec::new()));
+        assert_eq!(reported.peers(&other), Some(Vec::new()));
     }
 }

@@ -131,7 +131,7 @@ impl Status {
     /// Estimates the order and duration of a rollout in which every server takes `each`.
     pub fn expected(&self, each: Duration) -> Expected {
         let servers = self.servers.iter().map(|it| (it.name.as_str(), it.role == Role::Leader));
-        Expected::of(servers, each)
+        Expected::for_servers(servers, each)
     }
 
     /// Returns whether the rollout is frozen until a user resumes it.

@@ -45,7 +45,7 @@ impl Account {
     }
 
     /// Uses a static access key.
-    pub fn of_key(id: &str, secret: &Secret) -> Option<Self> {
+    pub fn from_key(id: &str, secret: &Secret) -> Option<Self> {
         let secret_key = secret.expose_text()?.to_owned();
         let credential = AwsCredential { key_id: id.to_owned(), secret_key, token: None };
         Some(Self(Arc::new(StaticCredentialProvider::new(credential))))

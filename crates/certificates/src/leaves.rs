@@ -37,7 +37,7 @@ pub struct UpToDate {
 ///
 /// # Errors
 /// Returns [`LeafError`] if the CA cannot issue a leaf.
-pub fn bring_up_to_date(
+pub fn reconcile_leaves(
     present: &Entries,
     content: &Content,
     authority: &Authority,

@@ -19,15 +19,15 @@ const WAITS: &str = "run `vaultyard why` to see what each server is waiting for"
 const OTHER_SHARES: &str = "the data is restored, but its key shares are not stored as the newest; run `vaultyard keys rekey`";
 
 /// Returns the hint for an error, if it is one of ours and the user can act on it.
-pub(crate) fn of(error: &(dyn Error + 'static)) -> Option<String> {
+pub(crate) fn for_error(error: &(dyn Error + 'static)) -> Option<String> {
     if let Some(error) = error.downcast_ref::<RuntimeError>() {
-        return of_runtime(error);
+        return for_runtime_error(error);
     }
     if let Some(error) = error.downcast_ref::<DaemonError>() {
-        return of_daemon(error);
+        return for_daemon_error(error);
     }
     if let Some(error) = error.downcast_ref::<PipelineError>() {
-        return of_pipeline(error);
+        return for_pipeline_error(error);
     }
     if let Some(NotApproved { environment, .. }) = error.downcast_ref() {
         return Some(format!(
@@ -45,10 +45,10 @@ pub(crate) fn of(error: &(dyn Error + 'static)) -> Option<String> {
         };
         return Some(advice.to_owned());
     }
-    error.downcast_ref::<ControllerError>().and_then(of_controller).map(str::to_owned)
+    error.downcast_ref::<ControllerError>().and_then(for_controller_error).map(str::to_owned)
 }
 
-fn of_pipeline(error: &PipelineError) -> Option<String> {
+fn for_pipeline_error(error: &PipelineError) -> Option<String> {
     use PipelineError as E;
     let advice = match error {
         E::NoImages => "set spec.images in the pipeline, or pass --image and --server-image",
@@ -85,7 +85,7 @@ fn of_pipeline(error: &PipelineError) -> Option<String> {
     Some(advice.to_owned())
 }
 
-fn of_runtime(error: &RuntimeError) -> Option<String> {
+fn for_runtime_error(error: &RuntimeError) -> Option<String> {
     use RuntimeError as E;
     let advice = match error {
         E::ChangedMeanwhile(_) => "nothing was changed; try again",
@@ -136,7 +136,7 @@ fn of_runtime(error: &RuntimeError) -> Option<String> {
     Some(advice.to_owned())
 }
 
-fn of_daemon(error: &DaemonError) -> Option<String> {
+fn for_daemon_error(error: &DaemonError) -> Option<String> {
     use DaemonError as E;
     let advice = match error {
         E::NoHome => "specify a directory with --state DIR",
@@ -225,7 +225,7 @@ fn of_daemon(error: &DaemonError) -> Option<String> {
     Some(advice.to_owned())
 }
 
-fn of_controller(error: &ControllerError) -> Option<&'static str> {
+fn for_controller_error(error: &ControllerError) -> Option<&'static str> {
     use ControllerError as E;
     Some(match error {
         E::NoVariable(_) => {

@@ -38,7 +38,7 @@ pub(crate) fn whole(path: &Path) -> Result<File, Failure> {
 /// Reads the unseal keys for the snapshot.
 pub(crate) fn keys(arguments: &Import, cluster: &Cluster) -> Result<Keys, Failure> {
     let ParsedShares { shares, threshold } = match &arguments.keys {
-        Some(path) => of_file(path)?,
+        Some(path) => shares_from_file(path)?,
         None => asked_for()?,
     };
     let alone = (shares.len() == 1).then_some(1);
@@ -56,7 +56,7 @@ pub(crate) fn keys(arguments: &Import, cluster: &Cluster) -> Result<Keys, Failur
     left.into_keys(&SystemRandom, SystemClock.now()).map_err(bad_input)
 }
 
-fn of_file(path: &Path) -> Result<ParsedShares, Failure> {
+fn shares_from_file(path: &Path) -> Result<ParsedShares, Failure> {
     let wrong = |what: String| {
         let what = format!("{}: {what}", path.display());
         Failure::text(Kind::BadInput, what).hint(
@@ -68,7 +68,7 @@ fn of_file(path: &Path) -> Result<ParsedShares, Failure> {
         return Err(wrong(format!("too large for a key file ({size} bytes)")));
     }
     let bytes = Zeroizing::new(std::fs::read(path).map_err(|error| wrong(error.to_string()))?);
-    let text = Encoding::of(&bytes).decode(&bytes);
+    let text = Encoding::detect(&bytes).decode(&bytes);
     let text = text.ok_or_else(|| wrong("not UTF-8 or UTF-16 text".to_owned()))?;
     parsed_shares::read(&Zeroizing::new(text)).map_err(|error| wrong(error.to_string()))
 }

@@ -19,9 +19,9 @@ use vaultyard_runtime::{failure, system};
 /// Parses and runs the command line, and converts errors to exit codes.
 pub fn run(version: &'static str) -> ExitCode {
     let _ = system::own_program();
-    failure::advise_by(advice::of);
+    failure::advise_by(advice::for_error);
     let arguments = arguments::read(version);
-    let same = shell::SameCluster::of(&arguments.common, system::variable);
+    let same = shell::SameCluster::new(&arguments.common, system::variable);
     let in_background =
         matches!(&arguments.command, arguments::Command::Up(up) if up.in_background);
     match command::run(arguments) {

@@ -18,7 +18,7 @@ pub(crate) struct SameCluster(Vec<(&'static str, String)>);
 
 impl SameCluster {
     /// Collects the options from this command line. `variable` reads the environment.
-    pub(crate) fn of(common: &Common, variable: impl Fn(&str) -> Option<String>) -> Self {
+    pub(crate) fn new(common: &Common, variable: impl Fn(&str) -> Option<String>) -> Self {
         let mut options = Vec::new();
         let state = common.state.as_deref().map(|state| state.display().to_string());
         options.extend(
@@ -88,7 +88,7 @@ mod tests {
     fn hint(words: &str, state: Option<&str>) -> String {
         let arguments = Arguments::parse_from(words.split(','));
         let set = |name: &str| state.filter(|_| name == "VAULTYARD_STATE").map(str::to_owned);
-        let same = SameCluster::of(&arguments.common, set);
+        let same = SameCluster::new(&arguments.common, set);
         same.in_text(
             "`vaultyard why` says why; `bao status` too, and `vaultyard up --target kubernetes`",
         )
@@ -112,7 +112,7 @@ mod tests {
     fn kubectl_is_given_what_it_knows() {
         let words = "vaultyard,up,--target,kubernetes,-n,team,--kubeconfig,/a b,--context,test";
         let arguments = Arguments::parse_from(words.split(','));
-        let same = SameCluster::of(&arguments.common, |_| None);
+        let same = SameCluster::new(&arguments.common, |_| None);
         assert_eq!(same.kubectl("get pods"), "kubectl --kubeconfig '/a b' --context test get pods");
     }
 

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 
 use futures_util::{StreamExt, TryStreamExt, stream};
 use jiff::Timestamp;
-use vaultyard_certificates::leaves::{Content, bring_up_to_date};
+use vaultyard_certificates::leaves::{Content, reconcile_leaves};
 use vaultyard_certificates::{Authority, Entries, Usage, Wanted};
 use vaultyard_model::{ClusterName, DnsName};
 use vaultyard_runtime::system::SystemRandom;
@@ -62,7 +62,7 @@ async fn main() -> Result<(), Failure> {
         let present = Entries::new("Secret", BTreeMap::new());
         let authorities = BTreeMap::from([("ca.crt".to_owned(), authority.root_pem().to_owned())]);
         let content = Content { leaves: BTreeMap::from([("tls".to_owned(), wanted)]), authorities };
-        let all = bring_up_to_date(&present, &content, authority, &SystemRandom, now)?;
+        let all = reconcile_leaves(&present, &content, authority, &SystemRandom, now)?;
         secret.write(before.as_ref(), &all.entries.into_data()).await?;
         Ok::<_, Failure>(())
     };

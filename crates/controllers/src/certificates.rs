@@ -14,7 +14,7 @@ use serde_json::Value;
 use tracing::info;
 use vaultyard_api::object::VaultCluster;
 use vaultyard_certificates::authority::rotation::{self, Asked, Rotation, Step};
-use vaultyard_certificates::leaves::{Content, UpToDate, bring_up_to_date};
+use vaultyard_certificates::leaves::{Content, UpToDate, reconcile_leaves};
 use vaultyard_certificates::{Authority, Ensured, Entries};
 use vaultyard_model::Cluster;
 use vaultyard_model::port::clock::{Clock, Random};
@@ -30,7 +30,7 @@ use vaultyard_target_kubernetes::kind::SECRET;
 use vaultyard_target_kubernetes::secret_map::{Contents, SecretMap};
 use vaultyard_target_kubernetes::{Api, Reference};
 
-use self::needed::{of_identities, of_proxies, of_servers};
+use self::needed::{for_identities, for_proxies, for_servers};
 use super::declared::{self, Changes, Followed};
 use super::leader_election::{self, Context};
 use super::{instance, proxy, standing, trust};
@@ -79,7 +79,7 @@ async fn work(context: &Context) -> Result<std::convert::Infallible, Failure> {
             (Some(document), _) => {
                 // A server that is about to be removed needs its certificate until then.
                 let servers = standing::largest(now.as_ref(), &document.cluster);
-                let cluster = document.cluster.standing(servers);
+                let cluster = document.cluster.with_replicas(servers);
                 let asked = asked(now.as_ref());
                 let account = public.account.borrow_and_update().clone();
                 let opened =
@@ -179,9 +179,9 @@ impl Reconciler {
     ) -> Result<Option<Timestamp>, Failure> {
         let (root, clients) = (authority.root_pem(), authority.clients_pem());
         let each = [
-            (&self.secrets.servers, of_servers(cluster, names)?, (ROOT, root)),
-            (&self.secrets.identities, of_identities(), (CLIENTS, clients)),
-            (&self.secrets.proxy, of_proxies(cluster, names)?, (ROOT, root)),
+            (&self.secrets.servers, for_servers(cluster, names)?, (ROOT, root)),
+            (&self.secrets.identities, for_identities(), (CLIENTS, clients)),
+            (&self.secrets.proxy, for_proxies(cluster, names)?, (ROOT, root)),
         ];
         let mut next: Option<Timestamp> = None;
         for (secret, leaves, (name, pem)) in each {
@@ -283,7 +283,7 @@ impl Reconciler {
         let kept = secret.read().await.map_err(failed)?;
         let present = entries(secret, kept.as_ref());
         let UpToDate { entries, leaves, next } =
-            bring_up_to_date(&present, content, authority, &*self.random, now).map_err(failed)?;
+            reconcile_leaves(&present, content, authority, &*self.random, now).map_err(failed)?;
         for (holder, (certificate, ensured)) in &leaves {
             if let Ensured::Issued(reason) = ensured {
                 info!(holder, %reason, serial = certificate.serial, "certificate issued");

@@ -15,7 +15,7 @@ use std::convert::Infallible;
 use serde_json::Value;
 use tokio::sync::watch;
 use tracing::{info, warn};
-use vaultyard_api::object::{VaultCluster, set_standing};
+use vaultyard_api::object::{VaultCluster, set_current_replicas};
 use vaultyard_render::kubernetes::config_map::{self, ROLLBACK_FILE};
 use vaultyard_render::kubernetes::controllers::CLUSTER;
 use vaultyard_render::kubernetes::{Ports, Release, at_rest, workload_of};
@@ -56,21 +56,21 @@ async fn work(context: &Context) -> Result<Infallible, Failure> {
     let mut before: Option<ScaleInputs> = None;
     loop {
         followed.look(&context.api, &context.names, now.as_ref()).await?;
-        let mut stands = None;
+        let mut scale_inputs = None;
         if let (Some(now), Some(Document { cluster, .. })) = (&mut now, &followed.document) {
             let Context { api, names, .. } = context;
             let settled = standing::settle(api, names, &object, now, cluster, MANAGER).await;
             let servers = settled.map_err(failed)?;
-            set_standing(now, servers);
+            set_current_replicas(now, servers);
             let runs = servers + u8::from(standing::coming(now, cluster).is_some());
-            stands = Some((VaultCluster::new(now).generation, servers, runs));
+            scale_inputs = Some((VaultCluster::new(now).generation, servers, runs));
         }
-        let standing = Membership::after(before.as_ref(), stands.as_ref());
+        let membership = Membership::after(before.as_ref(), scale_inputs.as_ref());
         now = tokio::select! {
-            failure = keep(context, &release, &object, now.as_ref(), standing, &followed) => return failure,
+            failure = keep(context, &release, &object, now.as_ref(), membership, &followed) => return failure,
             other = declared::next(&mut changes, now.as_ref()) => other?,
         };
-        before = stands;
+        before = scale_inputs;
     }
 }
 
@@ -103,7 +103,7 @@ async fn keep(
     release: &Release,
     object: &ClusterObject,
     declared: Option<&Value>,
-    standing: Membership,
+    membership: Membership,
     Followed { document, refused, protection, rollback }: &Followed,
 ) -> Result<Infallible, Failure> {
     let Some(declared) = declared else {
@@ -121,7 +121,7 @@ async fn keep(
         return std::future::pending().await;
     };
     let stopped = declared::is_stopped(declared);
-    let mut working = workload_of(cluster, standing.servers, standing.runs, release, text);
+    let mut working = workload_of(cluster, membership.servers, membership.runs, release, text);
     protection::keep(protection.as_ref(), &context.names, &mut working)?;
     if let Some(rollback) = rollback {
         config_map::add(&mut working, &context.names, ROLLBACK_FILE, &rollback.snapshot);
@@ -142,6 +142,6 @@ async fn keep(
     };
     tokio::select! {
         never = apply::keep(context, cluster, objects, outcomes) => match never? {},
-        failure = status::keep(context, cluster, object, declared, standing, beside) => failure,
+        failure = status::keep(context, cluster, object, declared, membership, beside) => failure,
     }
 }

@@ -23,8 +23,8 @@ impl Configuration for PodConfiguration {
         Ok(untold.then_some(text))
     }
 
-    async fn note_told(&self, _: String) -> Result<(), HostError> {
-        files::note_told(&self.paths).map_err(|error| failed(chain(&error)))
+    async fn record_reload(&self, _: String) -> Result<(), HostError> {
+        files::record_reload(&self.paths).map_err(|error| failed(chain(&error)))
     }
 }
 

@@ -40,12 +40,12 @@ pub fn status(object: &Value) -> Option<api::Status> {
 /// Saves the current document before `next` replaces it.
 pub async fn keep_former(
     object: &ClusterObject,
-    standing: &Value,
+    existing: &Value,
     names: &Names,
     next: &Document,
 ) -> Result<(), Failure> {
     // A document that this version cannot parse could not be reapplied either.
-    let Ok(now) = read(standing, names) else { return Ok(()) };
+    let Ok(now) = read(existing, names) else { return Ok(()) };
     if now.cluster == next.cluster {
         return Ok(());
     }
@@ -62,11 +62,11 @@ pub fn former(object: &Value) -> Option<Document> {
 /// Records whether to take a snapshot before the change to this version.
 pub async fn want_snapshot(
     object: &ClusterObject,
-    standing: &Value,
+    existing: &Value,
     version: &Version,
     snapshot: bool,
 ) -> Result<(), Failure> {
-    let said = VaultCluster::new(standing).annotations.without_snapshot.is_some();
+    let said = VaultCluster::new(existing).annotations.without_snapshot.is_some();
     if snapshot && !said {
         return Ok(());
     }
@@ -158,7 +158,7 @@ impl Followed {
             self.document = followed(api, names).await.map_err(failed)?;
         }
         let object = declared.unwrap_or(&Value::Null);
-        let allowed = Allowed::of(self.protection.take(), object, SystemClock.now());
+        let allowed = Allowed::new(self.protection.take(), object, SystemClock.now());
         self.refused = match declared.map(|object| read(object, names)) {
             None => None,
             Some(Err(failure)) => Some(failure.message().to_owned()),

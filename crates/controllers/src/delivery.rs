@@ -43,9 +43,9 @@ pub(crate) struct DeliveryReconciler {
 #[async_trait]
 impl Reconciler for DeliveryReconciler {
     async fn reconcile(&mut self, _: Timestamp) -> ReconcileOutcome {
-        let unproven = self.deliver().await.err();
-        let next = if unproven.is_some() { BUSY } else { IDLE_INTERVAL };
-        let waiting = unproven.map(|reason| Waiting { reason, stuck: false });
+        let first_error = self.deliver().await.err();
+        let next = if first_error.is_some() { BUSY } else { IDLE_INTERVAL };
+        let waiting = first_error.map(|reason| Waiting { reason, stuck: false });
         ReconcileOutcome { did: None, waiting, next }
     }
 }

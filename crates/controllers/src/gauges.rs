@@ -159,12 +159,12 @@ mod tests {
             kept("1970-01-01T00:04:00Z", true, Some("it is cut off")),
             kept("1971-01-01T00:00:00Z", true, None),
         ];
-        let told = text(&all);
+        let encoded = text(&all);
         for line in [
             "vaultyard_snapshot_taken_timestamp_seconds 180",
             "vaultyard_snapshot_proven_timestamp_seconds 120",
         ] {
-            assert!(told.contains(line), "{told}");
+            assert!(encoded.contains(line), "{encoded}");
         }
         assert!(!text(&all[1..2]).contains("proven_timestamp"));
         assert!(!text(&[]).contains("snapshot"));
@@ -185,14 +185,14 @@ mod tests {
         corrected.inc();
         controller(&mut registry, "vault-cluster-controller", true, &corrected);
         room(&mut registry, Some(7));
-        let mut told = String::new();
-        encode(&mut told, &registry).unwrap();
+        let mut encoded = String::new();
+        encode(&mut encoded, &registry).unwrap();
         for line in [
             "vaultyard_controller_leads{lease=\"vault-cluster-controller\"} 1",
             "vaultyard_drift_corrected_total 1",
             "vaultyard_server_volume_free_bytes 7",
         ] {
-            assert!(told.contains(line), "{told}");
+            assert!(encoded.contains(line), "{encoded}");
         }
         assert!(text(Some(State::Sealed)).contains("vaultyard_server_sealed 1"));
         assert!(text(None).contains("vaultyard_server_sealed 1"));

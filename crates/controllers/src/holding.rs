@@ -85,8 +85,8 @@ impl Holding {
         // slow if the pod is already deleted.
         drain.release();
         let path = format!("{HELD}{}", self.proxy);
-        let told = peer_api::ask(&self.host, &self.tls, Method::POST, &path, ANSWER).await;
-        if let Err(error) = told {
+        let sent = peer_api::ask(&self.host, &self.tls, Method::POST, &path, ANSWER).await;
+        if let Err(error) = sent {
             warn!(%server, "cannot confirm the drain to the unsealer: {error}");
         }
         until_it_is_another(|| self.ask()).await;

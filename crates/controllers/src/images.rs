@@ -50,15 +50,15 @@ async fn work(context: &Context) -> Result<Infallible, Failure> {
                 followed.look(&context.api, &context.names, Some(&now)).await?;
                 context.blocking_error.set(None);
                 let known = followed.document.as_ref().zip(declared::status(&now));
-                let now = known.and_then(|(document, status)| Watched::of(&document.cluster, status));
+                let now = known.and_then(|(document, status)| Watched::for_cluster(&document.cluster, status));
                 if now.is_some() && *watched.borrow() != now {
                     watched.send_replace(now);
                 }
             }
             news = report.changed() => {
                 news.map_err(|_| ended("the image policy reconciler"))?;
-                let told = ReconcilerReports::from_iter([(&IMAGE_POLICY, report.borrow().clone())]);
-                context.reconcilers.send_replace(serde_json::to_string(&told).ok());
+                let reported = ReconcilerReports::from_iter([(&IMAGE_POLICY, report.borrow().clone())]);
+                context.reconcilers.send_replace(serde_json::to_string(&reported).ok());
             }
         }
     }

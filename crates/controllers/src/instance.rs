@@ -41,20 +41,20 @@ pub(crate) fn ensure(
 /// deliver it only after the pod has started.
 pub(crate) fn in_pod(names: &Names) -> Identify {
     let (names, file) = (names.clone(), Paths::default().identities().join(ENTRY));
-    Arc::new(move || Some(of(&names, std::fs::read_to_string(&file).ok()?)))
+    Arc::new(move || Some(from_id(&names, std::fs::read_to_string(&file).ok()?)))
 }
 
 /// Reads the id through the API server. A cluster that does not exist yet owns nothing.
 pub(crate) async fn from_outside(api: &Api, names: &Names) -> Result<Identify, Failure> {
     let secret = Reference::within(SECRET, names.namespace(), &names.identities());
     let us = match api.get(&secret).await.map_err(failed)? {
-        Some(secret) => entry_of(secret, ENTRY).map(|id| of(names, id)),
-        None => Some(of(names, String::new())),
+        Some(secret) => entry_of(secret, ENTRY).map(|id| from_id(names, id)),
+        None => Some(from_id(names, String::new())),
     };
     Ok(Arc::new(move || us.clone()))
 }
 
-fn of(names: &Names, id: String) -> Instance {
+fn from_id(names: &Names, id: String) -> Instance {
     let location = format!("the namespace {}", names.namespace());
     Instance { id, cluster: names.cluster().to_owned(), location }
 }

@@ -40,11 +40,11 @@ pub async fn generate_root() -> Result<(), Failure> {
     let made = made.await.map_err(failed)?;
     let token = made.token.expose_text().unwrap_or_default().to_owned();
     let said = MadeRootToken { token, accessor: made.accessor.clone() };
-    let told = serde_json::to_string(&said).map_err(failed).and_then(system::print);
-    if told.is_err() {
+    let sent = serde_json::to_string(&said).map_err(failed).and_then(system::print);
+    if sent.is_err() {
         made.revoke(&tls, &record).await.map_err(failed)?;
     }
-    told
+    sent
 }
 
 /// Restores Vaultyard's own logins at the server of this pod.
@@ -76,5 +76,5 @@ async fn keys(pod: &ServerPod) -> Result<Keys, Failure> {
 fn own_server(pod: &ServerPod, tls: &Arc<ClientConfig>) -> Result<Client, Failure> {
     let name = identities::tls_name(&Host::Name(sites::host(&pod.names, &pod.server)?))?;
     let address = SocketAddr::from((Ipv4Addr::LOCALHOST, API_PORT));
-    Ok(identities::client(address.into(), name, tls).of(pod.cluster.servers.software))
+    Ok(identities::client(address.into(), name, tls).for_software(pod.cluster.servers.software))
 }

@@ -26,7 +26,7 @@ use crate::{instance, pod};
 /// Opens the key store and encryption from within a server pod. Creates the in-cluster key-encryption key if it is
 /// missing and the store is empty.
 pub async fn open(api: &Api, cluster: &Cluster) -> Result<Opened, Failure> {
-    let (names, stores) = (&Names::of(cluster), stores(api, cluster)?);
+    let (names, stores) = (&Names::for_cluster(cluster), stores(api, cluster)?);
     let keys = cluster.keys.with_files_in(Path::new(KEY_FILES_FOLDER));
     let secrets = Secrets { api, names, random: Arc::new(SystemRandom), missing: Missing::Create };
     match key_store::open(&keys, &secrets).await {
@@ -41,19 +41,20 @@ pub async fn open(api: &Api, cluster: &Cluster) -> Result<Opened, Failure> {
 
 /// Returns the stores of the cluster, from within a server's pod.
 pub(crate) fn stores(api: &Api, cluster: &Cluster) -> Result<Arc<Stores>, Failure> {
-    stores_as(api, cluster, instance::in_pod(&Names::of(cluster)))
+    stores_as(api, cluster, instance::in_pod(&Names::for_cluster(cluster)))
 }
 
 /// Returns the stores that a document specifies, using the user's credentials.
 pub async fn stores_from_outside(api: &Api, cluster: &Cluster) -> Result<Arc<Stores>, Failure> {
-    stores_as(api, cluster, instance::from_outside(api, &Names::of(cluster)).await?)
+    stores_as(api, cluster, instance::from_outside(api, &Names::for_cluster(cluster)).await?)
 }
 
 fn stores_as(api: &Api, cluster: &Cluster, us: Identify) -> Result<Arc<Stores>, Failure> {
-    let secrets = || SecretStore::new(api.clone(), Names::of(cluster), Arc::new(SystemRandom));
+    let secrets =
+        || SecretStore::new(api.clone(), Names::for_cluster(cluster), Arc::new(SystemRandom));
     Ok(match key_store::elsewhere(&cluster.keys.store)? {
-        Some(bucket) => Stores::of(cluster, bucket, true, us),
-        None => Stores::of(cluster, Arc::new(secrets()), false, us),
+        Some(bucket) => Stores::for_cluster(cluster, bucket, true, us),
+        None => Stores::for_cluster(cluster, Arc::new(secrets()), false, us),
     })
 }
 
@@ -71,7 +72,11 @@ pub async fn existing(api: &Api, names: &Names, keys: &Keys) -> Result<Opened, F
 }
 
 /// Like [`existing`], but creates the in-cluster key-encryption key of a new cluster.
-pub async fn of_a_new_cluster(api: &Api, names: &Names, keys: &Keys) -> Result<Opened, Failure> {
+pub async fn open_for_new_cluster(
+    api: &Api,
+    names: &Names,
+    keys: &Keys,
+) -> Result<Opened, Failure> {
     let missing = Missing::Create;
     key_store::open(keys, &Secrets { api, names, random: Arc::new(SystemRandom), missing }).await
 }

@@ -98,10 +98,11 @@ impl LeaderAccess {
     }
 
     /// Returns the named snapshot after verifying that the cluster could be restored from it.
-    pub(crate) async fn sound(&self, name: &str) -> Result<IntactSnapshot<'_>, Failure> {
+    pub(crate) async fn intact_snapshot(&self, name: &str) -> Result<IntactSnapshot<'_>, Failure> {
         let (name, ring, repository) = (named(name)?, self.keys().await?, self.repository());
         let Self { cluster, encryption, .. } = self;
-        let verified = snapshots::sound(&name, &repository, cluster, &ring, &**encryption).await?;
+        let verified =
+            snapshots::verify_restorable(&name, &repository, cluster, &ring, &**encryption).await?;
         Ok(IntactSnapshot { leader_access: self, repository, name, ring, verified })
     }
 }

@@ -84,7 +84,7 @@ async fn end(pod: &ServerPod) -> Result<(), Failure> {
     let root = system::read_text(&paths.certificates().join("ca.crt"))?;
     let login = Mounted::open(&paths.identities(), Identity::Vaultyard.as_str())?;
     let tls = identities::tls_with(&root, login.shown.clone())?;
-    let sites = sites::of(&pod.cluster)?;
+    let sites = sites::for_cluster(&pod.cluster)?;
     let clients = identities::clients(&sites, pod.cluster.servers.software, &tls)?;
     let session = identities::session(&pod.cluster, &sites, clients);
     let clock = Arc::new(vaultyard_runtime::system::SystemClock);

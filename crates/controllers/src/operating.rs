@@ -49,7 +49,7 @@ pub(crate) struct OperationReconciler {
     /// The `VaultCluster`, which holds the request.
     pub(crate) declared: watch::Receiver<Value>,
     /// The progress of the last operation.
-    pub(crate) told: watch::Sender<Option<Progress>>,
+    pub(crate) progress_tx: watch::Sender<Option<Progress>>,
     /// Runs restore tests.
     pub(crate) restore_tests: Arc<RestoreTests>,
     /// The host of this pod's server.
@@ -75,18 +75,19 @@ impl Reconciler for OperationReconciler {
         self.look(now).await;
         let next = {
             let declared = self.declared.borrow();
-            let (server, told) = (self.leader_access.server.as_str(), self.told.borrow());
-            operation::next(&declared, now, server, |work| self.is_mine(work), told.as_ref())
+            let (server, reported) =
+                (self.leader_access.server.as_str(), self.progress_tx.borrow());
+            operation::next(&declared, now, server, |work| self.is_mine(work), reported.as_ref())
         };
         match next {
             Next::Nothing => {}
-            Next::Tell(progress) => {
-                self.told.send_replace(Some(progress));
+            Next::Publish(progress) => {
+                self.progress_tx.send_replace(Some(progress));
             }
             Next::Do(operation) => {
-                let progress = self.carry_out(operation, now).await;
+                let progress = self.perform(operation, now).await;
                 self.look(now).await;
-                self.told.send_replace(Some(progress));
+                self.progress_tx.send_replace(Some(progress));
             }
         }
         ReconcileOutcome { did: None, waiting: None, next: POLL_INTERVAL }
@@ -163,10 +164,10 @@ impl OperationReconciler {
         if !work.needs_approval() {
             return Ok(());
         }
-        Allowed::of(protection::mounted()?, &self.declared.borrow(), now).by_hand()
+        Allowed::new(protection::mounted()?, &self.declared.borrow(), now).by_hand()
     }
 
-    async fn carry_out(&self, operation: Operation, now: Timestamp) -> Progress {
+    async fn perform(&self, operation: Operation, now: Timestamp) -> Progress {
         info!(?operation, "operation started");
         let Operation { asked, work } = operation;
         let done = match &work {
@@ -174,11 +175,11 @@ impl OperationReconciler {
             Work::TakeSnapshot => self.take(now).await,
             Work::VerifySnapshot { name } => self.verify(name).await,
             Work::ProveSnapshot { name } => {
-                let found = self.restore_tests.prove(name, now).await;
+                let found = self.restore_tests.run_restore_test(name, now).await;
                 found.and_then(|found| serde_json::to_value(found).map_err(failed))
             }
             Work::RestoreSnapshot { name } if self.turns_out_lost().await => {
-                self.bring_back(name, now).await
+                self.recover_from_snapshot(name, now).await
             }
             Work::RestoreSnapshot { name } => self.restore(name, now).await,
             Work::ImportSnapshot { name } => self.import(name).await,
@@ -210,15 +211,16 @@ impl OperationReconciler {
     }
 
     async fn verify(&self, name: &str) -> Result<Value, Failure> {
-        let IntactSnapshot { name, verified, .. } = self.leader_access.sound(name).await?;
+        let IntactSnapshot { name, verified, .. } =
+            self.leader_access.intact_snapshot(name).await?;
         serde_json::to_value(found(&name, verified, None)).map_err(failed)
     }
 
     async fn restore(&self, name: &str, now: Timestamp) -> Result<Value, Failure> {
-        let sound = self.leader_access.sound(name).await?;
+        let intact = self.leader_access.intact_snapshot(name).await?;
         let AtLeader { server, client, login } = self.leader_access.log_in().await?;
-        let unlocked = sound.unlock().await?;
-        let IntactSnapshot { ring, verified: Verified { header, .. }, .. } = sound;
+        let unlocked = intact.unlock().await?;
+        let IntactSnapshot { ring, verified: Verified { header, .. }, .. } = intact;
         let cluster = &self.leader_access.cluster;
         let leader = Leader { cluster, server: &server, client, token: &login.token };
         put_in_place(leader, &ring, unlocked).await?;

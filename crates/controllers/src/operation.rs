@@ -13,18 +13,18 @@ pub enum Next {
     /// There is nothing to do, or another unsealer is responsible.
     Nothing,
     /// Report this progress and wait until it is recorded.
-    Tell(Progress),
+    Publish(Progress),
     /// Run the operation.
     Do(Operation),
 }
 
-/// Returns the next step for the unsealer of `server`. `mine` selects its work, and `told` is its last report.
+/// Returns the next step for the unsealer of `server`. `mine` selects its work, and `reported` is its last report.
 pub fn next(
     object: &Value,
     now: Timestamp,
     server: &str,
     mine: impl FnOnce(&Work) -> bool,
-    told: Option<&Progress>,
+    reported: Option<&Progress>,
 ) -> Next {
     let Some(operation) = asked(object) else { return Next::Nothing };
     let progress = |phase, message| Progress {
@@ -34,14 +34,14 @@ pub fn next(
         message,
         result: None,
     };
-    let told = told.filter(|told| told.asked == operation.asked);
+    let reported = reported.filter(|reported| reported.asked == operation.asked);
     let late = now.duration_since(operation.asked) > WAITED_FOR;
     match written(object) {
         Some(written) if written.asked > operation.asked => Next::Nothing,
         Some(written) if written.asked == operation.asked => {
-            let failed = |why: &str| Next::Tell(progress(Phase::Failed, Some(why.to_owned())));
+            let failed = |why: &str| Next::Publish(progress(Phase::Failed, Some(why.to_owned())));
             let (running, ours) = (written.phase == Phase::Running, written.server == server);
-            match told.map(|told| told.phase) {
+            match reported.map(|reported| reported.phase) {
                 Some(Phase::Running) if running && ours && late => {
                     failed("the request has expired: no command is waiting for it")
                 }
@@ -56,7 +56,9 @@ pub fn next(
         // One at a time.
         Some(written) if written.is_under_way(now) => Next::Nothing,
         _ if late => Next::Nothing,
-        _ if told.is_none() && mine(&operation.work) => Next::Tell(progress(Phase::Running, None)),
+        _ if reported.is_none() && mine(&operation.work) => {
+            Next::Publish(progress(Phase::Running, None))
+        }
         _ => Next::Nothing,
     }
 }
@@ -76,9 +78,9 @@ mod tests {
         object: &Value,
         server: &str,
         mine: impl FnOnce(&Work) -> bool,
-        told: Option<&Progress>,
+        reported: Option<&Progress>,
     ) -> Next {
-        super::next(object, at(7), server, mine, told)
+        super::next(object, at(7), server, mine, reported)
     }
 
     fn asks(second: i64) -> Value {
@@ -102,7 +104,7 @@ mod tests {
         let object = asks(5);
         assert_eq!(next(&object, "vault-1", |_| false, None), Next::Nothing);
         let running = progress(5, Phase::Running, "vault-1");
-        assert_eq!(next(&object, "vault-1", |_| true, None), Next::Tell(running.clone()));
+        assert_eq!(next(&object, "vault-1", |_| true, None), Next::Publish(running.clone()));
         // It is reported but not recorded yet.
         assert_eq!(next(&object, "vault-1", |_| true, Some(&running)), Next::Nothing);
         let object = with(object, &running);
@@ -119,7 +121,10 @@ mod tests {
         let late = at(6) + WAITED_FOR;
         for (server, now) in [("vault-1", at(7)), ("vault-1", late), ("vault-2", late)] {
             let next = super::next(&object, now, server, |_| true, None);
-            assert!(matches!(next, Next::Tell(told) if told.phase == Phase::Failed), "{server}");
+            assert!(
+                matches!(next, Next::Publish(reported) if reported.phase == Phase::Failed),
+                "{server}"
+            );
         }
         // It may still be running.
         assert_eq!(next(&object, "vault-2", |_| true, None), Next::Nothing);
@@ -132,7 +137,7 @@ mod tests {
         }
         let later = with(asks(6), &progress(5, Phase::Succeeded, "vault-1"));
         let before = progress(5, Phase::Succeeded, "vault-1");
-        assert!(matches!(next(&later, "vault-1", |_| true, Some(&before)), Next::Tell(_)));
+        assert!(matches!(next(&later, "vault-1", |_| true, Some(&before)), Next::Publish(_)));
     }
 
     #[test]
@@ -142,7 +147,7 @@ mod tests {
         let running = progress(5, Phase::Running, "vault-1");
         let object = with(asks(5), &running);
         let next = super::next(&object, late, "vault-1", |_| true, Some(&running));
-        assert!(matches!(next, Next::Tell(told) if told.phase == Phase::Failed));
+        assert!(matches!(next, Next::Publish(reported) if reported.phase == Phase::Failed));
     }
 
     #[test]
@@ -152,6 +157,9 @@ mod tests {
         assert_eq!(at_once, Next::Nothing);
         let over = at(801) + WAITED_FOR;
         let next = super::next(&object, over, "vault-2", |_| true, None);
-        assert!(matches!(next, Next::Tell(told) if told.phase == Phase::Running), "it never ends");
+        assert!(
+            matches!(next, Next::Publish(reported) if reported.phase == Phase::Running),
+            "it never ends"
+        );
     }
 }

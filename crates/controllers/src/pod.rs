@@ -48,7 +48,7 @@ pub struct ServerPod {
 impl ServerPod {
     /// Returns this pod with the server count set to `servers`.
     pub(crate) fn among(self, servers: u8) -> Self {
-        Self { cluster: self.cluster.standing(servers), ..self }
+        Self { cluster: self.cluster.with_replicas(servers), ..self }
     }
 
     /// Renders the configuration of its server.
@@ -74,7 +74,7 @@ impl ServerPod {
             bad_input(ControllerError::Stranger { pod, cluster })
         };
         let server = cluster.name.server_named(&name).ok_or_else(stranger)?;
-        let names = Names::of(&cluster);
+        let names = Names::for_cluster(&cluster);
         Ok(Self { cluster, built_in, server, names })
     }
 }

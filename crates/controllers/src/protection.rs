@@ -66,7 +66,7 @@ pub struct Allowed {
 
 impl Allowed {
     /// Evaluates the permit in this `VaultCluster` against the previously accepted protection.
-    pub fn of(before: Option<Protection>, object: &Value, now: Timestamp) -> Self {
+    pub fn new(before: Option<Protection>, object: &Value, now: Timestamp) -> Self {
         let text = VaultCluster::new(object).annotations.permit;
         let permit: Option<Permit> = text.and_then(|text| serde_json::from_str(text).ok());
         let release = permit.as_ref().ok_or_else(|| "no release was provided".to_owned());

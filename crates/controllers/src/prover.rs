@@ -61,7 +61,7 @@ impl Prover {
         // A previous prover died with its server. The requester cannot continue with a different server, so report a
         // failure.
         if self.is_wanted() {
-            self.tell("the prover was restarted");
+            self.report_exit("the prover was restarted");
             self.unwanted().await;
         }
         self.clear();
@@ -87,10 +87,10 @@ impl Prover {
                 tokio::select! {
                     ended = child.wait() => {
                         let ended = ended.map_or_else(|error| error.to_string(), |it| it.to_string());
-                        self.tell(&format!("it exited ({ended}){}", self.exit_reason()));
+                        self.report_exit(&format!("it exited ({ended}){}", self.exit_reason()));
                     }
                     () = self.unwanted() => {}
-                    () = sleep(LONGEST) => self.tell(&format!("it was stopped after {}", Short(LONGEST))),
+                    () = sleep(LONGEST) => self.report_exit(&format!("it was stopped after {}", Short(LONGEST))),
                 }
                 // Its plugins would outlive it.
                 if let Some(group) = group {
@@ -100,7 +100,9 @@ impl Prover {
                 child.kill().await.ok();
                 info!("the temporary server has stopped");
             }
-            Err(error) => self.tell(&format!("cannot start the server binary: {}", chain(&error))),
+            Err(error) => {
+                self.report_exit(&format!("cannot start the server binary: {}", chain(&error)))
+            }
         }
         self.unwanted().await;
     }
@@ -134,10 +136,10 @@ impl Prover {
     }
 
     /// Reports why the temporary server is not running.
-    fn tell(&self, why: &str) {
+    fn report_exit(&self, why: &str) {
         warn!("{why}");
-        let told = durable::replace(&self.paths.throw_away_ended(), why.as_bytes(), MODE);
-        told.unwrap_or_else(|error| warn!("cannot record the exit reason: {error}"));
+        let sent = durable::replace(&self.paths.throw_away_ended(), why.as_bytes(), MODE);
+        sent.unwrap_or_else(|error| warn!("cannot record the exit reason: {error}"));
     }
 
     fn exit_reason(&self) -> String {

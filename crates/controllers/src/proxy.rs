@@ -44,8 +44,8 @@ pub(crate) const CLIENT: &str = "client";
 /// Forwards requests until a stop signal arrives.
 pub async fn run() -> Result<(), Failure> {
     let mut stops = Stops::listen()?;
-    let standing = pod::variable("VAULTYARD_SERVERS")?.parse::<u8>().map_err(failed)?;
-    let cluster = pod::document()?.cluster.standing(standing);
+    let replica_count = pod::variable("VAULTYARD_SERVERS")?.parse::<u8>().map_err(failed)?;
+    let cluster = pod::document()?.cluster.with_replicas(replica_count);
     let proxies = pod::variable("VAULTYARD_PROXIES")?.parse::<NonZeroU16>().map_err(failed)?;
     let folder = PathBuf::from(vaultyard_render::kubernetes::pod::CERTIFICATES_FOLDER);
     let served = Mounted::open(&folder, SERVED)?;
@@ -62,8 +62,8 @@ pub async fn run() -> Result<(), Failure> {
     let mut registry = Registry::default();
     let counts = registry.sub_registry_with_prefix("vaultyard");
     let expiries = Expiries::register(counts);
-    let sites = sites::of(&cluster)?;
-    let servers = Names::of(&cluster).servers_host();
+    let sites = sites::for_cluster(&cluster)?;
+    let servers = Names::for_cluster(&cluster).servers_host();
     tokio::select! {
         () = first_server(&servers) => {}
         _ = stops.next() => return Ok(()),
@@ -127,7 +127,7 @@ pub async fn run() -> Result<(), Failure> {
 /// Keeps the proxy answering ACME challenges for the account in `file`.
 async fn answer_authorities(proxy: &Handle, file: PathBuf) {
     loop {
-        proxy.prove(std::fs::read_to_string(&file).ok());
+        proxy.set_acme_thumbprint(std::fs::read_to_string(&file).ok());
         tokio::time::sleep(POLL_INTERVAL).await;
     }
 }

@@ -132,12 +132,15 @@ async fn keep(context: Context, cluster: Cluster, words: Words) {
         match started {
             Ok(mut running) => {
                 while files == contents(&cluster) {
-                    let told = running.heard.iter().map(|it| (it.row, it.report.borrow().clone()));
-                    tell(&context, &told.collect());
+                    let reports = running
+                        .report_receivers
+                        .iter()
+                        .map(|it| (it.row, it.report.borrow().clone()));
+                    publish_reports(&context, &reports.collect());
                     let now: Vec<Record> = records.borrow().clone();
                     // The records are unknown until the zone has been read once.
                     let is_of_names = |it: &&ReportReceiver| it.row.name == reconcilers::NAMES.name;
-                    let mut looking = running.heard.iter().filter(is_of_names);
+                    let mut looking = running.report_receivers.iter().filter(is_of_names);
                     let is_known = looking.all(|it| it.report.borrow().begun);
                     if is_known && written.as_ref() != Some(&now) {
                         let names = Field::Valid(now.clone());
@@ -147,14 +150,14 @@ async fn keep(context: Context, cluster: Cluster, words: Words) {
                             Err(error) => tracing::warn!("{error}"),
                         }
                     }
-                    wait(&mut running.heard).await;
+                    wait(&mut running.report_receivers).await;
                 }
             }
             Err(failure) => {
                 let reason = failure.message().to_owned();
                 let waiting = Some(Waiting { reason, stuck: true });
                 let report = Report { waiting, begun: true, ..Report::default() };
-                tell(&context, &ROWS.iter().map(|row| (*row, report.clone())).collect());
+                publish_reports(&context, &ROWS.iter().map(|row| (*row, report.clone())).collect());
                 tokio::time::sleep(POLL_INTERVAL).await;
             }
         }
@@ -179,13 +182,13 @@ fn contents(cluster: &Cluster) -> Vec<Option<Zeroizing<Vec<u8>>>> {
 }
 
 /// Publishes the reports on the Lease, from which the cluster controller copies them into the status.
-fn tell(context: &Context, reconcilers: &ReconcilerReports) {
+fn publish_reports(context: &Context, reconcilers: &ReconcilerReports) {
     context.reconcilers.send_replace(serde_json::to_string(reconcilers).ok());
 }
 
 /// Waits until a report changes or the poll interval elapses.
-async fn wait(heard: &mut [ReportReceiver]) {
-    let news = heard.iter_mut().map(|heard| Box::pin(heard.report.changed()));
+async fn wait(report_receivers: &mut [ReportReceiver]) {
+    let news = report_receivers.iter_mut().map(|receiver| Box::pin(receiver.report.changed()));
     tokio::time::timeout(POLL_INTERVAL, select_all(news)).await.ok();
 }
 
@@ -193,11 +196,11 @@ fn start(
     context: &Context,
     cluster: &Cluster,
     Words { approved, leaves, account, instance }: Words,
-    told: watch::Sender<Vec<Record>>,
+    records_tx: watch::Sender<Vec<Record>>,
 ) -> Result<Running, Failure> {
     let clock = Arc::new(SystemClock);
     let mut running = Running::new(clock.clone());
-    let provider = Provider::of(&cluster.dns, clock)?;
+    let provider = Provider::from_spec(&cluster.dns, clock)?;
     let (wanted, watching) = addresses::follow(context, cluster)?;
     running.tasks.spawn(watching);
     let mut certificate = None;
@@ -232,14 +235,14 @@ fn start(
         zone: provider.zone,
         servers: provider.servers,
         desired: desired.clone(),
-        host: RecordName::of(&cluster.dns.host),
+        host: RecordName::from_host(&cluster.dns.host),
         approved,
         owner: cluster.dns.ownership.id.clone(),
         instance: names::instance(&cluster.dns.ownership, instance),
         policy: cluster.dns.policy,
         naming: naming(&cluster.dns.ownership)?,
         after: After { report: certificate, why },
-        told,
+        records_tx,
         before: Before::default(),
     };
     running.start(&reconcilers::NAMES, None, reconciler, desired);

@@ -12,6 +12,6 @@ pub fn lacks(
     wanted: &vaultyard_model::Version,
 ) -> Option<String> {
     let Some(seen) = seen else { return Some("it has not been checked yet".to_owned()) };
-    let mut lacks = health_issue::of(server, seen, wanted).into_iter();
+    let mut lacks = health_issue::for_server(server, seen, wanted).into_iter();
     lacks.find(health_issue::HealthIssue::bars_service).map(|health_issue| health_issue.to_string())
 }

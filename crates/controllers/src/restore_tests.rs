@@ -29,21 +29,21 @@ pub(crate) struct RestoreTests {
 
 impl RestoreTests {
     /// Restores this snapshot and records that it passed.
-    pub(crate) async fn prove(
+    pub(crate) async fn run_restore_test(
         &self,
         name: &str,
         now: Timestamp,
     ) -> Result<VerifiedSnapshot, Failure> {
-        let sound = self.leader_access.sound(name).await?;
-        let version = self.program_for(&sound.verified.header.version)?;
+        let intact = self.leader_access.intact_snapshot(name).await?;
+        let version = self.program_for(&intact.verified.header.version)?;
         let AtLeader { client, login, .. } = self.leader_access.log_in().await?;
         restore_test::refuse_reaching_out(client, &login.token).await?;
-        let (bytes, unlocked) = (sound.bytes().await?, sound.unlock().await?);
-        let IntactSnapshot { repository, name, ring, verified, .. } = sound;
+        let (bytes, unlocked) = (intact.bytes().await?, intact.unlock().await?);
+        let IntactSnapshot { repository, name, ring, verified, .. } = intact;
         let (began, keys) =
             (Instant::now(), restore_test::candidates(&ring, verified.header.rekey));
         let mounts = self.stage.restore(&keys, unlocked, bytes).await?;
-        repository.note_proven(&name, now).await.map_err(failed)?;
+        repository.record_verified(&name, now).await.map_err(failed)?;
         let restored = Restored { seconds: began.elapsed().as_secs_f64(), mounts, version };
         Ok(found(&name, verified, Some(restored)))
     }
@@ -68,7 +68,7 @@ impl Restoring for RestoreTests {
     async fn restore(&self, name: &Name, mut stopped: Stops) -> Result<(), Failure> {
         let name = name.to_string();
         tokio::select! {
-            done = self.prove(&name, SystemClock.now()) => done.map(drop),
+            done = self.run_restore_test(&name, SystemClock.now()) => done.map(drop),
             _ = stopped.next() => {
                 // Another test may have started in the meantime.
                 let _taken = self.stage.taken.lock().await;

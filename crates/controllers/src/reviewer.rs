@@ -31,7 +31,7 @@ use super::pod;
 /// The requested lifetime of the reviewer token. It is renewed at half of that.
 pub(super) const LIFETIME: Duration = Duration::from_secs(1200);
 /// How often a login is tested while healthy. Only this shows whether the servers can still reach the API server.
-const PROVE_EVERY: SignedDuration = SignedDuration::from_secs(30);
+const VERIFY_INTERVAL: SignedDuration = SignedDuration::from_secs(30);
 /// The timeout for one renewal and login test.
 const DEADLINE: Duration = Duration::from_secs(10);
 /// How long a login may take.
@@ -88,7 +88,7 @@ struct Given {
     reviewer: Span,
     authorities: String,
     /// When the last test login succeeded, or `None` if it failed.
-    proven: Option<Timestamp>,
+    verified_at: Option<Timestamp>,
 }
 
 /// The validity period of a token.
@@ -117,7 +117,7 @@ enum GiveError {
          and that {account} may create tokenreviews. If the auth method was changed, \
          run `vaultyard keys repair-login --target kubernetes`"
     )]
-    Unproven { error: CallError, host: String, account: String },
+    Unverified { error: CallError, host: String, account: String },
     #[error("timed out after {} s", DEADLINE.as_secs())]
     Late,
 }
@@ -181,24 +181,24 @@ impl Reviewer {
     /// retained on failure.
     async fn renew(&mut self, authorities: String, now: Timestamp) -> Result<(), GiveError> {
         // A failed login may mean that the auth method was recreated without its configuration.
-        let serves = |given: &Given| given.proven.is_some() && given.serves(&authorities, now);
+        let serves = |given: &Given| given.verified_at.is_some() && given.serves(&authorities, now);
         if !self.given.as_ref().is_some_and(serves) {
             let (token, span) = self.ask(None, LIFETIME, now).await?;
             self.write(&authorities, &token).await?;
             info!(until = %span.until, "configured the servers' token reviewer");
-            self.given = Some(Given { reviewer: span, authorities, proven: None });
+            self.given = Some(Given { reviewer: span, authorities, verified_at: None });
         }
         let own = match self.own.take().filter(|(_, span)| span.is_young(now)) {
             Some(own) => own,
             None => self.ask(Some(&self.names.audience()), token_request::SHORTEST, now).await?,
         };
-        let proof = self.prove(&own.0).await;
+        let proof = self.verify_login(&own.0).await;
         self.own = Some(own);
         if let Some(given) = &mut self.given {
-            given.proven = proof.is_ok().then_some(now);
+            given.verified_at = proof.is_ok().then_some(now);
         }
         let (host, account) = (self.host.clone(), self.names.token_reviewer());
-        proof.map_err(|error| GiveError::Unproven { error, host, account })
+        proof.map_err(|error| GiveError::Unverified { error, host, account })
     }
 
     async fn ask(
@@ -223,7 +223,7 @@ impl Reviewer {
     }
 
     /// Logs in with a service account and out again.
-    async fn prove(&self, token: &Secret) -> Result<(), CallError> {
+    async fn verify_login(&self, token: &Secret) -> Result<(), CallError> {
         let role = ServiceIdentity::TokenReviewer.as_str();
         let client = &self.administrator;
         let login =
@@ -235,7 +235,7 @@ impl Reviewer {
 impl Given {
     /// Returns whether logins are known to work.
     fn works(&self, now: Timestamp) -> bool {
-        self.proven.is_some() && now < self.reviewer.until
+        self.verified_at.is_some() && now < self.reviewer.until
     }
 
     /// Returns whether the servers' token is still current.
@@ -245,8 +245,8 @@ impl Given {
 
     /// Returns whether a renewal or a login test is due.
     fn is_due(&self, authorities: &str, now: Timestamp) -> bool {
-        let quiet = |at| now >= at && now.duration_since(at) < PROVE_EVERY;
-        !self.proven.is_some_and(quiet) || !self.serves(authorities, now)
+        let quiet = |at| now >= at && now.duration_since(at) < VERIFY_INTERVAL;
+        !self.verified_at.is_some_and(quiet) || !self.serves(authorities, now)
     }
 }
 
@@ -288,15 +288,16 @@ mod tests {
     #[test]
     fn a_login_is_tried_again_and_again_and_whenever_anything_has_changed() {
         let reviewer = Span { since: at(1_000), until: at(2_200) };
-        let given = Given { reviewer, authorities: "ours".to_owned(), proven: Some(at(1_500)) };
+        let given =
+            Given { reviewer, authorities: "ours".to_owned(), verified_at: Some(at(1_500)) };
         assert!(!given.is_due("ours", at(1_529)));
         assert!(given.is_due("ours", at(1_530)));
         assert!(given.is_due("others", at(1_529)));
         assert!(given.is_due("ours", at(1_499)), "the clock was put back");
-        let late = Given { proven: Some(at(1_599)), ..given };
+        let late = Given { verified_at: Some(at(1_599)), ..given };
         assert!(late.is_due("ours", at(1_600)), "its token is old");
         assert!(late.works(at(2_199)) && !late.works(at(2_200)));
-        let refused = Given { proven: None, ..late };
+        let refused = Given { verified_at: None, ..late };
         assert!(refused.is_due("ours", at(1_500)) && !refused.works(at(1_500)));
     }
 

@@ -16,9 +16,9 @@ pub async fn pending(
     cluster: &Cluster,
     image: &str,
 ) -> Result<Option<String>, ApiError> {
-    let names = &Names::of(cluster);
+    let names = &Names::for_cluster(cluster);
     let operations = names.operations();
-    let controllers = controllers::of(cluster).map(|row| (operations, row.objects(names)));
+    let controllers = controllers::for_cluster(cluster).map(|row| (operations, row.objects(names)));
     for (namespace, name) in controllers.chain([(names.namespace(), names.proxy())]) {
         let Some(kind) = Kind::find("apps/v1", "Deployment") else { continue };
         let reference = Reference::within(kind, namespace, &name);

@@ -7,8 +7,8 @@ use vaultyard_render::kubernetes::Names;
 use vaultyard_runtime::failure::{Failure, bad_input};
 
 /// Returns the servers by ordinal. Their zones are known only once their pods are scheduled.
-pub fn of(cluster: &Cluster) -> Result<Vec<Site>, Failure> {
-    let names = Names::of(cluster);
+pub fn for_cluster(cluster: &Cluster) -> Result<Vec<Site>, Failure> {
+    let names = Names::for_cluster(cluster);
     let site = |ordinal| {
         let name = cluster.name.server(ordinal);
         let host = Host::Name(host(&names, &name)?);

@@ -87,7 +87,7 @@ impl SnapshotReconciler {
         if server != own && !self.leader_access.repository().is_elsewhere() {
             return Err(failed(ControllerError::SnapshotElsewhere(server.to_owned())));
         }
-        let sound = self.leader_access.sound(name).await?;
-        Ok((name.to_owned(), sound.verified.header.taken))
+        let intact = self.leader_access.intact_snapshot(name).await?;
+        Ok((name.to_owned(), intact.verified.header.taken))
     }
 }

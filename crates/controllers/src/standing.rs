@@ -23,7 +23,7 @@ use super::pod::ServerPod;
 const STARTUP_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Returns the current number of servers, or `None` if it was never recorded.
-pub fn of(object: &Value) -> Option<u8> {
+pub fn recorded_replicas(object: &Value) -> Option<u8> {
     let noted = VaultCluster::new(object).status().standing.into_option();
     noted.filter(|servers| (1..=9).contains(servers))
 }
@@ -38,14 +38,14 @@ pub(crate) fn is_new(object: &Value) -> bool {
 /// Returns the larger of the current and the desired number of servers.
 pub(crate) fn largest(object: Option<&Value>, cluster: &Cluster) -> u8 {
     let wanted = cluster.servers.replicas.count();
-    object.and_then(of).map_or(wanted, |standing| standing.max(wanted))
+    object.and_then(recorded_replicas).map_or(wanted, |replica_count| replica_count.max(wanted))
 }
 
 /// Returns the joining server. It may already be a Raft member, so it finishes joining even if the document changes,
 /// and is removed afterwards.
 pub(crate) fn coming(object: &Value, cluster: &Cluster) -> Option<ServerName> {
     let coming = cluster.name.server_named(VaultCluster::new(object).status().coming.get()?)?;
-    (of(object) == Some(coming.ordinal())).then_some(coming)
+    (recorded_replicas(object) == Some(coming.ordinal())).then_some(coming)
 }
 
 /// Returns the leaving server, which must be the last one and absent from the document, so that write access to the
@@ -55,7 +55,8 @@ pub fn leaving(object: &Value, names: &Names) -> Option<ServerName> {
     let Leaving { server, generation } = view.status().leaving.into_option()?;
     let cluster = declared::read(object, names).ok()?.cluster;
     let leaving = cluster.name.server_named(&server)?;
-    let is_last = of(object).is_none_or(|standing| leaving.ordinal() + 1 >= standing);
+    let is_last = recorded_replicas(object)
+        .is_none_or(|replica_count| leaving.ordinal() + 1 >= replica_count);
     let of_this = view.generation == Some(generation);
     (of_this && is_last && !cluster.wanted().contains(&leaving)).then_some(leaving)
 }
@@ -75,26 +76,26 @@ pub(crate) async fn settle(
     let runs = set.and_then(|set| set["spec"]["replicas"].as_u64());
     let runs = runs.and_then(|runs| u8::try_from(runs).ok()).filter(|runs| *runs > 0);
     let wanted = cluster.servers.replicas.count();
-    let noted = of(declared).filter(|noted| {
+    let noted = recorded_replicas(declared).filter(|noted| {
         let run = noted + u8::from(coming(declared, cluster).is_some());
         *noted >= wanted || runs.is_none_or(|runs| runs <= run)
     });
     let over =
         VaultCluster::new(declared).status().leaving.is_set() && leaving(declared, names).is_none();
-    if let Some(standing) = noted {
+    if let Some(replica_count) = noted {
         if over {
             let patch = ClusterStatus { leaving: Field::Null, ..Default::default() }.to_patch();
             object.patch_status(manager, &patch).await?;
         }
-        return Ok(standing);
+        return Ok(replica_count);
     }
-    let standing = runs.unwrap_or(wanted);
-    object.patch_status(manager, &stands(standing)).await?;
-    Ok(standing)
+    let replica_count = runs.unwrap_or(wanted);
+    object.patch_status(manager, &replicas_patch(replica_count)).await?;
+    Ok(replica_count)
 }
 
 /// Returns the status patch for this number of servers, with none joining or leaving.
-pub fn stands(servers: u8) -> Value {
+pub fn replicas_patch(servers: u8) -> Value {
     let (standing, coming, leaving) = (Field::Valid(servers), Field::Null, Field::Null);
     ClusterStatus { standing, coming, leaving, ..Default::default() }.to_patch()
 }
@@ -114,7 +115,7 @@ pub fn leaves(server: &ServerName, generation: u64) -> Value {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Part {
     /// The number of servers.
-    pub(crate) standing: u8,
+    pub(crate) replica_count: u8,
     /// The role of this pod's server.
     pub(crate) role: Role,
 }
@@ -136,28 +137,28 @@ impl Part {
         let known = declared.wait_for(|object| !object.is_null());
         let known = timeout(STARTUP_TIMEOUT, known).await;
         let known = known.ok().and_then(Result::ok).map(|object| object.clone());
-        Self::of(&known.unwrap_or_default(), pod)
+        Self::new(&known.unwrap_or_default(), pod)
     }
 
-    fn of(object: &Value, pod: &ServerPod) -> Self {
-        let (noted, own) = (of(object), &pod.server);
-        let standing = noted.unwrap_or(pod.cluster.servers.replicas.count());
+    fn new(object: &Value, pod: &ServerPod) -> Self {
+        let (noted, own) = (recorded_replicas(object), &pod.server);
+        let replica_count = noted.unwrap_or(pod.cluster.servers.replicas.count());
         if leaving(object, &pod.names).as_ref() == Some(own) {
-            return Self { standing, role: Role::Leaves };
+            return Self { replica_count, role: Role::Leaves };
         }
         if noted.is_some_and(|noted| own.ordinal() >= noted) {
             if coming(object, &pod.cluster).as_ref() != Some(own) {
-                return Self { standing, role: Role::Outside };
+                return Self { replica_count, role: Role::Outside };
             }
             // A joining server counts itself.
-            return Self { standing: standing + 1, role: Role::Member };
+            return Self { replica_count: replica_count + 1, role: Role::Member };
         }
-        Self { standing, role: Role::Member }
+        Self { replica_count, role: Role::Member }
     }
 
     /// Waits until the membership changes. A deleted object is ignored.
     pub(crate) async fn is_over(self, pod: &ServerPod, mut declared: watch::Receiver<Value>) {
-        let other = |object: &Value| !object.is_null() && Self::of(object, pod) != self;
+        let other = |object: &Value| !object.is_null() && Self::new(object, pod) != self;
         if declared.wait_for(other).await.is_err() {
             std::future::pending().await
         }
@@ -186,7 +187,7 @@ mod tests {
     #[test]
     fn a_patch_has_only_its_own_fields() {
         let server = sample::cluster(1).name.server(3);
-        assert_eq!(stands(3).to_string(), r#"{"standing":3,"coming":null,"leaving":null}"#);
+        assert_eq!(replicas_patch(3).to_string(), r#"{"standing":3,"coming":null,"leaving":null}"#);
         assert_eq!(comes(&server), json!({COMING: server.as_str()}));
         let leaving = json!({LEAVING: {"server": server.as_str(), "generation": 7}});
         assert_eq!(leaves(&server, 7), leaving);
@@ -194,14 +195,15 @@ mod tests {
 
     #[test]
     fn what_is_noted_counts_and_what_cannot_be_does_not() {
-        let noted = |standing: Value| of(&object(3, &json!({STANDING: standing})));
+        let noted =
+            |replica_count: Value| recorded_replicas(&object(3, &json!({STANDING: replica_count})));
         assert_eq!(noted(json!(4)), Some(4));
         for wrong in [json!(0), json!(10), json!("4"), Value::Null] {
             assert_eq!(noted(wrong), None);
         }
         let cluster = sample::cluster(3);
-        for (standing, expected) in [(5, 5), (3, 3), (1, 3)] {
-            let object = object(3, &stands(standing));
+        for (replica_count, expected) in [(5, 5), (3, 3), (1, 3)] {
+            let object = object(3, &replicas_patch(replica_count));
             assert_eq!(largest(Some(&object), &cluster), expected);
         }
         assert_eq!(largest(None, &cluster), 3);
@@ -230,20 +232,20 @@ mod tests {
             cluster: sample::cluster(3),
             built_in: false,
             server: sample::cluster(1).name.server(ordinal),
-            names: Names::of(&sample::cluster(3)),
+            names: Names::for_cluster(&sample::cluster(3)),
         };
         let part = |status: &Value, ordinal| {
-            let Part { standing, role } = Part::of(&object(3, status), &pod(ordinal));
-            (standing, role)
+            let Part { replica_count, role } = Part::new(&object(3, status), &pod(ordinal));
+            (replica_count, role)
         };
         assert_eq!(part(&json!({}), 2), (3, Role::Member));
-        assert_eq!(part(&stands(2), 1), (2, Role::Member));
-        assert_eq!(part(&stands(2), 2), (2, Role::Outside));
-        let mut comes_too = stands(2);
+        assert_eq!(part(&replicas_patch(2), 1), (2, Role::Member));
+        assert_eq!(part(&replicas_patch(2), 2), (2, Role::Outside));
+        let mut comes_too = replicas_patch(2);
         comes_too[COMING] = comes(&pod(2).server)[COMING].clone();
         assert_eq!(part(&comes_too, 2), (3, Role::Member));
         assert_eq!(part(&comes_too, 1), (2, Role::Member));
-        let mut goes = stands(4);
+        let mut goes = replicas_patch(4);
         goes[LEAVING] = leaves(&pod(3).server, 7)[LEAVING].clone();
         assert_eq!(part(&goes, 3), (4, Role::Leaves));
     }
@@ -252,23 +254,23 @@ mod tests {
     fn only_the_next_server_comes_and_goes_on_with_it_when_nobody_asks_for_it_any_more() {
         let cluster = sample::cluster(5);
         let server = |ordinal| cluster.name.server(ordinal);
-        let comes = |standing, ordinal| {
-            let mut status = stands(standing);
+        let comes = |replica_count, ordinal| {
+            let mut status = replicas_patch(replica_count);
             status[COMING] = comes(&server(ordinal))[COMING].clone();
             object(5, &status)
         };
         assert_eq!(coming(&comes(3, 3), &cluster), Some(server(3)));
         assert_eq!(coming(&comes(3, 4), &cluster), None);
         assert_eq!(coming(&comes(3, 3), &sample::cluster(3)), Some(server(3)));
-        assert_eq!(coming(&object(5, &stands(3)), &cluster), None);
+        assert_eq!(coming(&object(5, &replicas_patch(3)), &cluster), None);
     }
 
     #[test]
     fn only_a_server_that_the_document_does_not_ask_for_can_leave() {
-        let names = Names::of(&sample::cluster(3));
+        let names = Names::for_cluster(&sample::cluster(3));
         let server = |ordinal| sample::cluster(1).name.server(ordinal);
         let by = |replicas, ordinal, generation| {
-            let mut status = stands(5);
+            let mut status = replicas_patch(5);
             status[LEAVING] = leaves(&server(ordinal), generation)[LEAVING].clone();
             leaving(&object(replicas, &status), &names)
         };
@@ -277,6 +279,6 @@ mod tests {
         assert_eq!(by(5, 4, 7), None, "it is asked for");
         assert_eq!(by(3, 3, 7), None, "it is not the last one");
         assert_eq!(by(3, 0, 7), None);
-        assert_eq!(leaving(&object(3, &stands(3)), &names), None);
+        assert_eq!(leaving(&object(3, &replicas_patch(3)), &names), None);
     }
 }

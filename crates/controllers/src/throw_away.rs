@@ -77,9 +77,10 @@ impl ThrowAwayServer {
     ) -> Result<usize, Failure> {
         let quiet = Progress::quiet();
         let record = self.paths.throw_away_folder().join("root-tokens.json");
-        let prove =
-            async |asked: &Asked| self.temporary(asked, record).prove(keys, unlocked, &quiet).await;
-        self.with_server(None, bytes, prove).await
+        let run_test = async |asked: &Asked| {
+            self.temporary(asked, record).test_restore(keys, unlocked, &quiet).await
+        };
+        self.with_server(None, bytes, run_test).await
     }
 
     /// Runs `work` on a temporary server sized for a snapshot of `bytes` bytes. `of` is the server that will take over
@@ -99,7 +100,8 @@ impl ThrowAwayServer {
         durable::replace(&self.paths.throw_away(), text.as_bytes(), MODE)
             .map_err(cannot("write", self.paths.throw_away()))?;
         let software = self.cluster.servers.software;
-        let client = |tls| identities::client(api.into(), self.name.clone(), tls).of(software);
+        let client =
+            |tls| identities::client(api.into(), self.name.clone(), tls).for_software(software);
         let asked = Asked {
             administrator: client(&self.administrator),
             vaultyard: client(&self.vaultyard),

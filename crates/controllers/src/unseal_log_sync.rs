@@ -32,10 +32,10 @@ pub async fn ask(others: BTreeMap<ServerName, String>, tls: Arc<ClientConfig>, l
         for (server, host) in &others {
             let asked = peer_api::ask(host, &tls, Method::GET, QUESTION, ANSWER).await;
             let Ok((StatusCode::OK, bytes)) = asked else { continue };
-            let told: Option<Unsealing> = serde_json::from_slice(&bytes).unwrap_or_default();
-            let Some(told) = told else { continue };
-            if log.unsealings().get(server.as_str()) != Some(&told)
-                && let Err(error) = log.keep(told, server)
+            let reported: Option<Unsealing> = serde_json::from_slice(&bytes).unwrap_or_default();
+            let Some(reported) = reported else { continue };
+            if log.unsealings().get(server.as_str()) != Some(&reported)
+                && let Err(error) = log.keep(reported, server)
             {
                 tracing::warn!("cannot write the unseal log: {error}");
             }

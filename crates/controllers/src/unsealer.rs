@@ -96,13 +96,13 @@ pub async fn run() -> Result<(), Failure> {
     let mut loops = JoinSet::new();
     loops.spawn(read_on_change(object, declared_in));
     let part = Part::first(declared.clone(), &pod).await;
-    let pod = Arc::new(pod.among(part.standing));
+    let pod = Arc::new(pod.among(part.replica_count));
     let over = part.is_over(&pod, declared.clone());
     if part.role != Role::Member {
         let listener = probes::open().await?;
         return tokio::select! {
             failure = leaving::leave(&pod, part.role, listener) => Err(failure),
-            () = over => Err(cannot("restart", "the unsealer")(system::begin_anew())),
+            () = over => Err(cannot("restart", "the unsealer")(system::reexec())),
             _ = stops.next() => Ok(()),
         };
     }
@@ -142,7 +142,7 @@ pub async fn run() -> Result<(), Failure> {
         return Ok(());
     }
     info!("{why}: restarting");
-    Err(cannot("restart", "the unsealer")(system::begin_anew()))
+    Err(cannot("restart", "the unsealer")(system::reexec()))
 }
 
 /// The clients, stores and host of one server pod.
@@ -200,15 +200,16 @@ impl PodPorts {
         let logins = [login(Identity::Vaultyard)?, login(Identity::Administrator)?];
         let tls = |login: &Mounted| identities::tls_with(&root, login.shown.clone());
         let (vaultyard, administrator) = (tls(&logins[0])?, tls(&logins[1])?);
-        let all = sites::of(&pod.cluster)?;
+        let all = sites::for_cluster(&pod.cluster)?;
         let software = pod.cluster.servers.software;
         let mut clients = identities::clients(&all, software, &vaultyard)?;
         let mut administrators = identities::clients(&all, software, &administrator)?;
         let address = SocketAddr::from((Ipv4Addr::LOCALHOST, API_PORT));
         let host = sites::host(&pod.names, &pod.server)?;
         let name = identities::tls_name(&vaultyard_model::address::Host::Name(host))?;
-        let own =
-            |tls| Arc::new(identities::client(address.into(), name.clone(), tls).of(software));
+        let own = |tls| {
+            Arc::new(identities::client(address.into(), name.clone(), tls).for_software(software))
+        };
         clients.insert(pod.server.clone(), own(&vaultyard));
         administrators.insert(pod.server.clone(), own(&administrator));
         let (host, looker) = watch_server(pod.server.clone(), paths.clone(), clock.clone());
@@ -245,7 +246,7 @@ impl PodPorts {
     ) -> Result<(), Failure> {
         let trust = client_config(self.root.as_bytes(), None, &[]).map_err(failed)?;
         let Self { pod, paths, api, host, logins, clients, log, inner, .. } = self;
-        let sites = sites::of(&pod.cluster)?;
+        let sites = sites::for_cluster(&pod.cluster)?;
         let new_session = || Arc::new(identities::session(&pod.cluster, &sites, clients.clone()));
         let session = new_session();
         let missing = || failed(ControllerError::NoClient(pod.server.clone()));
@@ -373,7 +374,7 @@ impl PodPorts {
         let operations = OperationReconciler {
             leader_access,
             declared: declared.clone(),
-            told: operation_in,
+            progress_tx: operation_in,
             restore_tests,
             host: host.clone(),
             kept: kept_in,
@@ -398,8 +399,12 @@ impl PodPorts {
             let host = (name == pod.server).then(|| own_host.clone());
             (name, Watched { api, host })
         };
-        let reconciler_reports =
-            Reports { reconcilers: running.heard.clone(), root_token, served, proxy_leader: None };
+        let reconciler_reports = Reports {
+            reconcilers: running.report_receivers.clone(),
+            root_token,
+            served,
+            proxy_leader: None,
+        };
         let key_beside_data = ports.encryption.describe().key_beside_data;
         let (looks, looks_asked) = Looks::new();
         unsealer_api.begin(Begun {

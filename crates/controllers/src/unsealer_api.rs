@@ -115,8 +115,9 @@ impl UnsealerApi {
         let late = |why: &str| probes::text(StatusCode::SERVICE_UNAVAILABLE, why);
         let Some(begun) = self.begun.get() else { return late("it has not started yet") };
         let reconcilers = begun.reconciler_reports.reconcilers.iter();
-        let mut access = reconcilers.filter(|heard| heard.row.name == reconcilers::ACCESS.name);
-        match access.find_map(|heard| heard.report.borrow().lacks()) {
+        let mut access =
+            reconcilers.filter(|receiver| receiver.row.name == reconcilers::ACCESS.name);
+        match access.find_map(|receiver| receiver.report.borrow().lacks()) {
             Some(waiting) => late(&waiting.reason),
             None => begun.trusted.answer(),
         }
@@ -247,7 +248,7 @@ impl UnsealerApi {
             // On timeout, report the previous observation.
             let _ = timeout(REPORTED, begun.looks.fresh()).await;
         }
-        let Some(report) = self.begun.get().and_then(|begun| self.told(begun)) else {
+        let Some(report) = self.begun.get().and_then(|begun| self.build_report(begun)) else {
             let why = self.lacks().unwrap_or_default();
             return probes::text(StatusCode::SERVICE_UNAVAILABLE, &why);
         };
@@ -257,7 +258,7 @@ impl UnsealerApi {
         }
     }
 
-    fn told(&self, begun: &Begun) -> Option<Report> {
+    fn build_report(&self, begun: &Begun) -> Option<Report> {
         let Begun { observed, reconciler_reports, .. } = begun;
         let server = &self.pod.server;
         let served = reconciler_reports.served.borrow();

@@ -31,8 +31,8 @@ pub(super) async fn make_way(
     manager: &str,
 ) -> Result<bool, ApiError> {
     let set = Reference::within(STATEFUL_SET, names.namespace(), names.stateful_set());
-    let standing = api.get(&set).await?.filter(|standing| size(standing) != size(wanted));
-    let Some(standing) = standing else { return Ok(false) };
+    let existing = api.get(&set).await?.filter(|existing| size(existing) != size(wanted));
+    let Some(existing) = existing else { return Ok(false) };
     let larger = json!({"spec": {"resources": {"requests": {"storage": size(wanted)}}}});
     for claim in names.every_claim() {
         let claim = Reference::within(VOLUME_CLAIM, names.namespace(), &claim);
@@ -42,7 +42,7 @@ pub(super) async fn make_way(
             changed => drop(changed?),
         }
     }
-    let uid = &standing["metadata"]["uid"];
+    let uid = &existing["metadata"]["uid"];
     api.delete_alone(&set, uid.as_str().unwrap_or_default()).await?;
     while api.get(&set).await?.is_some_and(|now| now["metadata"]["uid"] == *uid) {
         sleep(PAUSE).await;

@@ -34,7 +34,7 @@ use vaultyard_runtime::failure::{Failure, failed};
 use vaultyard_runtime::metrics::{self, Conditions};
 use vaultyard_runtime::proxy::RunningProxy;
 
-use self::channels::{Channels, Stand};
+use self::channels::{Channels, DesiredServers};
 use self::cluster_reconcilers::ClusterReconcilers;
 pub use self::ending::{exec_new_binary, stop};
 use self::listeners::Listeners;
@@ -42,7 +42,7 @@ use self::target_ports::TargetPorts;
 use super::change::Changer;
 use super::handover::Sockets;
 use super::names;
-use super::prepare::{Prepared, standing_of};
+use super::prepare::{Prepared, replica_count};
 use crate::control;
 use crate::control::server::Desk;
 use crate::error::DaemonError;
@@ -58,7 +58,7 @@ pub struct Assembly {
     /// The shared ports. They hold the state directory's lock.
     target_ports: TargetPorts,
     /// The servers that the loops were started for.
-    stands: Stand,
+    applied_servers: DesiredServers,
     /// The servers' processes.
     pub servers: BTreeMap<ServerName, Supervised>,
     /// The channels between the loops.
@@ -143,7 +143,7 @@ pub async fn assemble(mut prepared: Prepared, control: UnixListener) -> Result<A
     let sockets = Sockets::open(handover, target_ports.layout())?;
     let listeners = Listeners::open(&target_ports, &sockets).await?;
     let channels =
-        Channels::new(target_ports.cluster().clone(), standing_of(target_ports.layout()));
+        Channels::new(target_ports.cluster().clone(), replica_count(target_ports.layout()));
     let (change, changes) = mpsc::channel(1);
     let desk = Desk {
         status: channels.status.subscribe(),
@@ -186,10 +186,10 @@ pub async fn assemble(mut prepared: Prepared, control: UnixListener) -> Result<A
         supervisors,
         proxy: listeners.proxy.alive.clone(),
     };
-    let stands = *channels.standing.borrow();
+    let applied_servers = *channels.desired_servers.borrow();
     let mut assembly = Assembly {
         target_ports,
-        stands,
+        applied_servers,
         servers,
         channels,
         tasks,
@@ -252,21 +252,25 @@ impl Assembly {
 
     /// Waits until the desired set of servers changes, or fails if a task exits unexpectedly. Cancel safe.
     pub(crate) async fn resized(&mut self) -> Result<(), Failure> {
-        let mut wanted = self.channels.standing.subscribe();
-        let now = self.stands;
+        let mut wanted = self.channels.desired_servers.subscribe();
+        let now = self.applied_servers;
         tokio::select! {
             failure = self.tasks.first_end() => Err(failure),
-            Ok(_) = wanted.wait_for(|stand| *stand != now) => Ok(()),
+            Ok(_) = wanted.wait_for(|desired| *desired != now) => Ok(()),
         }
     }
 
     /// Restarts the loops for the desired servers. The current loops continue if that cannot be prepared.
     pub(crate) async fn hand_over(&mut self) -> Result<(), Failure> {
-        let stands = *self.channels.standing.borrow();
-        let next = match self.target_ports.next(stands.servers) {
+        let applied_servers = *self.channels.desired_servers.borrow();
+        let next = match self.target_ports.next(applied_servers.servers) {
             Ok(next) => next,
             Err(failure) => {
-                tracing::warn!("cannot scale to {} servers: {}", stands.servers, failure.message());
+                tracing::warn!(
+                    "cannot scale to {} servers: {}",
+                    applied_servers.servers,
+                    failure.message()
+                );
                 tokio::time::sleep(TRY_AGAIN).await;
                 return Ok(());
             }
@@ -278,8 +282,8 @@ impl Assembly {
         self.tasks.loops.shutdown().await;
         // Discard observations of the previous set of servers.
         self.channels.observed.send_replace(None);
-        self.target_ports.stand(next);
-        self.stands = stands;
+        self.target_ports.set_servers(next);
+        self.applied_servers = applied_servers;
         let layout = self.target_ports.layout();
         let stays = |server: &ServerName, process: &Supervised| {
             layout.place(server).is_some() && process.process() != ProcessSeen::Stopped
@@ -287,16 +291,16 @@ impl Assembly {
         self.servers.retain(|server, process| stays(server, process));
         // Not earlier: a previous reconciler may still have been writing there.
         let state = &self.target_ports.prepared.state;
-        for server in state.fallen(stands.servers) {
+        for server in state.fallen(applied_servers.servers) {
             if let Err(error) = state.remove_server(&server) {
                 tracing::warn!(%server, "cannot delete the server's data until the next `up`: {}", chain(&error));
             }
         }
-        self.proxy.handle.stand(&listeners::servers(layout)).map_err(failed)?;
+        self.proxy.handle.set_servers(&listeners::servers(layout)).map_err(failed)?;
         start_servers(&self.target_ports, &mut self.servers, &mut self.tasks.supervisors);
         let (looks, asked) = Looks::new();
         let members = members(&self.target_ports, &self.servers, looks);
-        self.cluster_reconcilers.stand(&self.target_ports, members)?;
+        self.cluster_reconcilers.set_servers(&self.target_ports, members)?;
         self.start_loops(asked, History { in_service, ..History::default() })
     }
 
@@ -318,11 +322,11 @@ impl Assembly {
             self.public.clone(),
             &mut running,
         );
-        let Running { tasks, stop, heard, .. } = running;
+        let Running { tasks, stop, report_receivers, .. } = running;
         let reconciler_reports = Reports {
-            reconcilers: heard
+            reconcilers: report_receivers
                 .into_iter()
-                .chain(cluster_reconcilers.running.heard.clone())
+                .chain(cluster_reconcilers.running.report_receivers.clone())
                 .collect(),
             root_token: cluster_reconcilers.ports.root_token.subscribe(),
             served,

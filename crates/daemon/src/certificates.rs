@@ -88,22 +88,25 @@ pub(crate) struct Public {
 }
 
 /// Returns the specification of a server's certificate.
-pub fn of_server(cluster: &Cluster, place: &vaultyard_model::layout::ServerPlace) -> Wanted {
+pub fn server_certificate_spec(
+    cluster: &Cluster,
+    place: &vaultyard_model::layout::ServerPlace,
+) -> Wanted {
     let PrivateCa { lifetime } = cluster.certificates.servers;
     Wanted::server(&place.name, &cluster.dns, place.api.ip(), lifetime)
 }
 
 /// Returns the specification of the proxy's certificate.
-pub(crate) fn of_proxy(cluster: &Cluster, layout: &Layout) -> Wanted {
+pub(crate) fn proxy_certificate_spec(cluster: &Cluster, layout: &Layout) -> Wanted {
     let lifetime = cluster.certificates.private_lifetime();
     Wanted::proxy(&cluster.name, &cluster.dns, layout.proxy.ip(), lifetime)
 }
 
 /// Returns every certificate that the cluster needs.
 pub fn needed(cluster: &Cluster, layout: &Layout) -> Vec<Wanted> {
-    let servers = layout.servers.iter().map(|place| of_server(cluster, place));
+    let servers = layout.servers.iter().map(|place| server_certificate_spec(cluster, place));
     servers
-        .chain([of_proxy(cluster, layout)])
+        .chain([proxy_certificate_spec(cluster, layout)])
         .chain(Identity::ALL.map(identities::wanted))
         .collect()
 }
@@ -150,20 +153,20 @@ pub fn proxy_folder(paths: &Paths) -> PathBuf {
 #[async_trait]
 impl Reconciler for CertificateReconciler {
     async fn reconcile(&mut self, now: Timestamp) -> ReconcileOutcome {
-        let mut unproven = None;
+        let mut first_error = None;
         for identity in Identity::ALL {
-            unproven = unproven.or(self.keep_identity(identity, now).await.err());
+            first_error = first_error.or(self.keep_identity(identity, now).await.err());
         }
-        unproven = unproven.or(self.keep_proxy(now).await.err());
+        first_error = first_error.or(self.keep_proxy(now).await.err());
         for index in 0..self.servers.len() {
-            unproven = unproven.or(self.keep_server(index, now).await.err());
+            first_error = first_error.or(self.keep_server(index, now).await.err());
         }
-        let next = match unproven {
+        let next = match first_error {
             None => IDLE_INTERVAL,
             Some(_) if self.servers.iter().all(ServerCertificate::runs) => BUSY,
             Some(_) => STOPPED,
         };
-        let waiting = unproven.map(|reason| Waiting { reason, stuck: false });
+        let waiting = first_error.map(|reason| Waiting { reason, stuck: false });
         ReconcileOutcome { did: None, waiting, next }
     }
 }

@@ -83,8 +83,9 @@ impl Changer {
     async fn follow(&mut self, text: String, snapshot: bool) -> Result<Accepted, Failure> {
         let new = document::kept("the document", text)?;
         refuse(&self.known, &new.cluster)?;
-        let standing = state::standing(&self.known.state, &self.known.document.cluster)?;
-        let coming = self.coming(&new.cluster, standing)?;
+        let server_count =
+            state::current_replicas(&self.known.state, &self.known.document.cluster)?;
+        let coming = self.coming(&new.cluster, server_count)?;
         let program = match program::look(&new.cluster, &self.binaries).await? {
             Program::Here(path) => path,
             Program::Fetch => {
@@ -94,7 +95,7 @@ impl Changer {
             }
         };
         // Fail now, before anything changes, if the release records cannot be read.
-        self.launcher.standing().map_err(failed)?;
+        self.launcher.rollout_state().map_err(failed)?;
         plugins::link(&new.cluster, &self.binaries, self.known.state.paths())?;
         // The opt-out applies only to this document's version.
         let without = (!snapshot).then(|| new.cluster.servers.version.clone());
@@ -104,9 +105,9 @@ impl Changer {
         self.cluster.send_replace(new.cluster.clone());
         self.generation.send_modify(|generation| *generation += 1);
         let cluster = &new.cluster;
-        let going = cluster.servers.replicas.count()..standing;
+        let going = cluster.servers.replicas.count()..server_count;
         let going = going.map(|ordinal| (cluster.name.server(ordinal), Changed::Removed));
-        let (_, stale) = self.launcher.standing().map_err(failed)?;
+        let (_, stale) = self.launcher.rollout_state().map_err(failed)?;
         let stale = stale.into_iter();
         let stale = stale.map(|(server, (stale, _))| (server, Changed::Replaced(stale)));
         let coming = coming.into_iter().map(|server| (server, Changed::Added));
@@ -116,10 +117,11 @@ impl Changer {
     }
 
     /// Returns the servers to add, after checking that their addresses are free.
-    fn coming(&self, new: &Cluster, standing: u8) -> Result<Vec<ServerName>, Failure> {
+    fn coming(&self, new: &Cluster, server_count: u8) -> Result<Vec<ServerName>, Failure> {
         let (servers, first) = (new.servers.replicas.count(), prepare::first(&self.known.layout));
-        let layout = Layout::of_servers(new, servers.max(standing), first).map_err(bad_input)?;
-        let coming: Vec<_> = layout.servers.iter().skip(standing.into()).collect();
+        let layout =
+            Layout::for_servers(new, servers.max(server_count), first).map_err(bad_input)?;
+        let coming: Vec<_> = layout.servers.iter().skip(server_count.into()).collect();
         let taken = coming.iter().flat_map(|place| addresses::check_place(place)).collect();
         prepare::refuse(taken, Addresses::Kept)?;
         Ok(coming.into_iter().map(|place| place.name.clone()).collect())
@@ -206,7 +208,7 @@ fn upgrade_path(
 /// Returns the versions that the servers were last started with, or `None` if any is unknown.
 fn running(state: &StateDirectory, old: &Cluster) -> Result<Option<BTreeSet<Version>>, Failure> {
     let mut all = BTreeSet::new();
-    for ordinal in 0..state::standing(state, old)? {
+    for ordinal in 0..state::current_replicas(state, old)? {
         let server = old.name.server(ordinal);
         let record = Record::read(&state.paths().server(&server).release());
         match record.map_err(bad_input)? {

@@ -27,7 +27,7 @@ pub fn named_or_default(named: Option<&Path>) -> Option<PathBuf> {
 /// Returns the document last applied in `folder`, or else the built-in one.
 pub fn last_or_built_in(folder: &Path) -> Result<Document, Failure> {
     match StateDirectory::open(folder) {
-        Ok(state) => of_state(&state)?.map_or_else(built_in, Ok),
+        Ok(state) => from_state(&state)?.map_or_else(built_in, Ok),
         // Problems with the directory are reported when it is locked.
         Err(_) => built_in(),
     }
@@ -44,7 +44,7 @@ pub fn from_file(path: &Path) -> Result<Document, Failure> {
 }
 
 /// Returns the document last applied in this state directory.
-pub fn of_state(state: &StateDirectory) -> Result<Option<Document>, Failure> {
+pub fn from_state(state: &StateDirectory) -> Result<Option<Document>, Failure> {
     let name = state.paths().document().display().to_string();
     state.document().map_err(bad_input)?.map(|text| kept(&name, text)).transpose()
 }

@@ -63,7 +63,7 @@ impl KeyStorage {
 }
 
 /// Opens the cluster in the state directory, and its key storage.
-pub async fn of_state(state: Option<&Path>) -> Result<(LocalState, KeyStorage), Failure> {
+pub async fn open_from_state(state: Option<&Path>) -> Result<(LocalState, KeyStorage), Failure> {
     let known = state::known(state)?;
     let key_storage = open(&known.document.cluster, &known.state, Missing::Refuse).await?;
     Ok((known, key_storage))
@@ -71,7 +71,7 @@ pub async fn of_state(state: Option<&Path>) -> Result<(LocalState, KeyStorage), 
 
 /// Rejects a document whose encryption cannot decrypt the stored keys: servers would stay sealed.
 pub(crate) async fn refuse_unopened(state: &StateDirectory, new: &Cluster) -> Result<(), Failure> {
-    let Some(old) = document::of_state(state)? else { return Ok(()) };
+    let Some(old) = document::from_state(state)? else { return Ok(()) };
     if old.cluster.keys == new.keys {
         return Ok(());
     }

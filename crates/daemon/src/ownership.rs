@@ -32,7 +32,7 @@ fn stores_as(cluster: &Cluster, us: Instance, own_keys: &Path) -> Result<Arc<Sto
             (Store::Directory { path: Some(path) }, None) => (directory(path), true),
             (_, None) => (directory(own_keys), false),
         };
-    Ok(Stores::of(cluster, keys, outside, Arc::new(move || Some(us.clone()))))
+    Ok(Stores::for_cluster(cluster, keys, outside, Arc::new(move || Some(us.clone()))))
 }
 
 fn instance(state: &StateDirectory) -> Instance {
@@ -53,7 +53,7 @@ pub async fn refuse_foreign(cluster: &Cluster, directory: &Path) -> Result<(), F
     let nobody = Instance { id: String::new(), cluster: String::new(), location: String::new() };
     let stores = stores_as(cluster, state.as_ref().map_or(nobody, instance), directory)?;
     let in_use = match state.as_ref().filter(|state| was_initialised(state)) {
-        Some(state) => document::of_state(state)?.map(|document| document.cluster),
+        Some(state) => document::from_state(state)?.map(|document| document.cluster),
         None => None,
     };
     let is_new = |role| {

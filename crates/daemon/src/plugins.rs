@@ -49,7 +49,7 @@ pub(crate) fn link(cluster: &Cluster, binaries: &Path, paths: &Paths) -> Result<
 }
 
 /// Returns the plugin files that each server was last started with.
-pub fn of_servers(
+pub fn plugins_by_server(
     layout: &Layout,
     paths: &Paths,
 ) -> Result<BTreeMap<String, Vec<String>>, Failure> {
@@ -75,7 +75,7 @@ impl Site for LocalSite {
         self.paths.plugins().is_symlink().then(|| Situation {
             declared: self.cluster.borrow().servers.plugins.clone(),
             leader: self.observed.borrow().as_ref().and_then(Observed::leader).cloned(),
-            rolled_out: self.launcher.standing().is_ok_and(|(_, stale)| stale.is_empty()),
+            rolled_out: self.launcher.rollout_state().is_ok_and(|(_, stale)| stale.is_empty()),
         })
     }
 

@@ -121,11 +121,11 @@ pub async fn prepare(
     let (clock, random) = (SystemClock, SystemRandom);
     let Site { folder, address, binaries, mut handover, spawner } = site;
     let cluster = &document.cluster;
-    let (kept, standing) = match StateDirectory::open(folder) {
+    let (kept, server_count) = match StateDirectory::open(folder) {
         Ok(state) => (state.first_address().map_err(bad_input)?, stood(&state, cluster)?),
         Err(_) => (None, cluster.servers.replicas.count()),
     };
-    let mut layout = layout(cluster, standing, address, kept, &random)?;
+    let mut layout = layout(cluster, server_count, address, kept, &random)?;
     if kept.is_none() {
         refuse_still_taken(&layout, &BTreeSet::new(), Addresses::Open).await?;
         certificates::refuse_unusable_ca(cluster, &layout, clock.now())?;
@@ -141,9 +141,9 @@ pub async fn prepare(
     let taken = StateDirectory::take(folder, &cluster.name, VERSION, clock.now());
     let (state, lock) = taken.map_err(not_taken)?;
     // The previous Vaultyard may have scaled the cluster before it released the lock.
-    let standing = stood(&state, cluster)?;
-    if standing != standing_of(&layout) {
-        layout = Layout::of_servers(cluster, standing, first(&layout)).map_err(bad_input)?;
+    let server_count = stood(&state, cluster)?;
+    if server_count != replica_count(&layout) {
+        layout = Layout::for_servers(cluster, server_count, first(&layout)).map_err(bad_input)?;
     }
     refuse_change(&state, cluster, &layout)?;
     keys::refuse_unopened(&state, cluster).await?;
@@ -153,7 +153,7 @@ pub async fn prepare(
     end_leftovers(state.paths(), &handover, progress).await?;
     // Discard any earlier record of data loss.
     system::remove_folder(&state.paths().recovery())?;
-    for server in state.fallen(standing) {
+    for server in state.fallen(server_count) {
         state.remove_server(&server).map_err(failed)?;
         progress.done(format!("deleted the remaining data of the removed server {server}"));
     }
@@ -178,7 +178,7 @@ pub async fn prepare(
     }
     plugins::link(cluster, &binaries, state.paths())?;
     state.keep_first_address(first(&layout)).map_err(failed)?;
-    state.keep_standing(standing).map_err(failed)?;
+    state.store_replicas(server_count).map_err(failed)?;
     state.keep_document(&document.text).map_err(failed)?;
     let pki = state.paths().pki();
     let now = clock.now();
@@ -221,15 +221,15 @@ pub fn not_begun() -> Failure {
 pub const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// Returns the number of servers in the layout.
-pub(crate) fn standing_of(layout: &Layout) -> u8 {
+pub(crate) fn replica_count(layout: &Layout) -> u8 {
     u8::try_from(layout.servers.len()).unwrap_or(u8::MAX)
 }
 
 /// Returns the number of servers that last ran here, or the declared number for a new cluster.
 pub fn stood(state: &StateDirectory, new: &Cluster) -> Result<u8, Failure> {
-    match document::of_state(state)? {
-        Some(kept) => state::standing(state, &kept.cluster),
-        None => state::standing(state, new),
+    match document::from_state(state)? {
+        Some(kept) => state::current_replicas(state, &kept.cluster),
+        None => state::current_replicas(state, new),
     }
 }
 
@@ -249,7 +249,7 @@ pub fn layout(
         },
         None => kept.unwrap_or(FIRST_ADDRESS),
     };
-    Layout::of_servers(cluster, servers, first).map_err(bad_input)
+    Layout::for_servers(cluster, servers, first).map_err(bad_input)
 }
 
 /// Returns the first address, which is the proxy's.
@@ -302,7 +302,7 @@ pub fn refuse_change(
     new: &Cluster,
     layout: &Layout,
 ) -> Result<(), Failure> {
-    let Some(old) = document::of_state(state)? else { return Ok(()) };
+    let Some(old) = document::from_state(state)? else { return Ok(()) };
     let kept = state.first_address().map_err(bad_input)?;
     let moved = change::moved(kept, first(layout)).into_iter().collect();
     local_change::refuse_at_rest(state, &old.cluster, new, moved).map(drop)
@@ -348,11 +348,12 @@ pub fn leaves(
 ) -> Result<[Leaf; 3], Failure> {
     let random = SystemRandom;
     for place in &layout.servers {
-        let (folder, wanted) = (paths.server(&place.name), certificates::of_server(cluster, place));
+        let (folder, wanted) =
+            (paths.server(&place.name), certificates::server_certificate_spec(cluster, place));
         certificates::ensure_for_server(&folder, &wanted, authority, &random, now)
             .map_err(failed)?;
     }
-    let wanted = certificates::of_proxy(cluster, layout);
+    let wanted = certificates::proxy_certificate_spec(cluster, layout);
     let folder = certificates::proxy_folder(paths);
     let (proxy, _) = Leaf::ensure(&folder, &wanted, authority, &random, now).map_err(failed)?;
     let pki = paths.pki();

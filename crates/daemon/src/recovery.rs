@@ -44,8 +44,8 @@ async fn is_lost(known: &LocalState, status: &api::Status) -> Result<bool, Failu
     let mut servers = Vec::new();
     for (server, client) in &login::clients(known)? {
         let state = client.health().await.ok().map(|health| health.state);
-        let told = status.servers.iter().find(|told| told.name == server.as_str());
-        servers.push((state, told.map(|told| &told.why[..]).unwrap_or_default()));
+        let reported = status.servers.iter().find(|reported| reported.name == server.as_str());
+        servers.push((state, reported.map(|reported| &reported.why[..]).unwrap_or_default()));
     }
     Ok(loss::is_lost(servers))
 }
@@ -117,7 +117,7 @@ pub async fn check_rollback(
     let mut current = known.document.cluster.clone();
     current.servers.version = old.servers.version.clone();
     change::refuse_documents(&current, old, Vec::new())?;
-    let (_, key_storage) = keys::of_state(Some(known.state.paths().root())).await?;
+    let (_, key_storage) = keys::open_from_state(Some(known.state.paths().root())).await?;
     progress.waiting(format!("verifying the snapshot {}", restore.snapshot_name()));
     snapshots::check(known, &key_storage, restore.snapshot_name()).await?;
     let (binaries, servers) = (known.state.paths().binaries(), &old.servers);

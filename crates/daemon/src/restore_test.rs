@@ -13,7 +13,7 @@ use vaultyard_model::port::host::Signal;
 use vaultyard_runtime::failure::{Failure, bad_input, failed};
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::restore_test;
-use vaultyard_runtime::snapshots::{found, not_intact, sound};
+use vaultyard_runtime::snapshots::{found, not_intact, verify_restorable};
 use vaultyard_runtime::stops::Stops;
 use vaultyard_runtime::system::SystemClock;
 use vaultyard_runtime::temporary::TemporaryFolder;
@@ -31,7 +31,7 @@ use super::throw_away::{temporary, with_server};
 use crate::error::DaemonError;
 
 /// Verifies a snapshot, restores it into a temporary server with one of `keys`, and records the successful test.
-pub async fn prove<'a>(
+pub async fn test_restore<'a>(
     (known, key_storage, repository): (&LocalState, &KeyStorage, &SnapshotRepository),
     ring: &'a KeyRing,
     name: &Name,
@@ -39,11 +39,12 @@ pub async fn prove<'a>(
     (stops, progress): (&mut Stops, &Progress),
 ) -> Result<VerifiedSnapshot, Failure> {
     let (cluster, generation) = (&known.document.cluster.name, &ring.current().header.generation);
-    let verified = sound(name, repository, cluster, ring, &*key_storage.encryption).await?;
+    let verified =
+        verify_restorable(name, repository, cluster, ring, &*key_storage.encryption).await?;
     let unlocked = unlock(repository, name, cluster, generation, &*key_storage.encryption).await;
     let (unlocked, keys) = (unlocked.map_err(not_intact)?, keys(verified.header.rekey));
     let restored = restore_into_another(known, &keys, unlocked, stops, progress).await?;
-    repository.note_proven(name, SystemClock.now()).await.map_err(failed)?;
+    repository.record_verified(name, SystemClock.now()).await.map_err(failed)?;
     Ok(found(name, verified, Some(restored)))
 }
 
@@ -62,13 +63,13 @@ async fn restore_into_another(
     let state = folder.path().join("state");
     let site = Site::throw_away(&state, known.state.paths().binaries())?;
     let version = Version::new(&header.version).map_err(bad_input)?;
-    let prove = async |prepared: &Prepared, client: &Client| {
+    let run_test = async |prepared: &Prepared, client: &Client| {
         let temporary = temporary(known, prepared, client, prepared.state.paths().root_tokens())?;
-        temporary.prove(keys, unlocked, progress).await
+        temporary.test_restore(keys, unlocked, progress).await
     };
     // Its data is disposable, so SIGKILL is safe.
     let (of, how) = ((known, version), Signal::Kill);
-    let mounts = with_server(of, site, how, (stops, progress), prove).await;
+    let mounts = with_server(of, site, how, (stops, progress), run_test).await;
     let removed = folder.remove();
     let mounts = mounts?;
     removed?;

@@ -27,7 +27,7 @@ use vaultyard_runtime::faults::around;
 use vaultyard_runtime::snapshots::Moment;
 use vaultyard_target_local::LocalLauncher;
 
-use super::assemble::channels::Stand;
+use super::assemble::channels::DesiredServers;
 use super::keys::KeyStorage;
 use super::members::Members;
 use super::state::LocalState;
@@ -40,7 +40,7 @@ const POLL_INTERVAL: Duration = Duration::from_secs(5);
 /// The timeout for confirming that a stopped server stays out of raft.
 const STAYS_OUT: Duration = Duration::from_secs(60);
 /// The timeout for the per-server reconcilers to finish their round and be restarted.
-const STANDS: Duration = Duration::from_secs(60);
+const SCALE_TIMEOUT: Duration = Duration::from_secs(60);
 const WHY: &str = "the document changed";
 
 /// The named steps of an upgrade or scaling, in order. Each has two fault points: `rollout/STEP/before` and
@@ -65,7 +65,7 @@ pub(crate) struct LocalRollout {
     /// The declared cluster.
     pub(crate) cluster: watch::Receiver<Cluster>,
     /// Publishes the desired number of servers.
-    pub(crate) standing: watch::Sender<Stand>,
+    pub(crate) desired_servers: watch::Sender<DesiredServers>,
     /// The target version whose pre-upgrade snapshot is skipped.
     pub(crate) without_snapshot: watch::Receiver<Option<Version>>,
     /// The number of times a document was applied.
@@ -78,10 +78,10 @@ pub(crate) struct LocalRollout {
 
 #[async_trait]
 impl Rollout for LocalRollout {
-    async fn standing(&self) -> Result<RolloutPosition, HostError> {
+    async fn position(&self) -> Result<RolloutPosition, HostError> {
         let failed = |error: &dyn Error| refused("read the servers' release records", chain(error));
         let generation = *self.generation.borrow();
-        let (version, stale) = self.launcher.standing().map_err(|error| failed(&error))?;
+        let (version, stale) = self.launcher.rollout_state().map_err(|error| failed(&error))?;
         let last = self.last_change()?;
         let change = last.clone().filter(|change| change.towards == version);
         let led_by = self.led_by();
@@ -111,7 +111,7 @@ impl Rollout for LocalRollout {
     async fn take_snapshot(&self) -> Result<(), HostError> {
         const WHAT: &str = "take a snapshot before the version changes";
         let failed = |error: &dyn Error| refused(WHAT, chain(error));
-        let (towards, stale) = self.launcher.standing().map_err(|error| failed(&error))?;
+        let (towards, stale) = self.launcher.rollout_state().map_err(|error| failed(&error))?;
         let from = stale.into_values().map(|(_, runs)| runs).filter(|runs| *runs != towards);
         let (from, taken) = (from.collect::<BTreeSet<_>>(), self.clock.now());
         if let Some(oldest) = from.first() {
@@ -185,16 +185,16 @@ impl Rollout for LocalRollout {
     }
 
     async fn add(&self, server: &ServerName) -> Result<(), HostError> {
-        let (what, standing) = (format!("add {server}"), server.ordinal() + 1);
+        let (what, desired_servers) = (format!("add {server}"), server.ordinal() + 1);
         if usize::from(server.ordinal()) != self.processes().len() {
             return Err(refused(&what, "it does not have the next ordinal".to_owned()));
         }
         let noted = async {
-            let kept = self.known().state.keep_standing(standing);
+            let kept = self.known().state.store_replicas(desired_servers);
             kept.map_err(|error| refused(&what, chain(&error)))
         };
         self.step("add", noted).await?;
-        self.have(standing, &what).await
+        self.have(desired_servers, &what).await
     }
 
     /// Recording the lower count is the commit point. After a crash before it, all servers are started again. After
@@ -206,13 +206,13 @@ impl Rollout for LocalRollout {
             let removed = self.operator.remove_peer(server).await;
             removed.map_err(|error| refused(&what, chain(&error)))
         };
-        let standing = server.ordinal();
+        let desired_servers = server.ordinal();
         let processes = self.processes();
         let Some(process) = processes.get(server) else {
             // It remains only in the raft configuration.
             return out_of_raft().await;
         };
-        if usize::from(standing) + 1 != self.processes().len() {
+        if usize::from(desired_servers) + 1 != self.processes().len() {
             return Err(not_now("it does not have the highest ordinal"));
         }
         if self.may_lead(server).await.ok_or_else(|| not_now("the servers cannot be observed"))? {
@@ -229,16 +229,16 @@ impl Rollout for LocalRollout {
         };
         if let Err(error) = self.step("remove-peer", out).await {
             // Restart it unchanged: a newer document may require it.
-            self.standing.send_modify(|stand| stand.anew += 1);
+            self.desired_servers.send_modify(|desired| desired.restart_count += 1);
             return Err(error);
         }
         let noted = async {
-            let kept = self.known().state.keep_standing(standing);
+            let kept = self.known().state.store_replicas(desired_servers);
             kept.map_err(|error| refused(&what, chain(&error)))
         };
         self.step("remove", noted).await?;
         // Its data is deleted once its reconcilers have stopped.
-        self.have(standing, &what).await
+        self.have(desired_servers, &what).await
     }
 
     async fn note_well(&self, server: &ServerName) -> Result<(), HostError> {
@@ -258,15 +258,15 @@ impl LocalRollout {
     }
 
     /// Requests this number of servers, and waits until the loops have switched to them.
-    async fn have(&self, standing: u8, what: &str) -> Result<(), HostError> {
-        self.standing.send_modify(|stand| stand.servers = standing);
+    async fn have(&self, desired_servers: u8, what: &str) -> Result<(), HostError> {
+        self.desired_servers.send_modify(|desired| desired.servers = desired_servers);
         let mut members = self.members.clone();
-        let stand = members.wait_for(|now| now.processes.len() == usize::from(standing));
-        let stand = timeout(STANDS, stand).await;
+        let scaled = members.wait_for(|now| now.processes.len() == usize::from(desired_servers));
+        let scaled = timeout(SCALE_TIMEOUT, scaled).await;
         let late = || {
             refused(what, "timed out waiting for the other servers' reconcilers to stop".to_owned())
         };
-        stand.ok().and_then(Result::ok).map(drop).ok_or_else(late)
+        scaled.ok().and_then(Result::ok).map(drop).ok_or_else(late)
     }
 
     /// Runs `what` between the two fault points for `name`.

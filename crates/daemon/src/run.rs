@@ -47,12 +47,12 @@ pub async fn until_ready(
     stop: impl Future<Output = ()>,
 ) -> Result<Outcome, Failure> {
     let mut status = assembly.channels.status.subscribe();
-    let mut told = MilestoneTracker::default();
+    let mut tracker = MilestoneTracker::default();
     let ready = async {
         loop {
             let now = status.borrow_and_update().clone();
             if let Some(now) = now {
-                for milestone in told.news(&api::Status::from(&now)) {
+                for milestone in tracker.news(&api::Status::from(&now)) {
                     progress.done(milestone);
                 }
                 progress.waiting(&now.reason);

@@ -24,7 +24,7 @@ use super::keys::KeyStorage;
 use super::login::{self, LoggedIn};
 use super::members::Members;
 use super::ownership;
-use super::restore_test::prove;
+use super::restore_test::test_restore;
 use super::state::LocalState;
 
 /// Returns the cluster's snapshot repository.
@@ -59,10 +59,15 @@ pub async fn check(
 ) -> Result<(), Failure> {
     let (name, cluster) = (named(name)?, &known.document.cluster.name);
     let ring = key_storage.load_all(cluster).await?;
-    let sound =
-        snapshots::sound(&name, &repository(known)?, cluster, &ring, &*key_storage.encryption)
-            .await;
-    sound.map(drop)
+    let intact = snapshots::verify_restorable(
+        &name,
+        &repository(known)?,
+        cluster,
+        &ring,
+        &*key_storage.encryption,
+    )
+    .await;
+    intact.map(drop)
 }
 
 /// Takes and tests scheduled snapshots while `up` runs.
@@ -120,6 +125,6 @@ impl Scheduled {
         let ring = self.key_storage.load_all(&known.document.cluster.name).await?;
         let keys = |rekey| candidates(&ring, rekey);
         let (of, quiet) = ((&*known, &self.key_storage, &*self.repository), Progress::quiet());
-        prove(of, &ring, name, keys, (&mut stopped, &quiet)).await.map(drop)
+        test_restore(of, &ring, name, keys, (&mut stopped, &quiet)).await.map(drop)
     }
 }

@@ -63,14 +63,14 @@ pub fn known(state: Option<&Path>) -> Result<LocalState, Failure> {
     let text = state.document().map_err(bad_input)?.ok_or_else(never)?;
     let document = document::kept(&state.paths().document().display().to_string(), text)?;
     let first = state.first_address().map_err(bad_input)?.ok_or_else(never)?;
-    let standing = standing(&state, &document.cluster)?;
-    let layout = Layout::of_servers(&document.cluster, standing, first).map_err(bad_input)?;
+    let server_count = current_replicas(&state, &document.cluster)?;
+    let layout = Layout::for_servers(&document.cluster, server_count, first).map_err(bad_input)?;
     Ok(LocalState { state, document, layout })
 }
 
 /// Returns the recorded number of servers, or else the number in `kept`, the document of the last `up`.
-pub fn standing(state: &StateDirectory, kept: &Cluster) -> Result<u8, Failure> {
-    let noted = state.standing().map_err(bad_input)?;
+pub fn current_replicas(state: &StateDirectory, kept: &Cluster) -> Result<u8, Failure> {
+    let noted = state.recorded_replicas().map_err(bad_input)?;
     Ok(noted.unwrap_or(kept.servers.replicas.count()))
 }
 

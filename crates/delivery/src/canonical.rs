@@ -22,7 +22,7 @@ pub struct NoDigest;
 impl Digest {
     /// The digest of these bytes.
     #[must_use]
-    pub fn of(bytes: &[u8]) -> Self {
+    pub fn compute(bytes: &[u8]) -> Self {
         let digest = digest(&SHA256, bytes);
         let digits = digest.as_ref().iter().map(|byte| format!("{byte:02x}"));
         Self(digits.fold(ALGORITHM.to_owned(), |text, digits| text + &digits))
@@ -98,12 +98,12 @@ mod tests {
         let one = text(&json!({"b": 1, "a": [true, "é"]})).unwrap();
         let other = text(&json!({"a": [true, "é"], "b": 1.0})).unwrap();
         assert_eq!(one, r#"{"a":[true,"é"],"b":1}"#);
-        assert_eq!(Digest::of(one.as_bytes()), Digest::of(other.as_bytes()));
+        assert_eq!(Digest::compute(one.as_bytes()), Digest::compute(other.as_bytes()));
     }
 
     #[test]
     fn what_is_written_is_read_and_nothing_else() {
-        let digest = Digest::of(b"");
+        let digest = Digest::compute(b"");
         assert_eq!(digest.as_str().parse(), Ok(digest.clone()));
         assert_eq!(digest.short(), "e3b0c44298fc");
         for wrong in ["", "sha256:", "sha512:00", &digest.as_str().to_uppercase()] {

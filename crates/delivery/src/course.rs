@@ -42,7 +42,7 @@ pub use why::Why;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Situation {
     /// The state derived from its log.
-    pub standing: EnvironmentState,
+    pub env_state: EnvironmentState,
     /// Whether the desired release has the approvals that the active policy requires here, or else what is missing.
     pub approvals: Result<(), String>,
     /// When an operator last promoted the desired release here. A promotion before a failure does not count after it.
@@ -53,7 +53,7 @@ impl Default for Situation {
     /// Returns an environment with no history and no approvals.
     fn default() -> Self {
         let approvals = Err("they have not been checked".to_owned());
-        Self { standing: EnvironmentState::default(), approvals, promoted: None }
+        Self { env_state: EnvironmentState::default(), approvals, promoted: None }
     }
 }
 
@@ -130,21 +130,21 @@ impl StepPlanner<'_> {
     }
 
     fn stage(&self, environment: &Environment) -> Stage {
-        let standing = &self.situation(&environment.name).standing;
+        let env_state = &self.situation(&environment.name).env_state;
         let stage = |release: &Digest, next, goes_on| Stage {
             environment: environment.name.clone(),
             release: release.clone(),
             next,
             goes_on,
         };
-        if let Some(reason) = &standing.frozen {
+        if let Some(reason) = &env_state.frozen {
             return stage(self.wanted, Next::Wait(Why::Frozen { reason: reason.clone() }), false);
         }
         if self.has(environment) {
             return stage(self.wanted, Next::Done, false);
         }
         let begin = if environment.rehearsal.is_some() { Next::Rehearse } else { Next::Apply };
-        match &standing.interrupted {
+        match &env_state.interrupted {
             Some(it) if it.release == *self.wanted => stage(self.wanted, go_on(it, begin), true),
             Some(it) if environment.rehearsal.is_none() => match self.may_begin(environment) {
                 Ok(()) => stage(self.wanted, begin, true),
@@ -159,16 +159,16 @@ impl StepPlanner<'_> {
 
     /// Returns whether the environment has the desired release and does not block its promotion.
     fn has(&self, environment: &Environment) -> bool {
-        let standing = &self.situation(&environment.name).standing;
+        let env_state = &self.situation(&environment.name).env_state;
         let has = match environment.rehearsal {
-            Some(_) => standing.rehearsed.contains(self.wanted),
+            Some(_) => env_state.rehearsed.contains(self.wanted),
             None => {
-                standing.running.as_ref() == Some(self.wanted)
-                    && standing.verified_since.is_some()
-                    && standing.interrupted.is_none()
+                env_state.running.as_ref() == Some(self.wanted)
+                    && env_state.verified_since.is_some()
+                    && env_state.interrupted.is_none()
             }
         };
-        has && standing.frozen.is_none()
+        has && env_state.frozen.is_none()
     }
 
     /// Checks whether the desired release may be applied or rehearsed here.
@@ -211,7 +211,7 @@ impl StepPlanner<'_> {
     /// Checks that the release has not failed here, or was promoted again since.
     fn is_not_refused(&self, name: &ClusterName) -> Result<(), Why> {
         let situation = self.situation(name);
-        let Some(refusal) = situation.standing.refused.get(self.wanted) else { return Ok(()) };
+        let Some(refusal) = situation.env_state.refused.get(self.wanted) else { return Ok(()) };
         if situation.promoted.is_some_and(|promoted| promoted > refusal.at) {
             return Ok(());
         }
@@ -235,7 +235,7 @@ impl StepPlanner<'_> {
     fn has_soaked(&self, environment: &Environment, before: &[&Environment]) -> Result<(), Why> {
         let lasting = before.iter().filter(|it| it.rehearsal.is_none());
         let ends = lasting.filter_map(|before| {
-            let since = self.situation(&before.name).standing.verified_since?;
+            let since = self.situation(&before.name).env_state.verified_since?;
             let until = since.checked_add(environment.soak).unwrap_or(Timestamp::MAX);
             Some((until, &before.name))
         });

@@ -65,10 +65,10 @@ mod tests {
         let before = json!({"spec": {"servers": {"version": "2.7.1"}, "dns": {"zone": "a.test"}}});
         let after = json!({"spec": {"servers": {"version": "2.7.2", "zones": ["a", "b"]}}});
         let found = differences(&before, &after);
-        let told: Vec<_> =
+        let lines: Vec<_> =
             found.iter().map(|it| (it.path.as_str(), &it.before, &it.after)).collect();
         assert_eq!(
-            told,
+            lines,
             [
                 ("spec.dns.zone", &Some(json!("a.test")), &None),
                 ("spec.servers.version", &Some(json!("2.7.1")), &Some(json!("2.7.2"))),

@@ -132,7 +132,7 @@ impl Log {
             .map_err(|problem| LogError::Broken { line: self.following(), problem })?;
         self.latest = self.latest.max(entry.at);
         self.entries.push(entry);
-        self.digests.push(Digest::of(line));
+        self.digests.push(Digest::compute(line));
         Ok(())
     }
 
@@ -205,7 +205,7 @@ impl Log {
 
     /// Returns the environment state derived from the entries.
     #[must_use]
-    pub fn standing(&self) -> EnvironmentState {
+    pub fn environment_state(&self) -> EnvironmentState {
         EnvironmentState::after(&self.entries)
     }
 

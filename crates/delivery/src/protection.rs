@@ -54,7 +54,7 @@ pub struct Permitted {
 /// Returns the digest that approvers sign, instead of a release's, to temporarily allow manual changes.
 #[must_use]
 pub fn maintenance(pipeline: &str) -> Digest {
-    Digest::of(format!("maintenance of {pipeline}").as_bytes())
+    Digest::compute(format!("maintenance of {pipeline}").as_bytes())
 }
 
 impl Permit {

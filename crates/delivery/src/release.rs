@@ -161,7 +161,7 @@ impl Release {
     /// # Errors
     /// Those of [`Release::text`].
     pub fn digest(&self) -> Result<Digest, ReleaseError> {
-        Ok(Digest::of(self.text()?.as_bytes()))
+        Ok(Digest::compute(self.text()?.as_bytes()))
     }
 
     /// Returns the display name: the pipeline name and the short digest.
@@ -182,7 +182,7 @@ impl Release {
         if release.text()? != text {
             return Err(ReleaseError::Edited);
         }
-        Ok((release, Digest::of(text.as_bytes())))
+        Ok((release, Digest::compute(text.as_bytes())))
     }
 }
 

@@ -141,7 +141,7 @@ impl<'a> Present<'a> {
         kind: RecordKind,
         naming: &Naming,
     ) -> Option<(Claim, &'a RecordSet)> {
-        let places = [naming.of(name, kind).ok(), naming.former(name, kind)];
+        let places = [naming.registry_record_name(name, kind).ok(), naming.former(name, kind)];
         places.into_iter().flatten().find_map(|place| {
             let text = self.get(&place, RecordKind::Txt)?;
             Some((read(text, naming).ok()?, text))
@@ -155,7 +155,7 @@ impl<'a> Present<'a> {
         kind: RecordKind,
         naming: &Naming,
     ) -> Option<(RecordName, Unread)> {
-        let places = [naming.of(name, kind).ok(), naming.former(name, kind)];
+        let places = [naming.registry_record_name(name, kind).ok(), naming.former(name, kind)];
         places.into_iter().flatten().find_map(|place| {
             let why = read(self.get(&place, RecordKind::Txt)?, naming).err()?;
             (why != Unread::NoClaim).then_some((place, why))

@@ -119,7 +119,7 @@ pub fn read(path: &Path) -> io::Result<Option<Vec<u8>>> {
 ///
 /// # Errors
 /// An I/O error.
-pub fn read_from_standing_folder(path: &Path) -> io::Result<Option<Vec<u8>>> {
+pub fn read_in_existing_dir(path: &Path) -> io::Result<Option<Vec<u8>>> {
     let found = read(path)?;
     match path.parent() {
         Some(folder) if found.is_none() && !folder.is_dir() => Err(io::Error::new(

@@ -61,11 +61,11 @@ fn what_is_not_there_is_no_error_unless_its_folder_is_gone() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("file");
     assert_eq!(read(&path).unwrap(), None);
-    assert_eq!(read_from_standing_folder(&path).unwrap(), None);
+    assert_eq!(read_in_existing_dir(&path).unwrap(), None);
     remove(&path).unwrap();
     let lost = folder.path().join("gone/file");
     assert_eq!(read(&lost).unwrap(), None);
-    assert!(read_from_standing_folder(&lost).is_err());
+    assert!(read_in_existing_dir(&lost).is_err());
 }
 
 #[test]

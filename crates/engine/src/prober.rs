@@ -124,9 +124,9 @@ impl Asked {
     }
 
     /// Returns the last known raft configuration, tolerating occasional failed reads.
-    fn remember(&mut self, told: Option<Vec<Peer>>) -> Option<Vec<Peer>> {
-        if told.is_some() {
-            (self.peers, self.misses) = (told, 0);
+    fn remember(&mut self, reported: Option<Vec<Peer>>) -> Option<Vec<Peer>> {
+        if reported.is_some() {
+            (self.peers, self.misses) = (reported, 0);
         } else {
             self.misses = self.misses.saturating_add(1);
             self.peers = self.peers.take().filter(|_| self.misses < MISSES);

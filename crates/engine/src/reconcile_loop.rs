@@ -21,14 +21,19 @@ pub struct Running {
     /// Stops all of them.
     pub stop: watch::Sender<bool>,
     /// Their reports.
-    pub heard: Vec<ReportReceiver>,
+    pub report_receivers: Vec<ReportReceiver>,
     clock: Arc<dyn Clock>,
 }
 
 impl Running {
     /// Creates an empty set.
     pub fn new(clock: Arc<dyn Clock>) -> Self {
-        Self { tasks: JoinSet::new(), stop: watch::channel(false).0, heard: Vec::new(), clock }
+        Self {
+            tasks: JoinSet::new(),
+            stop: watch::channel(false).0,
+            report_receivers: Vec::new(),
+            clock,
+        }
     }
 
     /// Starts the reconciler for a row. `server` is set if one runs per server. `wake` is as in [`keep`].
@@ -42,14 +47,19 @@ impl Running {
         let (publish, report) = watch::channel(Report::default());
         let (clock, stop) = (self.clock.clone(), self.stop.subscribe());
         self.tasks.spawn(keep(row.name, Box::new(reconciler), wake, publish, clock, stop));
-        self.heard.push(ReportReceiver { row, server: server.cloned(), report: report.clone() });
+        self.report_receivers.push(ReportReceiver {
+            row,
+            server: server.cloned(),
+            report: report.clone(),
+        });
         report
     }
 
     /// Subscribes to a row's report. A reconciler that was not started never completes a round.
     pub fn report(&self, row: &Row) -> watch::Receiver<Report> {
-        let heard = self.heard.iter().find(|heard| heard.row.name == row.name);
-        heard.map_or_else(|| watch::channel(Report::default()).1, |heard| heard.report.clone())
+        let receiver = self.report_receivers.iter().find(|receiver| receiver.row.name == row.name);
+        receiver
+            .map_or_else(|| watch::channel(Report::default()).1, |receiver| receiver.report.clone())
     }
 }
 

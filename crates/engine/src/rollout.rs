@@ -49,7 +49,7 @@ pub struct Roller {
 /// The initial state of a [`Roller`].
 enum Begins {
     /// No rollout is in progress.
-    Anew,
+    Fresh,
     /// A previous instance started a rollout.
     Within,
     /// A previous instance froze a rollout, for this reason.
@@ -69,7 +69,7 @@ impl Roller {
     /// Creates the reconciler for the servers behind `port`.
     pub fn new(port: Arc<dyn Rollout>, observed: watch::Receiver<Option<Observed>>) -> Self {
         let (looked, blind) = (Duration::ZERO, 0);
-        let (led, begins) = (None, Begins::Anew);
+        let (led, begins) = (None, Begins::Fresh);
         Self { port, observed, looked, blind, led, begins, way: None, failed: None }
     }
 
@@ -86,49 +86,49 @@ impl Roller {
     }
 
     async fn advance(&mut self) -> Result<ReconcileOutcome, HostError> {
-        let standing = self.port.standing().await?;
+        let position = self.port.position().await?;
         let seen = self.look();
-        for server in seen.iter().flat_map(|seen| well(seen, &standing)) {
+        for server in seen.iter().flat_map(|seen| well(seen, &position)) {
             self.port.note_well(server).await?;
         }
-        match std::mem::replace(&mut self.begins, Begins::Anew) {
-            Begins::Anew => {}
-            Begins::Within => self.way = Some(ActiveRollout::towards(standing.clone())),
+        match std::mem::replace(&mut self.begins, Begins::Fresh) {
+            Begins::Fresh => {}
+            Begins::Within => self.way = Some(ActiveRollout::towards(position.clone())),
             Begins::Frozen(why) => {
                 self.way = Some(ActiveRollout {
                     frozen: Some(why),
-                    ..ActiveRollout::towards(standing.clone())
+                    ..ActiveRollout::towards(position.clone())
                 });
             }
         }
-        let left = Left::of(&standing, seen.as_ref());
+        let left = Left::from_position(&position, seen.as_ref());
         if left.is_nothing() && self.way.is_none() {
             return Ok(ReconcileOutcome { did: None, waiting: None, next: IDLE_INTERVAL });
         }
         // A new `apply` or a newly stale server starts a new rollout.
-        self.way.take_if(|way| way.is_other(&standing));
+        self.way.take_if(|way| way.is_other(&position));
         let frozen = self.why_frozen();
         let Some(seen) = seen else {
             return Ok(frozen.map_or_else(|| left.waits("checking the servers"), stays_frozen));
         };
         let wanted = Wanted {
-            version: &standing.version,
-            servers: &standing.servers,
-            stale: &standing.stale,
-            snapshot: standing.snapshot,
-            unfit: &standing.unfit,
-            leaderless: self.leaderless(&seen, &standing),
-            blocking_error: standing.blocking_error.as_deref(),
+            version: &position.version,
+            servers: &position.servers,
+            stale: &position.stale,
+            snapshot: position.snapshot,
+            unfit: &position.unfit,
+            leaderless: self.leaderless(&seen, &position),
+            blocking_error: position.blocking_error.as_deref(),
         };
         if let Some(frozen) = frozen {
-            if left.is_nothing() && rollout::settled(&seen, &standing.version).is_ok() {
+            if left.is_nothing() && rollout::settled(&seen, &position.version).is_ok() {
                 info!("the cause of the frozen rollout is resolved");
                 self.way = None;
                 return Ok(ReconcileOutcome { did: None, waiting: None, next: IDLE_INTERVAL });
             }
             if let Some(server) = rollout::heir(&seen, wanted) {
                 info!(%server, "replacing the server despite the frozen rollout: no other can become leader");
-                let replaced = self.port.replace(server, false, &standing.version).await;
+                let replaced = self.port.replace(server, false, &position.version).await;
                 self.observe_again();
                 replaced?;
             }
@@ -140,38 +140,38 @@ impl Roller {
             self.way.iter_mut().for_each(|way| way.held = None);
         }
         match next {
-            Next::Done => match rollout::settled(&seen, &standing.version) {
+            Next::Done => match rollout::settled(&seen, &position.version) {
                 Ok(()) => {
-                    info!(version = %standing.version, "every server matches the document");
+                    info!(version = %position.version, "every server matches the document");
                     self.way = None;
                     Ok(ReconcileOutcome { did: None, waiting: None, next: IDLE_INTERVAL })
                 }
-                Err(held) => Ok(self.held(&standing, left, &held.to_string(), &seen)),
+                Err(held) => Ok(self.held(&position, left, &held.to_string(), &seen)),
             },
             Next::Snapshot => {
-                info!(version = %standing.version, "taking a snapshot before changing servers");
+                info!(version = %position.version, "taking a snapshot before changing servers");
                 self.port.take_snapshot().await?;
                 Ok(left.did("take-snapshot", "the snapshot was taken"))
             }
             Next::Replace { server, leads } => {
-                info!(%server, leads, version = %standing.version, "replacing the server");
-                let replaced = self.port.replace(server, leads, &standing.version).await;
-                self.changed(standing, replaced)?;
+                info!(%server, leads, version = %position.version, "replacing the server");
+                let replaced = self.port.replace(server, leads, &position.version).await;
+                self.changed(position, replaced)?;
                 Ok(left.did("replace", &format!("{server} is restarting")))
             }
             Next::Add { server } => {
                 info!(%server, "adding the server");
                 let added = self.port.add(&server).await;
-                self.changed(standing, added)?;
+                self.changed(position, added)?;
                 Ok(left.did("add", &format!("{server} is starting")))
             }
             Next::Remove { server } => {
                 info!(%server, "removing the server permanently");
                 let removed = self.port.remove(server).await;
-                self.changed(standing, removed)?;
+                self.changed(position, removed)?;
                 Ok(left.did("remove", &format!("{server} was removed")))
             }
-            Next::Held(held) => Ok(self.held(&standing, left, &held.to_string(), &seen)),
+            Next::Held(held) => Ok(self.held(&position, left, &held.to_string(), &seen)),
         }
     }
 
@@ -194,8 +194,8 @@ impl Roller {
     }
 
     /// Returns how long there has been no capable leader.
-    fn leaderless(&mut self, seen: &Observed, standing: &RolloutPosition) -> Duration {
-        let is_led = seen.leader().is_some_and(|leader| !standing.unfit.contains(leader));
+    fn leaderless(&mut self, seen: &Observed, position: &RolloutPosition) -> Duration {
+        let is_led = seen.leader().is_some_and(|leader| !position.unfit.contains(leader));
         let since = self.led.filter(|_| !is_led).unwrap_or(seen.uptime);
         self.led = Some(since);
         seen.uptime.saturating_sub(since)
@@ -212,14 +212,14 @@ impl Roller {
     /// Waits for a hold to clear. The wait times out once any instance has replaced a server.
     fn held(
         &mut self,
-        standing: &RolloutPosition,
+        position: &RolloutPosition,
         left: Left,
         why: &str,
         seen: &Observed,
     ) -> ReconcileOutcome {
-        let begun = !standing.stale.is_empty() && standing.stale.len() < seen.servers.len();
+        let begun = !position.stale.is_empty() && position.stale.len() < seen.servers.len();
         if self.way.is_none() && begun {
-            self.way = Some(ActiveRollout::towards(standing.clone()));
+            self.way = Some(ActiveRollout::towards(position.clone()));
         }
         match self.way.as_mut().and_then(|way| way.hold(why, seen.uptime)) {
             Some(frozen) => stays_frozen(frozen),
@@ -243,10 +243,10 @@ impl ActiveRollout {
         Self { towards, held: None, frozen: None }
     }
 
-    /// Returns whether `standing` describes a different rollout.
-    fn is_other(&self, standing: &RolloutPosition) -> bool {
+    /// Returns whether `position` describes a different rollout.
+    fn is_other(&self, position: &RolloutPosition) -> bool {
         let known = |server| self.towards.stale.contains_key(server);
-        self.towards.generation != standing.generation || !standing.stale.keys().all(known)
+        self.towards.generation != position.generation || !position.stale.keys().all(known)
     }
 
     /// Records a hold. Freezes the rollout and returns the reason if the hold has timed out.
@@ -291,12 +291,12 @@ impl Reconciler for Roller {
 /// Returns the unsealed servers that match the document.
 fn well<'a>(
     seen: &'a Observed,
-    standing: &'a RolloutPosition,
+    position: &'a RolloutPosition,
 ) -> impl Iterator<Item = &'a ServerName> + 'a {
     let unsealed = |seen: &ServerSeen| seen.state().is_some_and(State::is_unsealed);
     let well =
         seen.servers.iter().filter(move |(_, seen)| unsealed(seen)).map(|(server, _)| server);
-    well.filter(|server| !standing.stale.contains_key(*server))
+    well.filter(|server| !position.stale.contains_key(*server))
 }
 
 fn stays_frozen(why: String) -> ReconcileOutcome {
@@ -319,14 +319,14 @@ struct Left {
 }
 
 impl Left {
-    fn of(standing: &RolloutPosition, seen: Option<&Observed>) -> Self {
-        let stale = standing.stale.len();
+    fn from_position(position: &RolloutPosition, seen: Option<&Observed>) -> Self {
+        let stale = position.stale.len();
         // The current servers are unknown until they are observed.
         let Some(seen) = seen else { return Self { stale, missing: 0, unwanted: 0 } };
-        let not_wanted = |server: &&ServerName| !standing.servers.contains(*server);
+        let not_wanted = |server: &&ServerName| !position.servers.contains(*server);
         let members = seen.peers.iter().flatten().map(|peer| &peer.server);
         let all: BTreeSet<_> = seen.servers.keys().chain(members).filter(not_wanted).collect();
-        let missing = standing.servers.iter().filter(|it| !seen.servers.contains_key(*it)).count();
+        let missing = position.servers.iter().filter(|it| !seen.servers.contains_key(*it)).count();
         Self { stale, missing, unwanted: all.len() }
     }
 

@@ -72,7 +72,7 @@ pub fn supervise(
     launcher: Arc<dyn Launcher>,
     clock: Arc<dyn Clock>,
 ) -> (Supervised, Supervisor) {
-    let (commands, told) = mpsc::channel(8);
+    let (commands, received) = mpsc::channel(8);
     let (publish, process) = watch::channel(ProcessSeen::NotStarted);
     let (note, last_end) = watch::channel(None);
     let handle = Supervised {
@@ -86,7 +86,7 @@ pub fn supervise(
         server,
         launcher,
         clock,
-        commands: told,
+        commands: received,
         process: publish,
         last_end: note,
         times: 0,
@@ -142,8 +142,8 @@ impl Supervisor {
                     self.times = restart::times_in_a_row(self.times, lived);
                     return End::Died(exit);
                 }
-                told = self.commands.recv() => {
-                    if let Some(end) = self.obey(told, running, started).await {
+                received = self.commands.recv() => {
+                    if let Some(end) = self.obey(received, running, started).await {
                         return end;
                     }
                 }
@@ -155,11 +155,11 @@ impl Supervisor {
     /// Executes a command on a running server. Returns the reason if the process exited as a result.
     async fn obey(
         &self,
-        told: Option<(Command, Reply)>,
+        received: Option<(Command, Reply)>,
         running: &dyn Running,
         started: Instant,
     ) -> Option<End> {
-        let Some((command, answer)) = told else {
+        let Some((command, answer)) = received else {
             end(running, Signal::Terminate).await;
             return Some(End::Stopped);
         };
@@ -215,8 +215,8 @@ impl Supervisor {
                         return true;
                     }
                 }
-                told = self.commands.recv() => {
-                    let Some((command, answer)) = told else { return false };
+                received = self.commands.recv() => {
+                    let Some((command, answer)) = received else { return false };
                     let (result, go_on) = match command {
                         Command::Reload => (Err(self.error("reload", "its process has exited")), None),
                         Command::Restart(..) => (Ok(()), Some(true)),
@@ -291,10 +291,10 @@ impl Supervised {
     /// # Errors
     /// [`HostError`] if the supervisor has exited.
     pub async fn stop(&self, signal: Signal) -> Result<(), HostError> {
-        self.tell(Command::Stop(signal), "stop").await
+        self.send_command(Command::Stop(signal), "stop").await
     }
 
-    async fn tell(&self, command: Command, what: &str) -> Result<(), HostError> {
+    async fn send_command(&self, command: Command, what: &str) -> Result<(), HostError> {
         let gone = || HostError {
             what: format!("{what} {}", self.server),
             why: "its supervisor has exited".to_owned(),
@@ -329,21 +329,21 @@ impl Host for Supervised {
 
     async fn restart_process(&self, pid: u32, signal: Signal, why: &str) -> Result<(), HostError> {
         warn!(server = %self.server, pid, ?signal, "restarting the server: {why}");
-        self.tell(Command::RestartProcess(pid, signal, why.to_owned()), "restart").await
+        self.send_command(Command::RestartProcess(pid, signal, why.to_owned()), "restart").await
     }
 
     async fn restart(&self, signal: Signal, why: &str) -> Result<(), HostError> {
         warn!(server = %self.server, ?signal, "restarting the server: {why}");
-        self.tell(Command::Restart(signal, why.to_owned()), "restart").await
+        self.send_command(Command::Restart(signal, why.to_owned()), "restart").await
     }
 
     async fn wipe(&self, why: &str) -> Result<(), HostError> {
         warn!(server = %self.server, "removing the server's data: {why}");
-        self.tell(Command::Wipe, "wipe").await
+        self.send_command(Command::Wipe, "wipe").await
     }
 
     async fn reload(&self) -> Result<(), HostError> {
-        self.tell(Command::Reload, "reload").await
+        self.send_command(Command::Reload, "reload").await
     }
 
     fn free_bytes(&self) -> Result<u64, HostError> {

@@ -101,7 +101,7 @@ impl Watcher {
             let remedy = watchdog::remedy(&seen, &history, cluster.servers.time_limit());
             if let Some(remedy) = remedy.filter(|_| !busy_mending) {
                 history = history.after_remedy(&remedy, seen.uptime);
-                mending = self.mend(remedy);
+                mending = self.apply_remedy(remedy);
             }
             let status = self.compose(&cluster, &seen, &history);
             let settled = status.phase == Phase::Ready;
@@ -155,7 +155,7 @@ impl Watcher {
     }
 
     /// Restarts one process in a separate task, since that can take the whole grace period.
-    fn mend(&self, remedy: watchdog::Remedy) -> Option<JoinHandle<()>> {
+    fn apply_remedy(&self, remedy: watchdog::Remedy) -> Option<JoinHandle<()>> {
         let Watched { api, host } = self.servers.get(&remedy.server)?;
         let (api, host) = (api.clone(), host.clone()?);
         Some(tokio::spawn(async move {

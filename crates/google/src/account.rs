@@ -43,7 +43,7 @@ impl Account {
     ///
     /// # Errors
     /// [`NoAccount`] if the address is invalid.
-    pub fn of_metadata_server(at: &str) -> Result<Self, NoAccount> {
+    pub fn from_metadata_server(at: &str) -> Result<Self, NoAccount> {
         let built = mds::Builder::default().with_endpoint(at).with_scopes([SCOPE]).build();
         built.map(|credentials| Self(Some(credentials))).map_err(|error| NoAccount(chain(&error)))
     }

@@ -10,7 +10,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 pub(crate) struct Crc32c(u32);
 
 impl Crc32c {
-    pub(crate) fn of(bytes: &[u8]) -> Self {
+    pub(crate) fn compute(bytes: &[u8]) -> Self {
         let mut growing = Growing::default();
         growing.add(bytes);
         growing.so_far()
@@ -71,13 +71,13 @@ mod tests {
     #[test]
     fn the_checksum_is_the_one_of_the_standard() {
         // RFC 3720, appendix B.4.
-        assert_eq!(Crc32c::of(&[0; 32]), Crc32c(0x8a91_36aa));
-        assert_eq!(Crc32c::of(b"123456789"), Crc32c(0xe306_9283));
+        assert_eq!(Crc32c::compute(&[0; 32]), Crc32c(0x8a91_36aa));
+        assert_eq!(Crc32c::compute(b"123456789"), Crc32c(0xe306_9283));
     }
 
     #[test]
     fn storage_writes_it_in_base64_and_kms_as_a_number() {
-        let sum = Crc32c::of(b"data1");
+        let sum = Crc32c::compute(b"data1");
         assert_eq!(Crc32c::from_header("md5=x, crc32c=seMjNg=="), Some(sum));
         assert_eq!(Crc32c::from_header("md5=x"), None);
         assert_eq!(Crc32c::from_base64("seMjNg"), None);

@@ -105,9 +105,9 @@ impl GoogleKms {
         let act = format!("decrypt with {}", self.key);
         let request = Decrypt {
             ciphertext: &STANDARD.encode(ciphertext),
-            ciphertext_crc32c: Crc32c::of(ciphertext),
+            ciphertext_crc32c: Crc32c::compute(ciphertext),
             additional_authenticated_data: &STANDARD.encode(context),
-            additional_authenticated_data_crc32c: Crc32c::of(context),
+            additional_authenticated_data_crc32c: Crc32c::compute(context),
         };
         let answer = self.ask("decrypt", &act, &request).await?;
         let decrypted: Decrypted = self.service.json(&act, &answer)?;
@@ -115,7 +115,7 @@ impl GoogleKms {
             .decode(&*decrypted.plaintext.0)
             .map(Secret::new)
             .map_err(|_| self.service.odd(&act, "the plaintext is not base64"))?;
-        if Crc32c::of(plain.expose()) != decrypted.plaintext_crc32c {
+        if Crc32c::compute(plain.expose()) != decrypted.plaintext_crc32c {
             return Err(self.service.damaged(&act));
         }
         Ok(plain)
@@ -133,9 +133,9 @@ impl KeyEncryption for GoogleKms {
         let plain = Zeroizing::new(STANDARD.encode(key.expose()));
         let request = Encrypt {
             plaintext: &plain,
-            plaintext_crc32c: Crc32c::of(key.expose()),
+            plaintext_crc32c: Crc32c::compute(key.expose()),
             additional_authenticated_data: &STANDARD.encode(context),
-            additional_authenticated_data_crc32c: Crc32c::of(context),
+            additional_authenticated_data_crc32c: Crc32c::compute(context),
         };
         let answer = self.ask("encrypt", &act, &request).await?;
         let encrypted: Encrypted = self.service.json(&act, &answer)?;
@@ -144,7 +144,7 @@ impl KeyEncryption for GoogleKms {
         let bytes = STANDARD
             .decode(&encrypted.ciphertext)
             .map_err(|_| self.service.odd(&act, "the ciphertext is not base64"))?;
-        if !verified || Crc32c::of(&bytes) != encrypted.ciphertext_crc32c {
+        if !verified || Crc32c::compute(&bytes) != encrypted.ciphertext_crc32c {
             return Err(self.service.damaged(&act));
         }
         if !is_version_of(&self.key, &encrypted.name) {

@@ -102,7 +102,7 @@ impl GoogleStorage {
         let sums = answer.headers.get_all("x-goog-hash").iter();
         let sum = sums.filter_map(|value| Crc32c::from_header(value.to_str().ok()?)).next();
         let sum = sum.ok_or_else(|| self.service.odd(act, "the response has no checksum"))?;
-        if sum != Crc32c::of(&answer.body) {
+        if sum != Crc32c::compute(&answer.body) {
             return Err(self.service.damaged(act));
         }
         Ok(Object { bytes: answer.body.to_vec(), version })
@@ -211,7 +211,7 @@ impl KeyStore for GoogleStorage {
             409 => return Err(Self::conflict(&act)),
             _ => return self.unless_there(&place, &act, &answer).await.map(|()| Create::Exists),
         }
-        self.created(&act, &answer, Crc32c::of(bytes)).map(Create::Created)
+        self.created(&act, &answer, Crc32c::compute(bytes)).map(Create::Created)
     }
 
     async fn read(&self, name: &ObjectName) -> Result<Option<Object>, KeyStorageError> {

@@ -205,7 +205,7 @@ mod tests {
 
     fn inventory() -> Inventory {
         Inventory {
-            image: Some(Digest::of(b"")),
+            image: Some(Digest::compute(b"")),
             distribution: Some(("debian".to_owned(), "12".to_owned())),
             packages: vec![
                 package(Ecosystem::Debian, "libssl3", "3.0.17-1~deb12u2", Some("openssl")),

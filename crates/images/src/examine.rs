@@ -105,7 +105,7 @@ impl Passing {
         let mut examined = Vec::new();
         for (image, layers) in images {
             let (_, bytes) = store.manifest(&image.digest).await?;
-            examined.push(told(store, image, &manifest(&bytes)?, layers).await?);
+            examined.push(examine_manifest(store, image, &manifest(&bytes)?, layers).await?);
         }
         Ok(examined)
     }
@@ -137,7 +137,7 @@ async fn examine_one(
     let layers: Vec<_> = layers.try_collect().await?;
     let layers = layers.into_iter().collect::<Result<Vec<_>, _>>();
     let layers = layers.map_err(|why| wrong(&found, why))?;
-    told(store, found, &manifest, layers).await
+    examine_manifest(store, found, &manifest, layers).await
 }
 
 /// Scans the images for all platforms.
@@ -182,7 +182,7 @@ struct Started {
     labels: Option<BTreeMap<String, String>>,
 }
 
-async fn told(
+async fn examine_manifest(
     store: &Store,
     image: Descriptor,
     manifest: &Manifest,
@@ -192,7 +192,7 @@ async fn told(
     // An invalid config does not prevent the scan.
     let Configuration { created, platform, config } =
         serde_json::from_slice(&configuration).unwrap_or_default();
-    let mut inventory = Inventory::of(image.digest, layers);
+    let mut inventory = Inventory::from_layers(image.digest, layers);
     if let Some(version) = config.labels.as_ref().and_then(|labels| labels.get(VERSION)) {
         inventory.take_version(version);
     }

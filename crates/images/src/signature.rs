@@ -98,7 +98,7 @@ pub fn check<B: AsRef<[u8]>>(
     for (manifest, blobs) in attached {
         for layer in layers(manifest) {
             let mut texts = blobs.iter().map(AsRef::as_ref);
-            let text = texts.find(|it| Digest::of(it) == layer.digest);
+            let text = texts.find(|it| Digest::compute(it) == layer.digest);
             let signer = match text {
                 None => Err(Invalid::Missing),
                 Some(text) if layer.media_type == SIMPLE => simple::check(image, keys, layer, text),

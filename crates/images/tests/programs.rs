@@ -19,7 +19,7 @@ fn all_modules_of_openbao_are_listed_with_their_names() {
     });
     let layer = read_layer("application/vnd.oci.image.layer.v1.tar", input).unwrap();
     sender.join().unwrap();
-    let found = Inventory::of(Digest::of(b""), [layer]);
+    let found = Inventory::from_layers(Digest::compute(b""), [layer]);
     assert_eq!(found.unread, []);
 
     let ours: BTreeSet<_> =

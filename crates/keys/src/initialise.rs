@@ -56,7 +56,7 @@ use vaultyard_model::port::volume::Volume;
 use vaultyard_model::usage::Meter;
 use vaultyard_model::{ClusterName, ServerName, Software};
 
-pub(crate) use self::execute::of_other_keys;
+pub(crate) use self::execute::is_key_mismatch;
 
 use self::decide::{Decision, Look, decide};
 use self::reason::Reason;
@@ -190,7 +190,7 @@ impl Unsealer {
                 UnsealOutcome { did: None, held: None, next: pace::REST }
             }
         };
-        self.tell(&round);
+        self.log_if_blocked(&round);
         round
     }
 
@@ -260,7 +260,7 @@ impl Unsealer {
     }
 
     /// Logs the reason for being blocked when it changes.
-    fn tell(&mut self, round: &UnsealOutcome) {
+    fn log_if_blocked(&mut self, round: &UnsealOutcome) {
         if round.held != self.last {
             match &round.held {
                 Some(reason @ Reason::Stuck(_)) => warn!(server = %self.subject.server, "{reason}"),

@@ -63,7 +63,7 @@ impl UnsealLog {
     /// Returns each server's last unseal, by name. An unreadable file counts as empty, because the log is only
     /// supporting evidence.
     pub fn unsealings(&self) -> BTreeMap<String, Unsealing> {
-        let bytes = durable::read_from_standing_folder(&self.path).ok().flatten();
+        let bytes = durable::read_in_existing_dir(&self.path).ok().flatten();
         let document = bytes.and_then(|bytes| record::read::<Document>(&bytes).ok());
         document.map(|document| document.servers).unwrap_or_default()
     }

@@ -51,7 +51,7 @@ pub fn read(text: &str) -> Result<ParsedShares, WrittenError> {
     let json = text.find('{').and_then(|start| {
         serde_json::Deserializer::from_str(&text[start..]).into_iter().next()?.ok()
     });
-    let (written, recovery) = json.map_or_else(|| of_lines(&text), of_answer);
+    let (written, recovery) = json.map_or_else(|| from_lines(&text), from_init_output);
     match written.shares.is_empty() {
         false => Ok(written),
         true if recovery => Err(WrittenError::Recovery),
@@ -68,7 +68,7 @@ fn without_colours(text: &str) -> Zeroizing<String> {
     plain
 }
 
-fn of_answer(answer: InitOutput) -> (ParsedShares, bool) {
+fn from_init_output(answer: InitOutput) -> (ParsedShares, bool) {
     let recovery = answer.recovery_keys_b64.is_some_and(|keys| !keys.is_empty());
     let shares = answer.unseal_keys_b64.filter(|keys| !keys.is_empty()).or(answer.unseal_keys_hex);
     let shares = shares.into_iter().flatten().map(Zeroizing::new);
@@ -76,7 +76,7 @@ fn of_answer(answer: InitOutput) -> (ParsedShares, bool) {
     (ParsedShares { shares, threshold: answer.unseal_threshold.filter(|it| *it > 0) }, recovery)
 }
 
-fn of_lines(text: &str) -> (ParsedShares, bool) {
+fn from_lines(text: &str) -> (ParsedShares, bool) {
     let (mut shares, mut threshold, mut recovery) = (Vec::new(), None, false);
     // The YAML field that list items belong to.
     let mut field = "";

@@ -33,7 +33,7 @@ use vaultyard_vault::{Authorised, NewShares, Rotation, RotationProgress};
 
 use crate::envelope::{self, Expected, Header, Keys, OpenError, SealError, Split};
 use crate::fault::{FaultHook, points};
-use crate::initialise::of_other_keys;
+use crate::initialise::is_key_mismatch;
 use crate::probe;
 use crate::record::{self, Released};
 use crate::stored::{self, KeyRing, LoadError};
@@ -185,7 +185,7 @@ pub async fn reinstate(
     let stored = stored::look(ports.store).await?;
     let number = stored.next_rekey();
     let place = ports.store.describe();
-    let old = ring.of_rekey(rekey).ok_or(LoadError::NoKeys { store: place })?;
+    let old = ring.keys_for_rekey(rekey).ok_or(LoadError::NoKeys { store: place })?;
     let Header { shares, threshold, .. } = old.header;
     let split = Split { kind: ports.kind, shares, threshold };
     let same = old.shares.iter().map(Secret::duplicate).collect();
@@ -257,7 +257,9 @@ impl Ports<'_> {
                 Ok(Some(new)) => return Ok((keys, new)),
                 Ok(None) => {}
                 // Vault returns 500 for wrong keys.
-                Err(CallError::Refused { status: 400 | 500, errors }) if of_other_keys(&errors) => {
+                Err(CallError::Refused { status: 400 | 500, errors })
+                    if is_key_mismatch(&errors) =>
+                {
                     refused = refused.or(Some(errors.join("; ")));
                 }
                 Err(error) => {
@@ -308,12 +310,12 @@ impl Ports<'_> {
             }
         };
         self.step("store-keys", create).await?;
-        let keys = self.step("prove-keys", self.prove(&keys, &object)).await?;
+        let keys = self.step("prove-keys", self.verify_stored(&keys, &object)).await?;
         Ok(ReadBackKeys { keys, object })
     }
 
     /// Reads the keys back from the store and compares them.
-    async fn prove(&self, keys: &Keys, object: &ObjectName) -> Result<Keys, RekeyError> {
+    async fn verify_stored(&self, keys: &Keys, object: &ObjectName) -> Result<Keys, RekeyError> {
         let read = self.store.read(object).await?;
         let read = read.ok_or_else(|| self.lost(object, "it does not exist"))?;
         let Header { generation, rekey, .. } = &keys.header;
@@ -396,7 +398,7 @@ mod tests {
         let software = vaultyard_model::Software::OpenBao;
         let header = Header::new(&cluster, generation, Timestamp::UNIX_EPOCH, split, software);
         let root_token = Secret::from("s.root".to_owned());
-        KeyRing::of(Keys { header, shares: Vec::new(), root_token })
+        KeyRing::from_keys(Keys { header, shares: Vec::new(), root_token })
     }
 
     #[test]

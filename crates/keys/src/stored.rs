@@ -27,7 +27,7 @@ pub struct Rekey {
     /// The encrypted keys.
     pub object: Object,
     /// Whether the store records that the cluster verified them. If not, the rekey's outcome is unknown.
-    pub proven: bool,
+    pub confirmed: bool,
 }
 
 /// The number of consecutive missing objects that ends the search. This tolerates one deleted object.
@@ -62,11 +62,11 @@ async fn rekeys(store: &dyn KeyStore) -> Result<Vec<Rekey>, KeyStorageError> {
     let mut number = 1;
     while number <= found.last().map_or(0, |last| last.number) + GAP {
         let object = store.read(&ObjectName::Rekey(number)).await?;
-        let proven = store.read(&ObjectName::Rekeyed(number)).await?.is_some();
+        let confirmed = store.read(&ObjectName::Rekeyed(number)).await?.is_some();
         match object {
-            Some(object) => found.push(Rekey { number, object, proven }),
+            Some(object) => found.push(Rekey { number, object, confirmed }),
             // Earlier keys are obsolete, so do not fall back to them.
-            None if proven => {
+            None if confirmed => {
                 let (lost, proof) = (ObjectName::Rekey(number), ObjectName::Rekeyed(number));
                 return Err(KeyStorageError::Fatal(format!(
                     "{proof} exists but {lost} does not: the keys were lost; restore {lost} from a backup"
@@ -224,29 +224,29 @@ impl Stored {
     ) -> Result<Option<KeyRing>, LoadError> {
         let attempt = self.keys.as_ref().map_or(self.attempts, |(attempt, _)| *attempt);
         let rekeys = self.rekeys.iter().rev();
-        let rekeys = rekeys.map(|it| (Some(it.number), &it.object, it.proven));
+        let rekeys = rekeys.map(|it| (Some(it.number), &it.object, it.confirmed));
         let first = self.keys.iter().map(|(_, object)| (None, object, true));
-        let mut ring = KeyRing { newest_first: Vec::new(), proven: None, unopened: None };
-        for (rekey, object, proven) in rekeys.chain(first) {
+        let mut ring = KeyRing { newest_first: Vec::new(), confirmed: None, unopened: None };
+        for (rekey, object, confirmed) in rekeys.chain(first) {
             match envelope::open(&object.bytes, Expected { cluster, attempt, rekey }, encryption)
                 .await
             {
-                Ok(keys) => ring.add(keys, proven),
+                Ok(keys) => ring.add(keys, confirmed),
                 // The rekey belongs to an earlier initialisation of the cluster.
                 Err(OpenError::OtherAttempt { .. }) if rekey.is_some() => {}
                 Err(error) => {
                     let again = ring.with_the_shares_of(rekey);
                     if let Some(again) = again.filter(|_| !error.is_retryable()) {
                         // The backend that encrypted them is unavailable, but a rewrapped copy exists.
-                        ring.proven = ring.proven.or(proven.then_some(again));
+                        ring.confirmed = ring.confirmed.or(confirmed.then_some(again));
                         continue;
                     }
                     let object = rekey.map_or(ObjectName::Keys(attempt), ObjectName::Rekey);
-                    let count = proven && ring.proven.is_none();
+                    let count = confirmed && ring.confirmed.is_none();
                     if count || error.is_retryable() {
                         return Err(LoadError::Open { store: place.to_owned(), object, error });
                     }
-                    let newer = ring.proven.is_none();
+                    let newer = ring.confirmed.is_none();
                     ring.unopened
                         .get_or_insert(Unopened { why: format!("{object}: {error}"), newer });
                 }
@@ -261,7 +261,7 @@ impl Stored {
 pub struct KeyRing {
     newest_first: Vec<Keys>,
     /// The index of the newest verified keys.
-    proven: Option<usize>,
+    confirmed: Option<usize>,
     /// The newest stored keys that cannot be decrypted.
     unopened: Option<Unopened>,
 }
@@ -274,8 +274,8 @@ struct Unopened {
 
 impl KeyRing {
     /// Creates the ring of a cluster that was never rekeyed.
-    pub fn of(keys: Keys) -> Self {
-        Self { newest_first: vec![keys], proven: Some(0), unopened: None }
+    pub fn from_keys(keys: Keys) -> Self {
+        Self { newest_first: vec![keys], confirmed: Some(0), unopened: None }
     }
 
     /// Returns the index of the keys that are a copy of this rekey's shares.
@@ -284,23 +284,23 @@ impl KeyRing {
         self.newest_first.iter().position(|keys| keys.header.same_as == same)
     }
 
-    fn add(&mut self, keys: Keys, proven: bool) {
-        if proven && self.proven.is_none() {
-            self.proven = Some(self.newest_first.len());
+    fn add(&mut self, keys: Keys, confirmed: bool) {
+        if confirmed && self.confirmed.is_none() {
+            self.confirmed = Some(self.newest_first.len());
         }
         self.newest_first.push(keys);
     }
 
     /// Returns the keys that the store records as current.
     pub fn current(&self) -> &Keys {
-        &self.newest_first[self.proven.unwrap_or(0)]
+        &self.newest_first[self.confirmed.unwrap_or(0)]
     }
 
     /// Returns whether a later rekey has no recorded outcome. A copy of the current shares does not count.
     pub fn is_unsettled(&self) -> bool {
         let same = |later: &Keys| later.same_shares_as(self.current());
         let settled =
-            self.proven.is_some_and(|proven| self.newest_first[..proven].iter().all(same));
+            self.confirmed.is_some_and(|confirmed| self.newest_first[..confirmed].iter().all(same));
         !settled || self.unopened.as_ref().is_some_and(|unopened| unopened.newer)
     }
 
@@ -315,12 +315,12 @@ impl KeyRing {
     }
 
     /// Returns the keys of this rekey, or the initial keys for `None`.
-    pub fn of_rekey(&self, rekey: Option<u32>) -> Option<&Keys> {
+    pub fn keys_for_rekey(&self, rekey: Option<u32>) -> Option<&Keys> {
         self.newest_first.iter().find(|keys| keys.header.rekey == rekey)
     }
 
     pub(crate) fn into_current(mut self) -> Keys {
-        self.newest_first.swap_remove(self.proven.unwrap_or(0))
+        self.newest_first.swap_remove(self.confirmed.unwrap_or(0))
     }
 }
 

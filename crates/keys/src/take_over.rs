@@ -135,13 +135,13 @@ pub async fn keep(
     let intent = record::write(&intent).map_err(|_| SealError::Refused)?;
     // The keys are written last, so an interrupted import leaves no keys.
     put(store, ObjectName::Intent(1), &intent).await?;
-    let stands = put(store, ObjectName::Keys(1), &sealed).await?;
+    let existing = put(store, ObjectName::Keys(1), &sealed).await?;
     let failed = |error| {
         let (object, store) = (ObjectName::Keys(1), store.describe());
         TakeOverError::Open { object, store, error }
     };
     let expected = Expected { cluster, attempt: 1, rekey: None };
-    let opened = envelope::open(&stands, expected, encryption).await.map_err(failed)?;
+    let opened = envelope::open(&existing, expected, encryption).await.map_err(failed)?;
     if opened.same_as(&keys) { Ok(keys.header) } else { Err(failed(OpenError::Changed)) }
 }
 
@@ -156,7 +156,7 @@ async fn put(
         return Err(TakeOverError::NotEmpty { store: place() });
     }
     match store.read(&object).await? {
-        Some(stands) if stands.bytes == bytes => Ok(stands.bytes),
+        Some(existing) if existing.bytes == bytes => Ok(existing.bytes),
         _ => Err(TakeOverError::Lost { store: place(), object }),
     }
 }

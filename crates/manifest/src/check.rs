@@ -101,8 +101,10 @@ impl Check<'_, '_> {
             if node.entry(&required.name).is_none() && !meant.contains(&required.name.as_str()) {
                 self.missing(required, node, path);
             }
-            if let (None, Some(stand_in)) = (values.get(&required.name), &required.shape.stand_in) {
-                values.insert(required.name.clone(), stand_in.clone());
+            if let (None, Some(placeholder)) =
+                (values.get(&required.name), &required.shape.placeholder)
+            {
+                values.insert(required.name.clone(), placeholder.clone());
             }
         }
         if object.one_of {

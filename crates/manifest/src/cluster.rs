@@ -59,7 +59,7 @@ fn cluster(document: &VaultCluster) -> Result<Cluster, Misread> {
     let dns = dns::dns(&spec.dns, &name)?;
     let namespace = document.metadata.namespace.as_ref().map(FormattedString::value).transpose()?;
     Ok(Cluster {
-        namespace: namespace.unwrap_or_else(|| Namespace::of(&name)),
+        namespace: namespace.unwrap_or_else(|| Namespace::for_cluster(&name)),
         servers: servers(&spec.servers)?,
         seal: spec.seal.as_ref().map(seal).transpose()?.flatten(),
         former_seal: spec.former_seal.as_ref().map(seal).transpose()?.flatten(),
@@ -127,7 +127,7 @@ fn snapshots(snapshots: &Snapshots, name: &ClusterName) -> Result<cluster::Snaps
     let restore_test = snapshots.restore_test.as_ref().map(|test| test.interval.value());
     let restore_test = restore_test.transpose()?;
     let SnapshotStore { google_storage, s3, .. } = &snapshots.store;
-    let bucket = keys::bucket(google_storage.as_ref(), s3.as_ref(), Prefix::of_snapshots(name))?;
+    let bucket = keys::bucket(google_storage.as_ref(), s3.as_ref(), Prefix::for_snapshots(name))?;
     let store = bucket.unwrap_or(cluster::Store::Directory { path: None });
     Ok(cluster::Snapshots { interval, retain: snapshots.retain, restore_test, store })
 }

@@ -28,7 +28,7 @@ impl Encoding {
     /// Detects the encoding from the byte order mark, or else from the zero byte that the document's first (ASCII)
     /// character has in UTF-16.
     #[must_use]
-    pub fn of(bytes: &[u8]) -> Self {
+    pub fn detect(bytes: &[u8]) -> Self {
         let utf16 = |big_endian, mark| Self::Utf16 { big_endian, mark };
         match bytes {
             [0xfe, 0xff, ..] => utf16(true, true),
@@ -95,7 +95,7 @@ mod tests {
         let text = format!("{BUILT_IN}# für alle 🔑\n");
         for encoding in ALL {
             let bytes = encoding.encode(&text);
-            assert_eq!(Encoding::of(&bytes), encoding);
+            assert_eq!(Encoding::detect(&bytes), encoding);
             assert_eq!(encoding.decode(&bytes).as_ref(), Some(&text));
             let read = parse("file", &bytes, Target::Local).unwrap();
             assert_eq!(read, parse("file", &text, Target::Local).unwrap());

@@ -36,9 +36,9 @@ impl DocumentKind {
     /// Returns the shape of documents of this kind.
     pub(crate) fn shape(self) -> &'static Shape {
         match self {
-            Self::Cluster => shape::of_cluster(),
-            Self::Pipeline => shape::of_pipeline(),
-            Self::Verification => shape::of_verification(),
+            Self::Cluster => shape::for_cluster(),
+            Self::Pipeline => shape::for_pipeline(),
+            Self::Verification => shape::for_verification(),
         }
     }
 
@@ -95,7 +95,7 @@ mod tests {
                 assert!(shape.about.ends_with('.'), "{path}: {:?}", shape.about);
                 let has_default = shape.default.is_some() || shape.default_in_words.is_some();
                 assert!(*required || is_choice || has_default, "{path} has no default");
-                assert!(!required || shape.stand_in.is_some(), "{path} has no stand-in");
+                assert!(!required || shape.placeholder.is_some(), "{path} has no stand-in");
                 match &shape.kind {
                     Kind::Integer(integer) => assert!(integer.most < i64::MAX, "{path}"),
                     Kind::Text(Text { format: Some(Format::Period), least, most, .. }) => {

@@ -178,7 +178,7 @@ fn read<T>(
     target: Target,
     make: impl FnOnce(&Node, &mut Report<'_>) -> Option<T>,
 ) -> Result<T, Findings> {
-    let Decoded { bytes, broken } = Encoding::of(content).read(content);
+    let Decoded { bytes, broken } = Encoding::detect(content).read(content);
     let source = Source::decoded(file, &bytes, broken)?;
     let Read { documents, mut findings } = yaml::read(&source)?;
     let chosen = stream::document(&source, &documents, kind, target, &mut findings);

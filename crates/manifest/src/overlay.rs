@@ -40,11 +40,11 @@ pub fn overlaid(
 ) -> Result<Overlaid, Findings> {
     let mut findings = Vec::new();
     let (file, content) = base;
-    let decoded = Encoding::of(content).read(content);
+    let decoded = Encoding::detect(content).read(content);
     let source = Source::decoded(file, &decoded.bytes, decoded.broken)?;
     let root = document(&source, false, target, &mut findings)?;
 
-    let overlay = overlay.map(|(file, content)| (file, Encoding::of(content).read(content)));
+    let overlay = overlay.map(|(file, content)| (file, Encoding::detect(content).read(content)));
     let (source, root) = match &overlay {
         None => (source, root),
         Some((file, decoded)) => {
@@ -71,7 +71,7 @@ pub fn overlaid(
         return Err(Findings::new(findings));
     };
     document.sort_all_objects();
-    let text = text::of(&document);
+    let text = text::to_yaml(&document);
     // The merged document may exceed the file size limit.
     parse(file, &text, target)?;
     Ok(Overlaid { document, text, cluster })

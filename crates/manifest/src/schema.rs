@@ -6,7 +6,7 @@ use serde_json::{Map, Value as Json, json};
 
 use crate::format::Format;
 use crate::kind::DocumentKind;
-use crate::shape::{Integer, Kind, Object, Shape, Support, Text, of_cluster};
+use crate::shape::{Integer, Kind, Object, Shape, Support, Text, for_cluster};
 use crate::{API_VERSION, KIND};
 
 /// A schema dialect.
@@ -88,7 +88,7 @@ pub fn crd() -> String {
                     column("Age", "date", 0, ".metadata.creationTimestamp"),
                     column("Reason", "string", 1, ".status.reason"),
                 ],
-                "schema": {"openAPIV3Schema": root(of_cluster())},
+                "schema": {"openAPIV3Schema": root(for_cluster())},
             }],
         },
     });

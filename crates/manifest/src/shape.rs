@@ -26,7 +26,7 @@ pub(crate) struct Shape {
     /// The reason for the bounds.
     pub(crate) why: Option<String>,
     /// The placeholder for a missing or invalid value, so that cross-field rules can still be checked.
-    pub(crate) stand_in: Option<Json>,
+    pub(crate) placeholder: Option<Json>,
     /// The targets that support it.
     pub(crate) support: Support,
     /// The type of its value.
@@ -135,24 +135,24 @@ impl Object {
 }
 
 /// The shape of a `VaultCluster`.
-pub(crate) fn of_cluster() -> &'static Shape {
-    static SHAPE: LazyLock<Shape> = LazyLock::new(of::<VaultCluster>);
+pub(crate) fn for_cluster() -> &'static Shape {
+    static SHAPE: LazyLock<Shape> = LazyLock::new(for_type::<VaultCluster>);
     &SHAPE
 }
 
 /// The shape of a `Pipeline`.
-pub(crate) fn of_pipeline() -> &'static Shape {
-    static SHAPE: LazyLock<Shape> = LazyLock::new(of::<Pipeline>);
+pub(crate) fn for_pipeline() -> &'static Shape {
+    static SHAPE: LazyLock<Shape> = LazyLock::new(for_type::<Pipeline>);
     &SHAPE
 }
 
 /// The shape of a `Verification`.
-pub(crate) fn of_verification() -> &'static Shape {
-    static SHAPE: LazyLock<Shape> = LazyLock::new(of::<Verification>);
+pub(crate) fn for_verification() -> &'static Shape {
+    static SHAPE: LazyLock<Shape> = LazyLock::new(for_type::<Verification>);
     &SHAPE
 }
 
-fn of<T: JsonSchema>() -> Shape {
+fn for_type<T: JsonSchema>() -> Shape {
     let settings =
         SchemaSettings::draft2020_12().with(|settings| settings.inline_subschemas = true);
     Shape::distil(settings.into_generator().into_root_schema_for::<T>().as_value())
@@ -240,13 +240,13 @@ mod tests {
 
     fn fields() -> Vec<(String, Shape)> {
         let mut found = Vec::new();
-        all(of_cluster(), "", &mut found);
+        all(for_cluster(), "", &mut found);
         found
     }
 
     /// Returns whether the field is required or is one of several alternatives.
     fn is_given(path: &str) -> bool {
-        let mut shape = of_cluster();
+        let mut shape = for_cluster();
         let mut given = false;
         for name in path.split('.').skip(1) {
             let object = shape.object().unwrap();
@@ -307,7 +307,7 @@ mod tests {
     #[test]
     fn every_field_that_can_be_left_out_tells_its_default_or_has_none() {
         let mut exempt = Vec::new();
-        without_default(of_cluster(), "", &mut exempt);
+        without_default(for_cluster(), "", &mut exempt);
         let without: Vec<String> = fields()
             .into_iter()
             .filter(|(_, shape)| shape.support != Support::Planned)

@@ -380,10 +380,10 @@ pub struct Member {
 impl Cluster {
     /// Returns a copy with this replica count (1 to 9), for an intermediate state during scaling.
     #[must_use]
-    pub fn standing(&self, servers: u8) -> Self {
-        let mut stands = self.clone();
-        stands.servers.replicas = Replicas::on_the_way(servers);
-        stands
+    pub fn with_replicas(&self, servers: u8) -> Self {
+        let mut resized = self.clone();
+        resized.servers.replicas = Replicas::on_the_way(servers);
+        resized
     }
 
     /// Returns the names of the declared servers.

@@ -74,14 +74,14 @@ impl Layout {
     /// # Errors
     /// [`LayoutError`] when `first` is not a loopback address or too few follow it.
     pub fn beginning_at(cluster: &Cluster, first: Ipv4Addr) -> Result<Self, LayoutError> {
-        Self::of_servers(cluster, cluster.servers.replicas.count(), first)
+        Self::for_servers(cluster, cluster.servers.replicas.count(), first)
     }
 
     /// Like [`Self::beginning_at`], but for this number of servers instead of the declared one.
     ///
     /// # Errors
     /// [`LayoutError`]
-    pub fn of_servers(
+    pub fn for_servers(
         cluster: &Cluster,
         servers: u8,
         first: Ipv4Addr,

@@ -93,7 +93,7 @@ impl Namespace {
     }
 
     /// Returns a cluster's default namespace.
-    pub fn of(cluster: &ClusterName) -> Self {
+    pub fn for_cluster(cluster: &ClusterName) -> Self {
         Self(cluster.0.clone())
     }
 
@@ -234,7 +234,7 @@ mod tests {
         assert!(label(&longest.operations(), 63).is_ok());
         assert!(Namespace::new(&"v".repeat(Namespace::LONGEST + 1)).is_err());
         let name = ClusterName::new("vault").unwrap();
-        assert_eq!(Namespace::of(&name).operations(), "vault-operations");
+        assert_eq!(Namespace::for_cluster(&name).operations(), "vault-operations");
     }
 
     #[test]

@@ -109,8 +109,11 @@ impl Folder {
         }
         // No lock is needed, because this replaces nothing. A delivery may be holding it.
         let bytes = serde_json::to_vec_pretty(&signed).map_err(failed)?;
-        let name =
-            format!("{}-{environment}-{}.json", subject.digest.short(), Digest::of(&bytes).short());
+        let name = format!(
+            "{}-{environment}-{}.json",
+            subject.digest.short(),
+            Digest::compute(&bytes).short()
+        );
         self.create(APPROVALS, &name, &bytes).await?;
         Ok(self.approved(environment, subject, &log, now)?.err())
     }
@@ -123,7 +126,7 @@ impl Folder {
         log: &Log,
         release: Option<&Release>,
     ) -> Result<Option<Policy>, Failure> {
-        let before = log.standing().accepted.map(|it| self.release(&it)).transpose()?;
+        let before = log.environment_state().accepted.map(|it| self.release(&it)).transpose()?;
         let of = |release: &Release| release.environments.get(environment.as_str())?.policy.clone();
         Ok(before.iter().chain(release).find_map(of))
     }
@@ -138,7 +141,7 @@ impl Folder {
     ) -> Result<Result<Vec<Accepted>, String>, Failure> {
         let Subject { digest, release } = subject;
         // The release's own policy applies to the next release, so it must be possible to meet it.
-        let is_new = log.standing().accepted.as_ref() != Some(digest);
+        let is_new = log.environment_state().accepted.as_ref() != Some(digest);
         let next =
             release.and_then(|it| it.environments.get(environment.as_str())?.policy.as_ref());
         if let Some(obstacle) = next.filter(|_| is_new).and_then(|it| unattainable(it, now)) {
@@ -174,7 +177,7 @@ impl Folder {
             release: release.text().map_err(failed)?,
             approvals: self.signed(digest, environment, now)?,
             maintenance: if has_begun { maintenance } else { Vec::new() },
-            last_good: log.standing().last_good,
+            last_good: log.environment_state().last_good,
         })
     }
 

@@ -42,7 +42,7 @@ impl Folder {
         line: &[u8],
     ) -> Result<(), Failure> {
         let Some(bucket) = self.bucket.as_deref() else { return Ok(()) };
-        let name = of_line(environment, number);
+        let name = log_entry_name(environment, number);
         // The response to an earlier attempt may have been lost.
         if create(bucket, &name, line).await? || read(bucket, &name).await? == line {
             return Ok(());
@@ -82,9 +82,9 @@ impl Folder {
         objects: &BTreeSet<String>,
     ) -> Result<(), Failure> {
         let (_, mut text) = self.whole(environment)?;
-        let file = self.of_environment(environment, "log");
+        let file = self.environment_file(environment, "log");
         let lines: Vec<_> = text.split_inclusive(|byte| *byte == b'\n').collect();
-        let name = |number| of_line(environment, number);
+        let name = |number| log_entry_name(environment, number);
         // A gap is detected when the log is read.
         let there = objects.range(name(1)..=name(99_999_999)).count();
         let (here, both) = (lines.len(), there.min(lines.len()));
@@ -109,7 +109,7 @@ impl Folder {
     }
 }
 
-fn of_line(environment: &ClusterName, number: usize) -> String {
+fn log_entry_name(environment: &ClusterName, number: usize) -> String {
     format!("log-{environment}.{number:08}.json")
 }
 

@@ -69,7 +69,8 @@ impl Resolver for Names {
         let mut all = Vec::new();
         for kind in [RecordKind::A, RecordKind::Aaaa] {
             let found =
-                name_servers::values(server.address(), &RecordName::of(&of.name), kind).await?;
+                name_servers::values(server.address(), &RecordName::from_host(&of.name), kind)
+                    .await?;
             all.extend(found.iter().filter_map(|it| it.parse::<IpAddr>().ok()));
         }
         Ok(all)

@@ -56,17 +56,17 @@ async fn go(
 ) -> Result<Ending, Failure> {
     let mut failed = Vec::new();
     loop {
-        notify::tell(context).await;
+        notify::send_pending(context).await;
         clear_away(context).await?;
         failed.extend(failed_release::decide(context).await?);
         let stages = look(context)?;
         let Some(stage) = first_step(&stages) else {
             let arrived = has_arrived(context.pipeline, &stages);
             metrics::write(context, &stages)?;
-            notify::tell(context).await;
+            notify::send_pending(context).await;
             let mut planned = Vec::new();
             for stage in stages {
-                let plan = plan::of(context, &stage, &mut inventories).await?;
+                let plan = plan::for_stage(context, &stage, &mut inventories).await?;
                 planned.push((stage, plan));
             }
             return Ok(Ending {
@@ -97,9 +97,9 @@ fn look(context: &DeliveryContext<'_>) -> Result<Vec<Stage>, Failure> {
     for environment in &context.pipeline.environments {
         let log = context.folder.history(&environment.name)?;
         let approvals = context.folder.approved(&environment.name, &subject, &log, now)?;
-        let (standing, approvals) = (log.standing(), approvals.map(drop));
-        let promoted = standing.promoted.get(digest).copied();
-        let situation = Situation { standing, approvals, promoted };
+        let (env_state, approvals) = (log.environment_state(), approvals.map(drop));
+        let promoted = env_state.promoted.get(digest).copied();
+        let situation = Situation { env_state, approvals, promoted };
         situations.insert(environment.name.clone(), situation);
     }
     Ok(next_steps(context.pipeline, digest, &situations, now))

@@ -46,19 +46,19 @@ pub(crate) fn is_under_way(log: &Log) -> bool {
 
 /// Rolls back or stops each environment with an unhandled failed release. Returns a message for each.
 pub(crate) async fn decide(context: &DeliveryContext<'_>) -> Result<Vec<String>, Failure> {
-    let mut told = Vec::new();
+    let mut messages = Vec::new();
     for environment in context.pipeline.environments.iter().filter(|it| it.rehearsal.is_none()) {
         let environment = &environment.name;
         let log = context.folder.history(environment)?;
-        let standing = log.standing();
+        let env_state = log.environment_state();
         // A later manual promotion counts as handling it.
-        let since = |refusal: &&Refusal| standing.promoted.values().all(|at| *at <= refusal.at);
+        let since = |refusal: &&Refusal| env_state.promoted.values().all(|at| *at <= refusal.at);
         let (Some(refusal), Some(running)) =
-            (standing.undecided().filter(since), &standing.running)
+            (env_state.undecided().filter(since), &env_state.running)
         else {
             continue;
         };
-        let back = match standing.last_good.clone() {
+        let back = match env_state.last_good.clone() {
             _ if is_under_way(&log) => Err("the rollback failed too".to_owned()),
             None => Err("there is no earlier release to roll back to".to_owned()),
             Some(to) => {
@@ -68,15 +68,15 @@ pub(crate) async fn decide(context: &DeliveryContext<'_>) -> Result<Vec<String>,
         let reason = refusal.reason.clone();
         let event = match back {
             Ok(to) => {
-                told.push(format!("{environment} is rolled back to {}", name(context, &to)));
+                messages.push(format!("{environment} is rolled back to {}", name(context, &to)));
                 Event::RolledBack { to, reason }
             }
             Err(why) => {
-                told.push(format!("delivery to {environment} is stopped: {why}"));
+                messages.push(format!("delivery to {environment} is stopped: {why}"));
                 Event::Frozen { reason: format!("{reason}; {why}") }
             }
         };
         context.note(environment, running, event).await?;
     }
-    Ok(told)
+    Ok(messages)
 }

@@ -174,7 +174,7 @@ fn read(file: &Path) -> Result<Vec<u8>, Failure> {
 fn text(file: &Path) -> Result<String, Failure> {
     let bytes = read(file)?;
     let why = "not UTF-8 or UTF-16 text".to_owned();
-    let text = Encoding::of(&bytes).decode(&bytes).map(|it| it.replace("\r\n", "\n"));
+    let text = Encoding::detect(&bytes).decode(&bytes).map(|it| it.replace("\r\n", "\n"));
     text.ok_or_else(|| bad_input(PipelineError::Unreadable { file: file.to_owned(), why }))
 }
 

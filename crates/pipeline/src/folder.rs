@@ -83,7 +83,7 @@ impl Folder {
         self.root.join(name.as_str())
     }
 
-    pub(crate) fn of_environment(&self, environment: &ClusterName, ending: &str) -> PathBuf {
+    pub(crate) fn environment_file(&self, environment: &ClusterName, ending: &str) -> PathBuf {
         self.root.join(format!("{environment}.{ending}"))
     }
 

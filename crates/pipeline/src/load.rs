@@ -23,7 +23,7 @@ pub(crate) async fn apply(
     original: &Cluster<'_>,
     release: &Release,
 ) -> Result<Result<(), String>, Failure> {
-    let mut client = Client::of(copy, release).await?;
+    let mut client = Client::for_release(copy, release).await?;
     client.keep_what_passes().await?;
     let target = client.endpoint.target()?;
     let mut replay = Replay::new(&target, SERVED, copy.context.clock.now()).map_err(failed)?;

@@ -54,7 +54,7 @@ impl Folder {
 
     /// Reads the complete lines of a log, without checking signatures.
     pub(crate) fn whole(&self, environment: &ClusterName) -> Result<(Log, Vec<u8>), Failure> {
-        let file = self.of_environment(environment, "log");
+        let file = self.environment_file(environment, "log");
         let mut bytes = durable::read(&file).map_err(cannot("read", &file))?.unwrap_or_default();
         bytes.truncate(bytes.iter().rposition(|byte| *byte == b'\n').map_or(0, |end| end + 1));
         Ok((self.checked(environment, &bytes)?, bytes))
@@ -62,7 +62,7 @@ impl Folder {
 
     pub(crate) fn checked(&self, environment: &ClusterName, text: &[u8]) -> Result<Log, Failure> {
         Log::read(environment, text).map_err(|why| {
-            let file = self.of_environment(environment, "log");
+            let file = self.environment_file(environment, "log");
             failed(PipelineError::Log { environment: environment.clone(), file, why })
         })
     }
@@ -77,7 +77,7 @@ impl Folder {
         now: Timestamp,
     ) -> Result<(), Failure> {
         let _lock = self.wait_for(LOCK).await?;
-        let path = self.of_environment(environment, "log");
+        let path = self.environment_file(environment, "log");
         let (log, whole) = self.whole(environment)?;
         if event != Event::Signed {
             self.signer(environment, &log)?;

@@ -56,7 +56,7 @@ pub async fn begin_maintenance(
     let approvals = approved.into_iter().map(Approved::from).collect();
     context.note(environment, &context.release.0, Event::Maintenance { approvals, until }).await?;
     protect(context, environment, &context.release.0).await?;
-    notify::tell(context).await;
+    notify::send_pending(context).await;
     Ok(until)
 }
 
@@ -71,7 +71,7 @@ pub async fn promote(
 ) -> Result<(), Failure> {
     let _lock = context.folder.lock()?;
     let note = |event| context.note(environment, &context.release.0, event);
-    if context.folder.history(environment)?.standing().frozen.is_some() {
+    if context.folder.history(environment)?.environment_state().frozen.is_some() {
         note(Event::Resumed { reason: reason.to_owned() }).await?;
     }
     note(Event::Promoted { reason: reason.to_owned() }).await

@@ -16,15 +16,15 @@ pub(crate) fn write(context: &DeliveryContext<'_>, stages: &[Stage]) -> Result<(
         family("verified_timestamp_seconds", "The time at which the running release was verified.");
     for stage in stages {
         let environment = &stage.environment;
-        let standing = context.folder.history(environment)?.standing();
+        let env_state = context.folder.history(environment)?.environment_state();
         // Cluster names contain no characters that need escaping.
         let labels =
             format!("pipeline=\"{}\",environment=\"{environment}\"", context.pipeline.name);
-        if let Some(running) = &standing.running {
+        if let Some(running) = &env_state.running {
             line(&mut releases, "release", &format!("{labels},release=\"{}\"", running.short()), 1);
         }
         line(&mut done, "done", &labels, i64::from(stage.next == Next::Done));
-        if let Some(since) = standing.verified_since {
+        if let Some(since) = env_state.verified_since {
             line(&mut verified, "verified_timestamp_seconds", &labels, since.as_second());
         }
     }

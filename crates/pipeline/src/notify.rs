@@ -23,7 +23,7 @@ use crate::{DeliveryContext, Folder};
 const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Sends the pending entries. The next call retries any that fail.
-pub(crate) async fn tell(context: &DeliveryContext<'_>) {
+pub(crate) async fn send_pending(context: &DeliveryContext<'_>) {
     let Some(webhook) = &context.pipeline.notifications else { return };
     if let Err(failure) = send_all(context, webhook).await {
         context.progress.say(format!("  cannot notify the webhook: {}", failure.message()));
@@ -31,10 +31,10 @@ pub(crate) async fn tell(context: &DeliveryContext<'_>) {
 }
 
 /// Returns how many entries of each log were sent.
-fn told(folder: &Folder) -> Result<BTreeMap<String, usize>, Failure> {
+fn sent_counts(folder: &Folder) -> Result<BTreeMap<String, usize>, Failure> {
     let file = folder.notified();
-    let told = durable::read(&file).map_err(cannot("read", &file))?;
-    Ok(told.and_then(|text| serde_json::from_slice(&text).ok()).unwrap_or_default())
+    let sent = durable::read(&file).map_err(cannot("read", &file))?;
+    Ok(sent.and_then(|text| serde_json::from_slice(&text).ok()).unwrap_or_default())
 }
 
 /// Marks these zero-based entries as sent, unless an earlier one is still pending.
@@ -43,22 +43,22 @@ pub(crate) fn pass_over(
     environment: &ClusterName,
     lines: Range<usize>,
 ) -> Result<(), Failure> {
-    let (mut told, file) = (told(folder)?, folder.notified());
-    let known = told.entry(environment.to_string()).or_default();
+    let (mut sent, file) = (sent_counts(folder)?, folder.notified());
+    let known = sent.entry(environment.to_string()).or_default();
     if *known == lines.start {
         *known = lines.end;
     }
-    let text = serde_json::to_vec(&told).map_err(failed)?;
+    let text = serde_json::to_vec(&sent).map_err(failed)?;
     durable::replace(&file, &text, 0o600).map_err(cannot("write", &file))
 }
 
 async fn send_all(context: &DeliveryContext<'_>, webhook: &Webhook) -> Result<(), Failure> {
-    let told = told(context.folder)?;
+    let sent = sent_counts(context.folder)?;
     let secret = secret(&webhook.secret_file)?;
     let http = reqwest::Client::builder().timeout(TIMEOUT).build().map_err(failed)?;
     for environment in &context.pipeline.environments {
         let log = context.folder.history(&environment.name)?;
-        let known = told.get(environment.name.as_str()).copied().unwrap_or_default();
+        let known = sent.get(environment.name.as_str()).copied().unwrap_or_default();
         for (line, entry) in log.entries().iter().enumerate().skip(known) {
             let (name, now) = (context.pipeline.name.as_str(), context.clock.now());
             send(&http, webhook.url.as_str(), &secret, (name, entry), now).await?;

@@ -50,14 +50,15 @@ struct CachedPlan {
 }
 
 /// Returns the plan for a stage. The cluster and images are queried only if it is waiting for a person.
-pub(crate) async fn of(
+pub(crate) async fn for_stage(
     context: &DeliveryContext<'_>,
     stage: &Stage,
     inventories: &mut Inventories,
 ) -> Result<Plan, Failure> {
     let (DeliveryContext { folder, release: (digest, release), .. }, environment) =
         (context, &stage.environment);
-    let (running, at) = (folder.history(environment)?.standing().running, context.clock.now());
+    let (running, at) =
+        (folder.history(environment)?.environment_state().running, context.clock.now());
     if let (Some(running), Next::Wait(Why::Approvals(_) | Why::Promotion)) = (running, &stage.next)
     {
         let between = [running, digest.clone()];
@@ -77,7 +78,7 @@ pub(crate) async fn of(
                 vulnerabilities,
             })
             .map_err(failed)?;
-            let file = folder.of_environment(environment, "plan");
+            let file = folder.environment_file(environment, "plan");
             durable::replace(&file, &text, 0o600).map_err(cannot("write", &file))?;
         }
     }
@@ -94,7 +95,7 @@ impl Folder {
         (digest, release): &(Digest, Release),
         environment: &ClusterName,
     ) -> Result<Plan, Failure> {
-        let running = self.history(environment)?.standing().running;
+        let running = self.history(environment)?.environment_state().running;
         if running.as_ref() == Some(digest) {
             return Ok(Plan::default());
         }
@@ -121,7 +122,7 @@ impl Folder {
     }
 
     fn found(&self, environment: &ClusterName, between: &[Digest; 2]) -> Option<CachedPlan> {
-        let text = std::fs::read(self.of_environment(environment, "plan")).ok()?;
+        let text = std::fs::read(self.environment_file(environment, "plan")).ok()?;
         serde_json::from_slice::<CachedPlan>(&text).ok().filter(|it| it.between == *between)
     }
 }

@@ -52,13 +52,13 @@ async fn attempt(
         if let Err(why) = load::apply(&copy, &original, &release).await? {
             return Ok(Err(why));
         }
-    } else if context.folder.history(of)?.standing().verified_since.is_some() {
+    } else if context.folder.history(of)?.environment_state().verified_since.is_some() {
         return Ok(Err(format!("cannot find the cluster of {of} where the release declares it")));
     } else {
         // The original does not exist yet, so the release will create a new cluster.
         copy.apply().await?;
     }
-    Ok(Client::of(&copy, &release).await?.verify().await.map(drop))
+    Ok(Client::for_release(&copy, &release).await?.verify().await.map(drop))
 }
 
 /// Destroys the copies of finished or abandoned rehearsals.
@@ -68,7 +68,7 @@ pub(crate) async fn clear_away(context: &DeliveryContext<'_>) -> Result<(), Fail
         let log = context.folder.history(environment)?;
         let began = log.entries().iter().rfind(|it| it.event == Event::Began);
         if let Some(digest) =
-            began.and_then(|it| it.release.as_ref()).filter(|_| log.standing().exists)
+            began.and_then(|it| it.release.as_ref()).filter(|_| log.environment_state().exists)
         {
             let copy = context.cluster(environment, &context.folder.release(digest)?)?;
             copy.admin.discard_copy(&copy.request.document, &copy.progress).await?;

@@ -29,8 +29,8 @@ impl Folder {
     /// # Errors
     /// It has none.
     pub fn running(&self, environment: &ClusterName) -> Result<(Digest, Release), Failure> {
-        let standing = self.history(environment)?.standing();
-        let digest = standing.interrupted.map(|it| it.release).or(standing.running);
+        let env_state = self.history(environment)?.environment_state();
+        let digest = env_state.interrupted.map(|it| it.release).or(env_state.running);
         let digest =
             digest.ok_or_else(|| bad_input(PipelineError::NothingRuns(environment.clone())))?;
         self.release(&digest).map(|release| (digest, release))
@@ -94,7 +94,7 @@ impl Folder {
     fn release_in(&self, file: &str) -> Result<(Digest, Release), Failure> {
         let path = self.root().join(RELEASES).join(file);
         let content = std::fs::read(&path).map_err(cannot("read", &path))?;
-        let digest = Digest::of(&content);
+        let digest = Digest::compute(&content);
         Ok((digest.clone(), self.release(&digest)?))
     }
 }

@@ -33,15 +33,15 @@ fn rollback_target(
     named: Option<Digest>,
     may_restore: bool,
 ) -> Result<Digest, Failure> {
-    let standing = log.standing();
+    let env_state = log.environment_state();
     // An interrupted rollback is repeated and goes no further back. So is one that failed for lack of a restore.
     let repeats =
-        failed_release::is_under_way(log) && (standing.interrupted.is_some() || may_restore);
+        failed_release::is_under_way(log) && (env_state.interrupted.is_some() || may_restore);
     let begun = log.entries().iter().rev().find_map(|entry| match &entry.event {
         Event::RolledBack { to, .. } if repeats => Some(to.clone()),
         _ => None,
     });
-    let to = named.or(begun).or(standing.last_good);
+    let to = named.or(begun).or(env_state.last_good);
     let to = to.ok_or_else(|| bad_input(PipelineError::NothingBefore(environment.clone())))?;
     let mut of_it = log.entries().iter().filter(|it| it.release.as_ref() == Some(&to));
     if !of_it.any(|it| matches!(it.event, Event::Verified { .. })) {
@@ -109,7 +109,7 @@ pub async fn roll_back(
 ) -> Result<String, Failure> {
     let _lock = context.folder.lock()?;
     let (log, from) = (context.folder.history(environment)?, &context.release.0);
-    let standing = log.standing();
+    let env_state = log.environment_state();
     let (may_restore, restore) = match data {
         Data::Keep => (false, None),
         Data::Restore(restore) => (true, restore),
@@ -132,7 +132,7 @@ pub async fn roll_back(
     context
         .note(environment, from, Event::RolledBack { to: to.clone(), reason: reason.to_owned() })
         .await?;
-    if standing.frozen.is_some() {
+    if env_state.frozen.is_some() {
         context.note(environment, from, Event::Resumed { reason: reason.to_owned() }).await?;
     }
     if may_restore {
@@ -151,7 +151,7 @@ pub async fn roll_back(
         let stage =
             Stage { environment: environment.clone(), release: to.clone(), next, goes_on: true };
         let taken = take(context, &stage).await;
-        notify::tell(context).await;
+        notify::send_pending(context).await;
         taken?.map_err(|why| failed(PipelineError::Command(why)))?;
     }
     Ok(name(context, &to))

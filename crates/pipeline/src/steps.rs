@@ -68,9 +68,9 @@ async fn apply(
     digest: &Digest,
 ) -> Result<Result<(), String>, Failure> {
     let log = context.folder.history(environment)?;
-    let standing = log.standing();
+    let env_state = log.environment_state();
     // The target of a rollback was accepted before, and its policy is not reinstated.
-    if *digest == context.release.0 && standing.accepted.as_ref() != Some(digest) {
+    if *digest == context.release.0 && env_state.accepted.as_ref() != Some(digest) {
         match context.folder.approved(
             environment,
             &Subject::release(&context.release),
@@ -81,7 +81,7 @@ async fn apply(
                 let approvals = approvals.into_iter().map(Approved::from).collect();
                 context.note(environment, digest, Event::Accepted { approvals }).await?;
             }
-            Err(_) if standing.interrupted.is_some() => {}
+            Err(_) if env_state.interrupted.is_some() => {}
             Err(missing) => return Err(refused(PipelineError::Command(missing))),
         }
     }
@@ -115,7 +115,11 @@ async fn check(
     digest: &Digest,
 ) -> Result<Result<(), String>, Failure> {
     let release = context.folder.release(digest)?;
-    match Client::of(&context.cluster(environment, &release)?, &release).await?.verify().await {
+    match Client::for_release(&context.cluster(environment, &release)?, &release)
+        .await?
+        .verify()
+        .await
+    {
         Ok(checks) => {
             context.note(environment, digest, Event::Verified { checks }).await?;
             let name = name(context, digest);

@@ -22,7 +22,10 @@ pub(crate) struct Client<'a> {
 }
 
 impl<'a> Client<'a> {
-    pub(crate) async fn of(cluster: &Cluster<'a>, release: &Release) -> Result<Self, Failure> {
+    pub(crate) async fn for_release(
+        cluster: &Cluster<'a>,
+        release: &Release,
+    ) -> Result<Self, Failure> {
         let declared = release.verification.as_deref().map(|text| checks("verification", text));
         let declared = declared.transpose()?.into_iter().flat_map(|it| it.checks);
         let is_for_it = |it: &Check| {

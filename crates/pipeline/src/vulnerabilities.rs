@@ -174,7 +174,7 @@ async fn judge(
         let image = Image::new(&name.parse::<ImageName>().map_err(bad_input)?, &registries)
             .await
             .map_err(failed)?;
-        let listed = inventories.of(&image).await?;
+        let listed = inventories.inventory_for(&image).await?;
         let verdict = gate.judge(&listed, &image.store, &image.store).await?;
         let mut refused = refusal(&verdict, name);
         if let Some(refused) = &mut refused

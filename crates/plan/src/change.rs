@@ -105,8 +105,8 @@ fn other_encryption(before: &Keys, after: &Keys) -> Option<Why> {
         return Some(Why::Unopened);
     }
     // A local key-encryption key is generated only at initialisation.
-    let made_anew = after.encryption == Encryption::Local && !is_among(before, &after.encryption);
-    made_anew.then_some(Why::Fixed)
+    let recreated = after.encryption == Encryption::Local && !is_among(before, &after.encryption);
+    recreated.then_some(Why::Fixed)
 }
 
 /// Returns a fault if servers running `from` cannot move to the version in `new`.

@@ -170,11 +170,11 @@ impl fmt::Display for ExitText<'_> {
 }
 
 /// Returns the observed health issues of `server`; empty if it is healthy.
-pub fn of(server: &ServerName, seen: &Observed, wanted: &Version) -> Vec<HealthIssue> {
+pub fn for_server(server: &ServerName, seen: &Observed, wanted: &Version) -> Vec<HealthIssue> {
     let Some(of_it) = seen.servers.get(server) else { return vec![HealthIssue::NotStarted] };
     let mut all = Vec::new();
     all.extend(disk_full(of_it).map(|free| HealthIssue::DiskFull { free }));
-    if let Some(health_issue) = of_process(of_it, seen.at) {
+    if let Some(health_issue) = for_process(of_it, seen.at) {
         all.push(health_issue);
         return all;
     }
@@ -218,7 +218,7 @@ pub(crate) fn disk_full(of_it: &ServerSeen) -> Option<u64> {
     of_it.free_bytes.filter(|free| *free < LEAST_FREE_BYTES)
 }
 
-fn of_process(of_it: &ServerSeen, now: Timestamp) -> Option<HealthIssue> {
+fn for_process(of_it: &ServerSeen, now: Timestamp) -> Option<HealthIssue> {
     match &of_it.process {
         ProcessSeen::NotStarted => Some(HealthIssue::NotStarted),
         ProcessSeen::Stopped => Some(HealthIssue::Stopped),
@@ -314,7 +314,7 @@ pub(crate) mod tests {
         let mut seen = healthy();
         change(&mut seen);
         let found: Vec<String> =
-            of(&name(2), &seen, &version()).iter().map(ToString::to_string).collect();
+            for_server(&name(2), &seen, &version()).iter().map(ToString::to_string).collect();
         assert_eq!(found, expected);
     }
 

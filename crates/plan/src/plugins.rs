@@ -77,7 +77,7 @@ impl Seen {
         let former: Vec<_> = self.registered.iter().filter(|it| is_former(it, plugin)).collect();
         let is_new = register || !former.is_empty();
         let is_behind = |it: &&Mount| is_new || it.version != entry.version || !runs(it, &entry);
-        let mounts: Vec<_> = self.of(&entry).filter(is_behind).collect();
+        let mounts: Vec<_> = self.mounts_using(&entry).filter(is_behind).collect();
         (is_new || !mounts.is_empty()).then_some(Delivery { plugin, register, mounts, former })
     }
 
@@ -88,19 +88,19 @@ impl Seen {
         self.registered.iter().filter(move |entry| entry.is_delivered() && !is_declared(entry))
     }
 
-    fn of<'a>(&'a self, entry: &Registered) -> impl Iterator<Item = &'a Mount> {
+    fn mounts_using<'a>(&'a self, entry: &Registered) -> impl Iterator<Item = &'a Mount> {
         self.mounts.iter().filter(|it| it.is_of(entry.kind, &entry.name))
     }
 
     /// Returns the mounts that need this entry, now or under the next leader.
     pub fn using<'a>(&'a self, entry: &Registered) -> impl Iterator<Item = &'a Mount> {
-        self.of(entry)
+        self.mounts_using(entry)
             .filter(|it| it.version == entry.version || it.running_version == entry.version)
     }
 
     /// Returns the mounts that run exactly this binary.
     pub fn running<'a>(&'a self, entry: &Registered) -> impl Iterator<Item = &'a Mount> {
-        self.of(entry).filter(|mount| runs(mount, entry))
+        self.mounts_using(entry).filter(|mount| runs(mount, entry))
     }
 
     /// Returns the `status` message for when no steps remain, or `None` if there are no plugins.

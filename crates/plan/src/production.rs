@@ -16,12 +16,12 @@ pub struct Gap {
     /// The risk.
     pub why: &'static str,
     /// The document field or command that fixes it.
-    pub mend: &'static str,
+    pub remedy: &'static str,
 }
 
 impl fmt::Display for Gap {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} ({})", self.what, self.mend)
+        write!(f, "{} ({})", self.what, self.remedy)
     }
 }
 
@@ -33,13 +33,13 @@ pub struct ObservedFacts {
     /// The number of zones that have servers, if known.
     pub zones: Option<usize>,
     /// Whether a snapshot has passed a restore test, if known.
-    pub proven: Option<bool>,
+    pub restore_tested: Option<bool>,
 }
 
 /// Returns all gaps, most severe first.
 pub fn gaps(cluster: &Cluster, known: ObservedFacts) -> Vec<Gap> {
     let (keys, snapshots) = (&cluster.keys, &cluster.snapshots);
-    let gap = |is_there: bool, what, why, mend| is_there.then_some(Gap { what, why, mend });
+    let gap = |is_there: bool, what, why, remedy| is_there.then_some(Gap { what, why, remedy });
     let (software, version) = (cluster.servers.software, &cluster.servers.version);
     let several = !known.one_machine && cluster.servers.replicas.count() > 1;
     [
@@ -86,7 +86,7 @@ pub fn gaps(cluster: &Cluster, known: ObservedFacts) -> Vec<Gap> {
             "spec.snapshots.store",
         ),
         gap(
-            known.proven == Some(false),
+            known.restore_tested == Some(false),
             "no verified snapshot",
             "no snapshot has passed a restore test yet",
             "vaultyard snapshot verify --restore",
@@ -128,7 +128,7 @@ mod tests {
         cluster.snapshots.interval = Some(Duration::from_secs(3600));
         let (bucket, prefix) = (Bucket::new("snapshots").unwrap(), Prefix::new("vault").unwrap());
         cluster.snapshots.store = Store::GoogleStorage { bucket, prefix };
-        (cluster, ObservedFacts { one_machine: false, zones: Some(3), proven: Some(true) })
+        (cluster, ObservedFacts { one_machine: false, zones: Some(3), restore_tested: Some(true) })
     }
 
     #[track_caller]
@@ -149,7 +149,7 @@ mod tests {
         };
         check(former, &["key beside data"]);
         check(|_, known| known.zones = Some(1), &["one zone"]);
-        check(|_, known| (known.zones, known.proven) = (None, None), &[]);
+        check(|_, known| (known.zones, known.restore_tested) = (None, None), &[]);
         let alone = |cluster: &mut Cluster, known: &mut ObservedFacts| {
             cluster.servers.replicas = sample::cluster(1).servers.replicas;
             known.zones = Some(1);
@@ -165,6 +165,6 @@ mod tests {
             cluster.snapshots.store = Store::Directory { path: None };
         };
         check(beside, &["snapshots beside data"]);
-        check(|_, known| known.proven = Some(false), &["no verified snapshot"]);
+        check(|_, known| known.restore_tested = Some(false), &["no verified snapshot"]);
     }
 }

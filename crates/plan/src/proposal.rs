@@ -23,7 +23,7 @@ pub enum Before {
 
 impl Before {
     /// Returns the backup for this cluster. `snapshot` is false if the user opted out.
-    pub fn of(cluster: &Cluster, snapshot: bool) -> Self {
+    pub fn new(cluster: &Cluster, snapshot: bool) -> Self {
         match (&cluster.servers.bucket, snapshot) {
             (Some(_), _) => Self::Bucket,
             (None, true) => Self::Snapshot,
@@ -58,7 +58,7 @@ impl Expected {
     pub const ON_KUBERNETES: Duration = Duration::from_secs(12);
 
     /// Builds the estimate from `(name, is leader)` pairs sorted by name. Each server takes `each`.
-    pub fn of<'a>(servers: impl Iterator<Item = (&'a str, bool)>, each: Duration) -> Self {
+    pub fn for_servers<'a>(servers: impl Iterator<Item = (&'a str, bool)>, each: Duration) -> Self {
         let (leader, others): (Vec<_>, Vec<_>) = servers.partition(|(_, leads)| *leads);
         let order = others.into_iter().rev().chain(leader);
         let order: Vec<_> = order.map(|(name, _)| name.to_owned()).collect();
@@ -111,7 +111,7 @@ impl Proposal {
             false => ConfigurationChange::Restart,
         };
         let servers = (before.replicas.count(), after.replicas.count());
-        let kept = Before::of(new, true);
+        let kept = Before::new(new, true);
         Self { version, configuration, plugins, plugins_first, servers, kept, expected: None }
     }
 
@@ -326,7 +326,7 @@ are lost";
         let mut new = old.clone();
         new.servers.performance_multiplier += 1;
         let servers = [("vault-0", false), ("vault-1", true), ("vault-2", false)];
-        let expected = Expected::of(servers.into_iter(), Expected::ON_KUBERNETES);
+        let expected = Expected::for_servers(servers.into_iter(), Expected::ON_KUBERNETES);
         let proposal = |new| Proposal {
             expected: Some(expected.clone()),
             ..Proposal::between(&old, new, UpgradePath::BothWays)

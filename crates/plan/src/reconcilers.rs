@@ -15,7 +15,7 @@ pub struct Row {
     /// Its name in `status` and in logs.
     pub name: &'static str,
     /// Where its state is reported.
-    pub told: ReportScope,
+    pub report_scope: ReportScope,
     /// Its name in unsealer reports. Must not change: pods of other versions read it.
     pub reported_as: &'static str,
     /// Whether the cluster needs this reconciler.
@@ -189,10 +189,10 @@ macro_rules! declare_rows {
 }
 reconciler_table!(declare_rows);
 
-const fn row(name: &'static str, told: ReportScope) -> Row {
+const fn row(name: &'static str, report_scope: ReportScope) -> Row {
     Row {
         name,
-        told,
+        report_scope,
         reported_as: name,
         wanted: |_| true,
         trusted: false,

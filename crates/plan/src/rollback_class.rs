@@ -32,7 +32,7 @@ impl RollbackClass {
         let (before, after) = (&old.servers.version, &new.servers.version);
         if before != after && versions::upgrade_path(new.servers.software, after, before).is_err() {
             let versions = [before.clone(), after.clone()];
-            return Self::Restore { versions, kept: Before::of(new, true) };
+            return Self::Restore { versions, kept: Before::new(new, true) };
         }
         if let Some(fault) =
             change::refuse(new, old).into_iter().next().or(change::shrunk(new, old))

@@ -156,7 +156,7 @@ fn decide<'a>(seen: &'a Observed, wanted: Wanted<'_>) -> Next<'a> {
     if let Some(server) = heir(seen, wanted) {
         return Next::Replace { server, leads: false };
     }
-    if let Err(held) = sound(seen, lame) {
+    if let Err(held) = check_healthy(seen, lame) {
         return Next::Held(held);
     }
     let standby =
@@ -196,7 +196,7 @@ pub(crate) fn lame<'a>(
     wanted: Wanted<'_>,
 ) -> Vec<(&'a ServerName, HealthIssue)> {
     let lacks = |server| {
-        let lacks = health_issue::of(server, seen, wanted.version);
+        let lacks = health_issue::for_server(server, seen, wanted.version);
         let is_stale = wanted.stale.contains_key(server);
         Some((server, lacks.into_iter().find(|lack| bars(lack, is_stale))?))
     };
@@ -209,13 +209,13 @@ pub(crate) fn lame<'a>(
 /// Returns the [`RolloutHold`] that still applies.
 pub fn settled(seen: &Observed, version: &Version) -> Result<(), RolloutHold> {
     let lame = seen.servers.keys().filter_map(|server| {
-        Some((server, health_issue::of(server, seen, version).into_iter().next()?))
+        Some((server, health_issue::for_server(server, seen, version).into_iter().next()?))
     });
-    sound(seen, lame.collect())
+    check_healthy(seen, lame.collect())
 }
 
 /// Checks that no server has a health issue and reads through the leader succeed.
-pub(crate) fn sound(
+pub(crate) fn check_healthy(
     seen: &Observed,
     lame: Vec<(&ServerName, HealthIssue)>,
 ) -> Result<(), RolloutHold> {
@@ -500,13 +500,13 @@ mod tests {
                 return Ok(());
             }
             let others = seen.servers.keys().filter(|other| *other != server);
-            let sound = others.filter(|other| {
-                let lacks = health_issue::of(other, &seen, &version);
+            let healthy = others.filter(|other| {
+                let lacks = health_issue::for_server(other, &seen, &version);
                 seen.voter(other) == Some(true) && lacks.is_empty()
             });
-            let sound = sound.count();
+            let healthy = healthy.count();
             if seen.servers.len() > 1 {
-                prop_assert!(sound > seen.servers.len() / 2, "{sound} sound ones stay");
+                prop_assert!(healthy > seen.servers.len() / 2, "{healthy} sound ones stay");
             }
             let of_it = &seen.servers[server];
             prop_assert_eq!(leads, of_it.pid().is_some() && of_it.state() == Some(State::Active));

@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use vaultyard_model::ServerName;
 use vaultyard_model::observed::{Observed, ServerSeen, State};
 
-use crate::rollout::{Next, RolloutHold, Wanted, lame, settled, sound};
+use crate::rollout::{Next, RolloutHold, Wanted, check_healthy, lame, settled};
 use crate::shutdown::{HandOver, hand_over};
 
 /// Returns the next step for removing surplus servers, or `None` if there are none.
@@ -26,7 +26,7 @@ pub(crate) fn fewer<'a>(seen: &'a Observed, wanted: Wanted<'_>) -> Option<Next<'
     let well = seen.servers.len() - lame.len();
     let (goes_lame, stays_lame): (Vec<_>, Vec<_>) =
         lame.into_iter().partition(|(server, _)| unwanted(server));
-    if let Err(held) = sound(seen, stays_lame) {
+    if let Err(held) = check_healthy(seen, stays_lame) {
         return Some(Next::Held(held));
     }
     let leads = |server: &&ServerName| {
@@ -219,19 +219,19 @@ mod tests {
             to in 1u8..=9,
             leaders in proptest::collection::vec(0u8..9, 40),
         ) {
-            let (mut standing, none) = (from, Of::new());
+            let (mut server_count, none) = (from, Of::new());
             for leader in leaders.into_iter().chain(std::iter::repeat_n(0, 20)) {
-                let mut seen = cluster(standing);
-                leads(&mut seen, leader % standing);
+                let mut seen = cluster(server_count);
+                leads(&mut seen, leader % server_count);
                 match step(&seen, to, &none).split(' ').next() {
-                    Some("add") => standing += 1,
-                    Some("remove") => standing -= 1,
+                    Some("add") => server_count += 1,
+                    Some("remove") => server_count -= 1,
                     Some("replace") => {}
                     Some("done") => break,
                     other => return Err(TestCaseError::fail(format!("{other:?}"))),
                 }
             }
-            prop_assert_eq!(standing, to);
+            prop_assert_eq!(server_count, to);
         }
     }
 }

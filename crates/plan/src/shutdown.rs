@@ -60,7 +60,7 @@ pub fn hand_over<'a>(seen: &'a Observed, server: &ServerName, wanted: &Version) 
     }
     let mut others = seen.servers.keys().filter(|other| *other != server);
     let successor = others.find(|other| {
-        let lacks = health_issue::of(other, seen, wanted);
+        let lacks = health_issue::for_server(other, seen, wanted);
         seen.voter(other) == Some(true)
             && !lacks.iter().any(health_issue::HealthIssue::bars_service)
     });

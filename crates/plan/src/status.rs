@@ -74,7 +74,7 @@ pub fn compose(input: Input<'_>) -> Status {
 fn server(site: &Site, input: &Input<'_>, unsealer: Option<&Waiting>) -> ServerStatus {
     let seen = input.seen.servers.get(&site.name);
     let state = seen.and_then(ServerSeen::state);
-    let lacks = health_issue::of(&site.name, input.seen, &input.cluster.servers.version);
+    let lacks = health_issue::for_server(&site.name, input.seen, &input.cluster.servers.version);
     let mut why: Vec<String> = lacks.iter().map(HealthIssue::to_string).collect();
     why.extend(seen.and_then(|seen| starved(seen, input.seen.at)));
     if let Probe::Failing { leader, error, .. } = &input.seen.probe
@@ -177,7 +177,10 @@ fn plugins(input: &Input<'_>) -> Option<Waiting> {
     let unseen = || {
         Some(Waiting { reason: "the plugins have not been checked yet".to_owned(), stuck: false })
     };
-    input.reconcilers.of(&reconcilers::PLUGINS).map_or_else(unseen, |report| report.waiting.clone())
+    input
+        .reconcilers
+        .report_for(&reconcilers::PLUGINS)
+        .map_or_else(unseen, |report| report.waiting.clone())
 }
 
 /// Returns why a new cluster cannot become ready without an operator. A stuck server does not count while the others
@@ -289,7 +292,7 @@ fn conditions(phase: Phase, why: &str, input: &Input<'_>) -> Vec<Condition> {
     let known = production::ObservedFacts {
         one_machine: input.target == "local",
         zones: (!zones.is_empty()).then_some(zones.len()),
-        proven: None,
+        restore_tested: None,
     };
     all.push(production::condition(&production::gaps(input.cluster, known)));
     let servers = &input.cluster.servers;

@@ -45,7 +45,7 @@ enum Why {
     /// The newer minor writes what the older one cannot read.
     Older,
     /// An earlier patch release that is not known to read the later one's data.
-    Unproven,
+    Unverified,
     /// The two versions cannot run in one cluster.
     Broken(&'static MinorUpgrade),
     /// The table has no row for this change.
@@ -63,10 +63,10 @@ pub fn upgrade_path(
 ) -> Result<UpgradePath, Refused> {
     let refused = |why, open| Refused { from: from.clone(), to: to.clone(), why, open };
     if from.minor() == to.minor() {
-        return match from.patch() == to.patch() || is_proven(software, from, to) {
+        return match from.patch() == to.patch() || is_known_compatible(software, from, to) {
             true => Ok(UpgradePath::BothWays),
             false if from.patch() < to.patch() => Ok(UpgradePath::OneWay),
-            false => Err(refused(Why::Unproven, Vec::new())),
+            false => Err(refused(Why::Unverified, Vec::new())),
         };
     }
     let takes_any_later = LATER_MINORS.iter().any(|(of, _)| *of == software);
@@ -87,7 +87,7 @@ pub fn upgrade_path(
 }
 
 /// Returns whether two patch releases of one minor version are known to read each other's data.
-fn is_proven(software: Software, one: &Version, other: &Version) -> bool {
+fn is_known_compatible(software: Software, one: &Version, other: &Version) -> bool {
     let patches = (one.patch().min(other.patch()), one.patch().max(other.patch()));
     let is_pair = |pair: &table::Pair| {
         (pair.software, pair.minor, pair.patches) == (software, one.minor(), patches)
@@ -117,7 +117,7 @@ pub fn unfit<'a>(
 fn is_unfit(software: Software, change: &VersionChange, version: &Version) -> bool {
     let towards = &change.towards;
     let cannot =
-        || upgrade_path(software, towards, version).is_err_and(|it| it.why != Why::Unproven);
+        || upgrade_path(software, towards, version).is_err_and(|it| it.why != Why::Unverified);
     change.led && version < towards && cannot()
 }
 
@@ -164,7 +164,7 @@ impl Display for NoRollback {
             ),
             Self::Passed { towards, refused, snapshot, taken } => {
                 let to = &refused.to;
-                let why = if refused.why == Why::Unproven { "is not known to" } else { "cannot" };
+                let why = if refused.why == Why::Unverified { "is not known to" } else { "cannot" };
                 write!(
                     f,
                     "cannot roll back: {towards} has been leader, and {to} {why} read its data. "
@@ -226,7 +226,7 @@ impl Display for Refused {
             Why::Older => {
                 return write!(f, "{new} cannot read data that {old} has written; {RESTORE}");
             }
-            Why::Unproven => {
+            Why::Unverified => {
                 return write!(
                     f,
                     "{to} is not known to read data that {from} has written; {RESTORE}"
@@ -288,8 +288,8 @@ mod tests {
         assert_eq!(back(&half, "2.7.2"), Ok(version("2.6.2")));
         let passed = back(&change(&["2.6.2"], "2.7.2", true), "2.7.2").unwrap_err().to_string();
         assert!(passed.contains("20261129T225620Z") && passed.contains("2.6.2 cannot"), "{passed}");
-        let unproven = change(&["2.7.2"], "2.7.3", true);
-        let why = back(&unproven, "2.7.3").unwrap_err().to_string();
+        let unverified = change(&["2.7.2"], "2.7.3", true);
+        let why = back(&unverified, "2.7.3").unwrap_err().to_string();
         assert!(why.contains("2.7.2 is not known to read its data"), "{why}");
         assert_eq!(back(&change(&["2.7.2"], "2.7.3", false), "2.7.3"), Ok(version("2.7.2")));
         let without = VersionChange { snapshot: None, ..change(&["2.6.2"], "2.7.2", true) };
@@ -330,8 +330,9 @@ mod tests {
         assert_eq!(bao("2.7.2", "2.7.1"), Ok(UpgradePath::BothWays));
         assert_eq!(bao("2.7.2", "2.7.3"), Ok(UpgradePath::OneWay));
         assert_eq!(bao("2.7.3", "2.7.3"), Ok(UpgradePath::BothWays));
-        let unproven = format!("2.7.2 is not known to read data that 2.7.3 has written; {RESTORE}");
-        assert_eq!(bao("2.7.3", "2.7.2").unwrap_err(), unproven);
+        let unverified =
+            format!("2.7.2 is not known to read data that 2.7.3 has written; {RESTORE}");
+        assert_eq!(bao("2.7.3", "2.7.2").unwrap_err(), unverified);
         assert_eq!(bao("2.6.2", "2.7.2"), Ok(UpgradePath::OneWay));
         assert_eq!(bao("2.5.3", "2.7.0"), Ok(UpgradePath::OneWay));
         assert_eq!(bao("2.5.3", "2.6.3"), Ok(UpgradePath::OneWay));

@@ -69,12 +69,12 @@ impl Acceptor {
 
     /// Serves until `shutdown` completes, then shuts down as its result specifies.
     pub(crate) async fn run(mut self, shutdown: impl Future<Output = Ending>) {
-        let (tell, stage) = watch::channel(Stage::Serving);
+        let (stage_tx, stage) = watch::channel(Stage::Serving);
         let shared = Arc::clone(&self.shared);
         let mut end = std::pin::pin!(async {
             let Ending { linger, grace } = shutdown.await;
             shared.leaving.store(true, Ordering::Relaxed);
-            tell.send_replace(Stage::Leaving);
+            stage_tx.send_replace(Stage::Leaving);
             tokio::time::sleep(linger).await;
             grace
         });
@@ -87,7 +87,7 @@ impl Acceptor {
             }
         };
         drop(self.listener);
-        tell.send_replace(Stage::Closing);
+        stage_tx.send_replace(Stage::Closing);
         let all = async { while self.tasks.join_next().await.is_some() {} };
         if timeout(grace, all).await.is_err() {
             tracing::warn!(

@@ -89,8 +89,9 @@ fn is_read(certificate: &CertificateDer<'_>) -> bool {
 /// Returns the `Client-Cert` value (RFC 9440, section 2.2) for a client with verified key possession.
 pub(crate) fn header(tls: &ServerConnection) -> Option<HeaderValue> {
     let certificate = tls.peer_certificates()?.first()?;
-    let proven = tls.protocol_version() == Some(ProtocolVersion::TLSv1_3) || is_read(certificate);
-    let value = proven.then(|| format!(":{}:", STANDARD.encode(certificate)))?;
+    let is_verified =
+        tls.protocol_version() == Some(ProtocolVersion::TLSv1_3) || is_read(certificate);
+    let value = is_verified.then(|| format!(":{}:", STANDARD.encode(certificate)))?;
     HeaderValue::try_from(value).ok()
 }
 

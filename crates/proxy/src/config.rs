@@ -32,7 +32,7 @@ pub struct Serving {
     /// The server's maximum request duration.
     pub request: Duration,
     /// Whether a "not the leader" response guarantees that the server did not start the request.
-    pub refusals_prove: bool,
+    pub refusals_are_retryable: bool,
     /// The header in which the servers accept client certificates from this proxy (RFC 9440 format), if any.
     pub certificates: Option<HeaderName>,
 }
@@ -40,7 +40,7 @@ pub struct Serving {
 impl Default for Serving {
     /// Returns OpenBao's defaults, which trust no proxy.
     fn default() -> Self {
-        Self { request: Duration::from_secs(90), refusals_prove: false, certificates: None }
+        Self { request: Duration::from_secs(90), refusals_are_retryable: false, certificates: None }
     }
 }
 

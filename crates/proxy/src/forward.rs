@@ -83,7 +83,7 @@ pub(crate) async fn forward(
     }
     let (mut head, incoming) = request.into_parts();
     let wrapped = head.headers.contains_key(send::WRAP);
-    let mut kind = Kind::of(&head.method, head.uri.path(), wrapped);
+    let mut kind = Kind::classify(&head.method, head.uri.path(), wrapped);
     if let Err((status, message)) = admit(&head, &shared.limits) {
         shared.metrics.ended(kind, Outcome::Refused);
         return answer::error(status, &message);

@@ -48,10 +48,10 @@ impl Handle {
     ///
     /// # Errors
     /// [`BindError::TlsName`], in which case nothing changes.
-    pub fn stand(&self, servers: &[Server]) -> Result<(), BindError> {
-        self.shared.field.upstreams.stand(servers)?;
+    pub fn set_servers(&self, servers: &[Server]) -> Result<(), BindError> {
+        self.shared.field.upstreams.set_servers(servers)?;
         let names = servers.iter().map(|server| server.name.clone()).collect();
-        self.shared.leadership.stand(names);
+        self.shared.leadership.set_servers(names);
         Ok(())
     }
 
@@ -68,7 +68,7 @@ impl Handle {
     }
 
     /// Sets the thumbprint of the ACME account whose challenges the proxy answers.
-    pub fn prove(&self, account: Option<String>) {
+    pub fn set_acme_thumbprint(&self, account: Option<String>) {
         *self.shared.account.write().unwrap_or_else(PoisonError::into_inner) = account;
     }
 

@@ -33,7 +33,7 @@ pub(crate) struct Stream {
     /// The value of `Content-Length`.
     length: Option<u64>,
     data_ended: bool,
-    wish: Option<ContinueSignal>,
+    continue_signal: Option<ContinueSignal>,
 }
 
 /// Signals that a client that sent `Expect: 100-continue` should send its body.
@@ -48,15 +48,15 @@ impl ContinueSignal {
 }
 
 impl Stream {
-    /// Wraps a stream. `wish` is set when the body is first read and the client is waiting for 100 Continue.
+    /// Wraps a stream. `continue_signal` is set when the body is first read and the client is waiting for 100 Continue.
     pub(crate) fn new(
         frames: RecvStream,
         headers: &HeaderMap,
-        wish: Option<ContinueSignal>,
+        continue_signal: Option<ContinueSignal>,
     ) -> Self {
         let length = headers.get(http::header::CONTENT_LENGTH);
         let length = length.and_then(|text| text.to_str().ok()?.parse().ok());
-        Self { frames, length, data_ended: false, wish }
+        Self { frames, length, data_ended: false, continue_signal }
     }
 
     fn poll_frame(
@@ -66,9 +66,9 @@ impl Stream {
         if !self.data_ended {
             let data = self.frames.poll_data(cx);
             if data.is_pending()
-                && let Some(wish) = self.wish.take()
+                && let Some(continue_signal) = self.continue_signal.take()
             {
-                wish.0.store(true, Ordering::Relaxed);
+                continue_signal.0.store(true, Ordering::Relaxed);
             }
             if let Some(data) = ready!(data) {
                 return Poll::Ready(Some(data.and_then(|data| {

@@ -66,7 +66,7 @@ impl LeaderTracker {
     }
 
     /// Sets the number of servers. Existing servers keep their indices.
-    pub(crate) fn stand(&mut self, servers: usize, now: Instant) {
+    pub(crate) fn set_servers(&mut self, servers: usize, now: Instant) {
         self.servers.resize(servers, ServerHealth::default());
         if self.leader.is_some_and(|leader| leader.server >= servers) {
             self.depose(now);
@@ -81,7 +81,7 @@ impl LeaderTracker {
     /// Records the result of a health check sent at `asked`.
     ///
     /// Two servers can briefly both report active; the one that became active last wins.
-    pub(crate) fn heard(
+    pub(crate) fn record_health(
         &mut self,
         server: usize,
         answer: HealthAnswer,
@@ -180,8 +180,8 @@ impl LeaderTracker {
 pub(crate) struct Leadership {
     known: Mutex<TrackedServers>,
     gate: Arc<Gate>,
-    told: watch::Sender<Option<Leader>>,
-    told_name: watch::Sender<Option<ServerName>>,
+    leader_tx: watch::Sender<Option<Leader>>,
+    leader_name_tx: watch::Sender<Option<ServerName>>,
     wake: Notify,
     metrics: Arc<Metrics>,
 }
@@ -201,8 +201,8 @@ impl Leadership {
                 names,
             }),
             gate,
-            told: watch::Sender::new(None),
-            told_name: watch::Sender::new(None),
+            leader_tx: watch::Sender::new(None),
+            leader_name_tx: watch::Sender::new(None),
             wake: Notify::new(),
             metrics,
         }
@@ -210,12 +210,12 @@ impl Leadership {
 
     /// Subscribes to leader changes.
     pub(crate) fn subscribe(&self) -> watch::Receiver<Option<Leader>> {
-        self.told.subscribe()
+        self.leader_tx.subscribe()
     }
 
     /// Subscribes to the leader's name.
     pub(crate) fn subscribe_name(&self) -> watch::Receiver<Option<ServerName>> {
-        self.told_name.subscribe()
+        self.leader_name_tx.subscribe()
     }
 
     /// Returns a server's index in the configuration.
@@ -224,15 +224,15 @@ impl Leadership {
     }
 
     /// Replaces the list of servers. Existing servers keep their indices.
-    pub(crate) fn stand(&self, names: Vec<ServerName>) {
-        self.change(|tracker, now| tracker.stand(names.len(), now));
+    pub(crate) fn set_servers(&self, names: Vec<ServerName>) {
+        self.change(|tracker, now| tracker.set_servers(names.len(), now));
         self.lock().names = names;
         self.ask_now();
     }
 
-    /// See [`LeaderTracker::heard`].
-    pub(crate) fn heard(&self, server: usize, answer: HealthAnswer, asked: Instant) {
-        self.change(|tracker, now| tracker.heard(server, answer, asked, now));
+    /// See [`LeaderTracker::record_health`].
+    pub(crate) fn record_health(&self, server: usize, answer: HealthAnswer, asked: Instant) {
+        self.change(|tracker, now| tracker.record_health(server, answer, asked, now));
     }
 
     /// Calls [`LeaderTracker::refused`] and polls all servers immediately.
@@ -289,9 +289,9 @@ impl Leadership {
         }
         // Notify under the lock, so that the gate sees leaders in order.
         self.gate.set_leader(after);
-        self.told.send_replace(after);
+        self.leader_tx.send_replace(after);
         let name = after.and_then(|leader| names.get(leader.server));
-        self.told_name.send_replace(name.cloned());
+        self.leader_name_tx.send_replace(name.cloned());
         if after.is_some() {
             self.metrics.leader_changes.inc();
         }
@@ -321,9 +321,9 @@ mod tests {
             Self { tracker: LeaderTracker::new(3, now), now }
         }
 
-        fn heard(&mut self, server: usize, active: bool) -> Option<usize> {
+        fn record_health(&mut self, server: usize, active: bool) -> Option<usize> {
             let answer = if active { HealthAnswer::Active } else { HealthAnswer::NotActive };
-            self.tracker.heard(server, answer, self.now, self.now);
+            self.tracker.record_health(server, answer, self.now, self.now);
             self.leader()
         }
 
@@ -335,49 +335,49 @@ mod tests {
     #[test]
     fn only_an_active_server_leads() {
         let mut play = Play::new();
-        assert_eq!(play.heard(0, false), None);
-        assert_eq!(play.heard(1, true), Some(1));
-        assert_eq!(play.heard(0, false), Some(1));
-        assert_eq!(play.heard(1, false), None);
+        assert_eq!(play.record_health(0, false), None);
+        assert_eq!(play.record_health(1, true), Some(1));
+        assert_eq!(play.record_health(0, false), Some(1));
+        assert_eq!(play.record_health(1, false), None);
     }
 
     #[test]
     fn a_server_that_does_not_say_how_it_is_goes_on_as_it_was() {
         let mut play = Play::new();
-        play.heard(0, true);
-        play.tracker.heard(0, HealthAnswer::Unclear, play.now, play.now);
-        play.tracker.heard(1, HealthAnswer::Unclear, play.now, play.now);
+        play.record_health(0, true);
+        play.tracker.record_health(0, HealthAnswer::Unclear, play.now, play.now);
+        play.tracker.record_health(1, HealthAnswer::Unclear, play.now, play.now);
         assert_eq!(play.leader(), Some(0));
     }
 
     #[test]
     fn of_two_active_servers_the_one_that_began_last_leads() {
         let mut play = Play::new();
-        play.heard(0, true);
-        assert_eq!(play.heard(1, true), Some(1));
-        assert_eq!(play.heard(0, true), Some(1));
-        assert_eq!(play.heard(1, false), None);
-        assert_eq!(play.heard(0, true), Some(0));
+        play.record_health(0, true);
+        assert_eq!(play.record_health(1, true), Some(1));
+        assert_eq!(play.record_health(0, true), Some(1));
+        assert_eq!(play.record_health(1, false), None);
+        assert_eq!(play.record_health(0, true), Some(0));
     }
 
     #[test]
     fn a_refusal_deposes_until_a_later_poll_says_otherwise() {
         let mut play = Play::new();
-        play.heard(0, true);
+        play.record_health(0, true);
         let leader = play.tracker.leader().unwrap();
         play.tracker.refused(leader, play.now);
         assert_eq!(play.leader(), None);
-        assert_eq!(play.heard(0, true), None, "asked before the distrust ended");
+        assert_eq!(play.record_health(0, true), None, "asked before the distrust ended");
         play.now += DISTRUST;
-        assert_eq!(play.heard(0, true), Some(0));
+        assert_eq!(play.record_health(0, true), Some(0));
     }
 
     #[test]
     fn a_late_refusal_by_an_earlier_leader_is_nothing_new() {
         let mut play = Play::new();
-        play.heard(0, true);
+        play.record_health(0, true);
         let earlier = play.tracker.leader().unwrap();
-        play.heard(1, true);
+        play.record_health(1, true);
         play.tracker.refused(earlier, play.now);
         assert_eq!(play.leader(), Some(1));
     }
@@ -385,24 +385,24 @@ mod tests {
     #[test]
     fn servers_come_and_go_and_one_that_is_gone_does_not_lead() {
         let mut play = Play::new();
-        play.tracker.stand(4, play.now);
-        assert_eq!(play.heard(3, true), Some(3));
-        play.tracker.stand(3, play.now);
-        assert_eq!(play.heard(3, true), None);
-        assert_eq!(play.heard(2, true), Some(2));
-        play.tracker.stand(4, play.now);
+        play.tracker.set_servers(4, play.now);
+        assert_eq!(play.record_health(3, true), Some(3));
+        play.tracker.set_servers(3, play.now);
+        assert_eq!(play.record_health(3, true), None);
+        assert_eq!(play.record_health(2, true), Some(2));
+        play.tracker.set_servers(4, play.now);
         assert_eq!(play.leader(), Some(2));
     }
 
     #[test]
     fn an_excluded_server_does_not_lead() {
         let mut play = Play::new();
-        play.heard(0, true);
+        play.record_health(0, true);
         play.tracker.exclude(0, play.now);
         assert_eq!(play.leader(), None);
-        assert_eq!(play.heard(0, true), None);
+        assert_eq!(play.record_health(0, true), None);
         play.tracker.include(0);
-        assert_eq!(play.heard(0, true), Some(0));
+        assert_eq!(play.record_health(0, true), Some(0));
     }
 
     #[test]
@@ -411,14 +411,14 @@ mod tests {
         let soon = Duration::from_millis(100);
         assert!(play.tracker.pause(0, play.now) < soon);
         assert_eq!(play.tracker.pause(0, play.now + Duration::from_secs(60)), soon);
-        play.heard(0, true);
+        play.record_health(0, true);
         assert!(play.tracker.pause(0, play.now) > soon);
         assert!(play.tracker.pause(1, play.now) > play.tracker.pause(0, play.now));
         play.tracker.begin_change();
         assert!(play.tracker.pause(0, play.now) < soon && play.tracker.pause(1, play.now) < soon);
         play.tracker.end_change(play.now);
         assert_eq!(play.leader(), None);
-        play.heard(0, true);
+        play.record_health(0, true);
         assert!(play.tracker.pause(0, play.now) > soon);
     }
 
@@ -426,11 +426,11 @@ mod tests {
     fn a_server_that_says_nothing_is_asked_in_haste_only_once_it_answers() {
         let mut play = Play::new();
         let later = play.now + Duration::from_secs(60);
-        play.tracker.heard(0, HealthAnswer::Nothing, play.now, play.now);
+        play.tracker.record_health(0, HealthAnswer::Nothing, play.now, play.now);
         for now in [play.now, later] {
             assert!(play.tracker.pause(0, now) > play.tracker.pause(1, now));
         }
-        play.heard(0, false);
+        play.record_health(0, false);
         for now in [play.now, later] {
             assert_eq!(play.tracker.pause(0, now), play.tracker.pause(1, now));
         }
@@ -439,9 +439,9 @@ mod tests {
     #[test]
     fn what_an_excluded_server_says_still_tells_that_it_can_be_reached() {
         let mut play = Play::new();
-        play.tracker.heard(0, HealthAnswer::Nothing, play.now, play.now);
+        play.tracker.record_health(0, HealthAnswer::Nothing, play.now, play.now);
         play.tracker.exclude(0, play.now);
-        play.heard(0, true);
+        play.record_health(0, true);
         assert_eq!(play.tracker.pause(0, play.now), play.tracker.pause(1, play.now));
     }
 }

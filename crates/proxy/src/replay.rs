@@ -26,7 +26,7 @@ impl Kind {
     }
 
     /// Classifies a buffered request. `wrapped` is true if it asks for response wrapping.
-    pub(crate) fn of(method: &Method, path: &str, wrapped: bool) -> Self {
+    pub(crate) fn classify(method: &Method, path: &str, wrapped: bool) -> Self {
         let lists = method.as_str() == "LIST" || method == Method::HEAD;
         let reads = lists || method == Method::GET || method == Method::OPTIONS;
         if reads && !wrapped && (lists || !makes_something(path)) {
@@ -300,8 +300,8 @@ mod tests {
         ];
         for (method, path, kind) in table {
             let method = Method::from_bytes(method.as_bytes()).unwrap();
-            assert_eq!(Kind::of(&method, path, false), kind, "{method} {path}");
+            assert_eq!(Kind::classify(&method, path, false), kind, "{method} {path}");
         }
-        assert_eq!(Kind::of(&Method::GET, "/v1/secret/data/hello", true), Kind::Write);
+        assert_eq!(Kind::classify(&Method::GET, "/v1/secret/data/hello", true), Kind::Write);
     }
 }

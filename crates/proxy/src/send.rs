@@ -50,7 +50,7 @@ impl PendingRequest {
         let login = path.contains("auth/") && path.contains("/login");
         let lane = Lane { client, login };
         let wrapped = head.headers.contains_key(WRAP);
-        let whole = shared.servers.refusals_prove || all_or_nothing(path, wrapped);
+        let whole = shared.servers.refusals_are_retryable || all_or_nothing(path, wrapped);
         Self { kind, whole, lane, until: Instant::now() + hold, place: QueueEnd::Back, breaks: 0 }
     }
 

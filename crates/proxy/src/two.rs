@@ -62,15 +62,15 @@ pub(crate) async fn serve(
 
 /// Handles one request, unless the client cancels it first.
 async fn answer(session: Session, request: Request<RecvStream>, mut respond: SendResponse<Bytes>) {
-    let wish = ContinueSignal::default();
+    let continue_signal = ContinueSignal::default();
     let asks_for_head = request.method() == Method::HEAD;
     let (head, frames) = request.into_parts();
-    let waits = waits_to_send(&head.headers).then(|| wish.clone());
+    let waits = waits_to_send(&head.headers).then(|| continue_signal.clone());
     let body = Inbound::Two(Stream::new(frames, &head.headers, waits));
     let mut answering = std::pin::pin!(session.answer(Request::from_parts(head, body)));
     let answered = poll_fn(|cx| {
         let answered = answering.as_mut().poll(cx);
-        if answered.is_pending() && wish.take() {
+        if answered.is_pending() && continue_signal.take() {
             let mut go_on = Response::new(());
             *go_on.status_mut() = StatusCode::CONTINUE;
             // An error means that the stream has ended, as the next line will see.

@@ -31,12 +31,12 @@ impl Upstreams {
         tls.alpn_protocols = vec![b"http/1.1".to_vec()];
         let (tls, all) = (TlsConnector::from(Arc::new(tls)), watch::Sender::default());
         let all = Self { tls, source, all };
-        all.stand(servers)?;
+        all.set_servers(servers)?;
         Ok(all)
     }
 
     /// Replaces the list of servers. Those that keep their index keep their connections.
-    pub(crate) fn stand(&self, servers: &[Server]) -> Result<(), BindError> {
+    pub(crate) fn set_servers(&self, servers: &[Server]) -> Result<(), BindError> {
         let kept = self.all.borrow().clone();
         let mut all: Vec<_> = kept.into_iter().take(servers.len()).collect();
         for server in servers.iter().skip(all.len()) {

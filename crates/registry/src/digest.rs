@@ -20,7 +20,7 @@ pub struct NoDigest(String);
 
 impl Digest {
     /// Computes the digest of these bytes.
-    pub fn of(bytes: &[u8]) -> Self {
+    pub fn compute(bytes: &[u8]) -> Self {
         let mut found = [0; 32];
         found.copy_from_slice(digest(&SHA256, bytes).as_ref());
         Self(found)
@@ -122,7 +122,7 @@ mod tests {
     #[test]
     fn a_digest_is_read_as_it_is_written() {
         let empty = "sha256:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
-        assert_eq!(Digest::of(b"").to_string(), empty);
+        assert_eq!(Digest::compute(b"").to_string(), empty);
         assert_eq!(empty.parse(), Ok(Digesting::default().finish()));
         for wrong in ["", "sha256:", "sha512:00", &empty.to_uppercase(), &empty[..70]] {
             assert!(wrong.parse::<Digest>().is_err(), "{wrong}");

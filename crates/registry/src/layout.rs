@@ -110,7 +110,7 @@ impl Layout {
         tag: Option<&str>,
     ) -> Result<(), StoreError> {
         self.must_be_folder()?;
-        let mut feed = Feed::of_bytes(bytes.clone(), manifest);
+        let mut feed = Feed::from_bytes(bytes.clone(), manifest);
         self.put_blob(&mut feed).await?;
         let mut entry = manifest.clone();
         if let Ok(belonging) = serde_json::from_slice::<Belonging>(bytes)

@@ -166,7 +166,7 @@ mod tests {
 
     #[test]
     fn names_are_read_as_docker_and_podman_read_them() {
-        let digest = Digest::of(b"");
+        let digest = Digest::compute(b"");
         for (text, whole) in [
             ("vault", "docker.io/library/vault:latest".to_owned()),
             ("openbao/openbao:2.7.2", "docker.io/openbao/openbao:2.7.2".to_owned()),

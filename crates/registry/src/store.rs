@@ -284,7 +284,7 @@ pub(crate) fn checked_manifest(
     digest: Option<&Digest>,
     said: Option<&str>,
 ) -> Result<Descriptor, StoreError> {
-    let found = Digest::of(bytes);
+    let found = Digest::compute(bytes);
     if let Some(digest) = digest
         && found != *digest
     {

@@ -65,14 +65,14 @@ pub fn installation(
     definition: &Json,
     document: &Json,
 ) -> Vec<Object> {
-    let names = Names::of(cluster);
+    let names = Names::for_cluster(cluster);
     let mut all: Vec<Object> = namespace::namespaces(&names).into();
     all.extend(shared(definition));
     all.extend(admission_policy::admission_policy(cluster, &names, release));
     all.extend(deletion_policy::deletion_policy(&names));
     all.extend(service_account::service_accounts(cluster, &names));
     all.extend(role::roles(cluster, &names));
-    all.extend(network_policy::of_operations(cluster, &names, release));
+    all.extend(network_policy::operations_policies(cluster, &names, release));
     all.extend(deployment::controllers(cluster, &names, release));
     all.push(vault_cluster::vault_cluster(&names, document));
     placement::annotate(cluster, &mut all);
@@ -96,15 +96,15 @@ pub fn workload_of(
     document: &str,
 ) -> Vec<Object> {
     // While two servers share a zone, or are about to, none may require a zone of its own.
-    let largest = &cluster.standing(run.max(cluster.servers.replicas.count()));
-    let cluster = &cluster.standing(servers);
-    let names = Names::of(cluster);
+    let largest = &cluster.with_replicas(run.max(cluster.servers.replicas.count()));
+    let cluster = &cluster.with_replicas(servers);
+    let names = Names::for_cluster(cluster);
     let mut all = vec![config_map::document(&names, document)];
-    all.extend(network_policy::of_the_application(cluster, &names, &release.ports));
+    all.extend(network_policy::application_policies(cluster, &names, &release.ports));
     all.push(service::servers(&names));
     all.push(service::proxy(cluster, &names));
-    all.extend(pod_disruption_budget::of_servers(cluster, &names));
-    all.extend(pod_disruption_budget::of_proxies(cluster, &names));
+    all.extend(pod_disruption_budget::for_servers(cluster, &names));
+    all.extend(pod_disruption_budget::for_proxies(cluster, &names));
     all.push(stateful_set::stateful_set(largest, run, &names, release));
     all.push(deployment::proxy(cluster, &names, release));
     all.extend(optional::objects(cluster, &names));

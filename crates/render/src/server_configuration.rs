@@ -129,11 +129,11 @@ pub fn takes_no_restart(one: &str, other: &str) -> bool {
     one == other || restarting(one).is_some_and(|one| Some(one) == restarting(other))
 }
 
-/// Returns the loaded configuration `told` with the reloadable settings of `declared`. Returns `None` if that changes
+/// Returns the loaded configuration `loaded` with the reloadable settings of `declared`. Returns `None` if that changes
 /// nothing, or if either is invalid.
-pub fn reported_again(told: &str, declared: &str) -> Option<String> {
+pub fn reported_again(loaded: &str, declared: &str) -> Option<String> {
     let read = |text: &str| serde_json::from_str::<Map<String, Json>>(text).ok();
-    let (mut all, mut levels) = (read(told)?, read(declared)?);
+    let (mut all, mut levels) = (read(loaded)?, read(declared)?);
     let before = all.clone();
     levels.retain(|key, _| reloaded(key).is_some());
     all.retain(|key, _| reloaded(key).is_none() || levels.contains_key(key));

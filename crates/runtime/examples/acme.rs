@@ -67,10 +67,10 @@ async fn main() -> Result<(), Failure> {
         let acme = Acme::new(directory, client)?;
         orders.spawn(async move {
             let challenges = DnsChallenges { zone, servers };
-            let wish = CertificateOrder { names: &[name], replaces: None };
+            let new_order = CertificateOrder { names: &[name], replaces: None };
             let (began, memory) = (Instant::now(), Remembered::default());
             let way = (Challenge::Dns01, &challenges as _);
-            acme.obtain(wish, way, &memory, Timestamp::now()).await?;
+            acme.obtain(new_order, way, &memory, Timestamp::now()).await?;
             Ok::<_, Failure>(began.elapsed())
         });
     }

@@ -48,7 +48,7 @@ pub fn from_file(path: &Path, target: Target) -> Result<Document, Failure> {
     };
     let bytes = std::fs::read(path).map_err(unreadable)?;
     let name = path.display().to_string();
-    let encoding = Encoding::of(&bytes);
+    let encoding = Encoding::detect(&bytes);
     match encoding.decode(&bytes) {
         Some(text) => Ok(Document { encoding, ..parse(&name, text, target)? }),
         None => match vaultyard_manifest::parse(&name, &bytes, target) {

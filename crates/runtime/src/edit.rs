@@ -21,10 +21,10 @@ pub struct Edit {
 
 impl Edit {
     /// Prepares an edit if the file contains exactly the declared document. Otherwise prints a note and returns `None`.
-    pub fn of_declared(file: Option<PathBuf>, declared: &str) -> Option<Self> {
+    pub fn from_declared(file: Option<PathBuf>, declared: &str) -> Option<Self> {
         let file = file?;
         let bytes = std::fs::read(&file).ok()?;
-        let encoding = Encoding::of(&bytes);
+        let encoding = Encoding::detect(&bytes);
         let before = encoding.decode(&bytes)?;
         if before == declared {
             return Some(Self { file, encoding, before });

@@ -118,28 +118,30 @@ impl From<Refusal> for Failure {
 
 /// An error whose message names its subject. OS errors do not ("No such file or directory"), so `.map_err(failed)`
 /// does not compile for them ("type annotations needed"). Use [`cannot`] instead.
-pub trait Telling<Which> {}
+pub trait Descriptive<Which> {}
 
-impl<E: Error> Telling<()> for E {}
+impl<E: Error> Descriptive<()> for E {}
 
-/// Gives OS errors a second [`Telling`] impl, which makes type inference fail for them.
+/// Gives OS errors a second [`Descriptive`] impl, which makes type inference fail for them.
 pub(crate) enum Bare {}
 
-impl Telling<Bare> for io::Error {}
-impl Telling<Bare> for Errno {}
+impl Descriptive<Bare> for io::Error {}
+impl Descriptive<Bare> for Errno {}
 
 /// Wraps an error as [`Kind::Failed`]: `.map_err(failed)`.
-pub fn failed<E: Error + Telling<Which> + Send + Sync + 'static, Which>(error: E) -> Failure {
+pub fn failed<E: Error + Descriptive<Which> + Send + Sync + 'static, Which>(error: E) -> Failure {
     Failure::new(Kind::Failed, error)
 }
 
 /// Wraps an error as [`Kind::BadInput`].
-pub fn bad_input<E: Error + Telling<Which> + Send + Sync + 'static, Which>(error: E) -> Failure {
+pub fn bad_input<E: Error + Descriptive<Which> + Send + Sync + 'static, Which>(
+    error: E,
+) -> Failure {
     Failure::new(Kind::BadInput, error)
 }
 
 /// Wraps an error as [`Kind::Refused`].
-pub fn refused<E: Error + Telling<Which> + Send + Sync + 'static, Which>(error: E) -> Failure {
+pub fn refused<E: Error + Descriptive<Which> + Send + Sync + 'static, Which>(error: E) -> Failure {
     Failure::new(Kind::Refused, error)
 }
 

@@ -96,7 +96,7 @@ pub fn clients(
 ) -> Result<BTreeMap<ServerName, Arc<Client>>, Failure> {
     let client = |site: &Site| {
         let name = tls_name(&site.address.host)?;
-        let client = client(site.address.clone(), name, tls).of(software);
+        let client = client(site.address.clone(), name, tls).for_software(software);
         Ok((site.name.clone(), Arc::new(client)))
     };
     sites.iter().map(client).collect()

@@ -137,7 +137,7 @@ mod tests {
 
     #[tokio::test]
     async fn all_that_google_knows_of_an_image_is_read() {
-        let (place, image) = ("europe-docker.pkg.dev/p/vault/openbao", Digest::of(b"image"));
+        let (place, image) = ("europe-docker.pkg.dev/p/vault/openbao", Digest::compute(b"image"));
         let occurrence = |id: &str| {
             json!({
                 "resourceUri": format!("https://{place}@{image}"),
@@ -160,7 +160,7 @@ mod tests {
     #[tokio::test]
     async fn google_is_asked_only_about_images_in_its_registries() {
         let places = ["docker.io/openbao/openbao", "pkg.dev.example.com/a/b", "oci:folder"];
-        let found = known_to_google(&places.map(str::to_owned), Digest::of(b"")).await;
+        let found = known_to_google(&places.map(str::to_owned), Digest::compute(b"")).await;
         assert_eq!(found, Ok(Vec::new()));
     }
 }

@@ -89,9 +89,9 @@ pub fn open_elsewhere(keys: &Keys) -> Result<Opened, Failure> {
 pub fn elsewhere(store: &Store) -> Result<Option<Arc<dyn KeyStore>>, Failure> {
     Ok(match store {
         Store::Directory { .. } | Store::KubernetesSecret => None,
-        Store::GoogleStorage { bucket, prefix } => Some(Arc::new(of_google(bucket, prefix)?)),
+        Store::GoogleStorage { bucket, prefix } => Some(Arc::new(google_store(bucket, prefix)?)),
         Store::S3 { bucket, prefix, region, endpoint } => {
-            Some(Arc::new(of_s3(bucket, prefix, region, endpoint.as_ref())?))
+            Some(Arc::new(s3_store(bucket, prefix, region, endpoint.as_ref())?))
         }
     })
 }
@@ -101,34 +101,34 @@ pub fn for_snapshots(store: &Store) -> Option<Arc<dyn SnapshotStore>> {
     let opened: Result<Arc<dyn SnapshotStore>, Failure> = match store {
         Store::Directory { .. } | Store::KubernetesSecret => return None,
         Store::GoogleStorage { bucket, prefix } => {
-            of_google(bucket, prefix).map(|store| Arc::new(store) as _)
+            google_store(bucket, prefix).map(|store| Arc::new(store) as _)
         }
         Store::S3 { bucket, prefix, region, endpoint } => {
-            of_s3(bucket, prefix, region, endpoint.as_ref()).map(|store| Arc::new(store) as _)
+            s3_store(bucket, prefix, region, endpoint.as_ref()).map(|store| Arc::new(store) as _)
         }
     };
-    Some(opened.unwrap_or_else(|failure| Arc::new(Shut::of(store, &failure))))
+    Some(opened.unwrap_or_else(|failure| Arc::new(Shut::from_failure(store, &failure))))
 }
 
 /// Opens the bucket of the servers' data, for the records of its owner. The servers ignore them.
-pub(crate) fn of_data(servers: &Servers) -> Option<Arc<dyn KeyStore>> {
+pub(crate) fn data_store(servers: &Servers) -> Option<Arc<dyn KeyStore>> {
     let (bucket, prefix) = (servers.bucket.clone()?, Prefix::new("vaultyard")?);
     let store = match servers.environment.get("STORAGE_EMULATOR_HOST") {
         Some(emulator) => {
-            let at = Web::of_emulator(emulator)?;
+            let at = Web::for_emulator(emulator)?;
             GoogleStorage::new(GoogleAccount::anonymous(), Some(&at), bucket, prefix).ok()?
         }
-        None => of_google(&bucket, &prefix).ok()?,
+        None => google_store(&bucket, &prefix).ok()?,
     };
     Some(Arc::new(store))
 }
 
-fn of_google(bucket: &Bucket, prefix: &Prefix) -> Result<GoogleStorage, Failure> {
+fn google_store(bucket: &Bucket, prefix: &Prefix) -> Result<GoogleStorage, Failure> {
     let (account, at) = google("STORAGE_EMULATOR_HOST")?;
     GoogleStorage::new(account, at.as_ref(), bucket.clone(), prefix.clone()).map_err(failed)
 }
 
-fn of_s3(
+fn s3_store(
     bucket: &Bucket,
     prefix: &Prefix,
     region: &AwsRegion,
@@ -195,7 +195,7 @@ pub async fn left_by_vault_init(
     name: &ClusterName,
 ) -> Result<Option<LeftKeys>, Failure> {
     let (account, at) = google("STORAGE_EMULATOR_HOST")?;
-    let storage = GoogleStorage::new(account, at.as_ref(), bucket, Prefix::of(name));
+    let storage = GoogleStorage::new(account, at.as_ref(), bucket, Prefix::for_cluster(name));
     let storage = storage.map_err(failed)?;
     let (account, at) = google("CLOUDSDK_API_ENDPOINT_OVERRIDES_CLOUDKMS")?;
     let kms = GoogleKms::new(account, at.as_ref(), key).map_err(failed)?;
@@ -204,7 +204,7 @@ pub async fn left_by_vault_init(
 
 /// Returns the ambient Google account, or the emulator that `variable` names. A token is never sent to an emulator.
 pub(crate) fn google(variable: &str) -> Result<(GoogleAccount, Option<Web>), Failure> {
-    match address(variable, Web::of_emulator)? {
+    match address(variable, Web::for_emulator)? {
         Some(at) => Ok((GoogleAccount::anonymous(), Some(at))),
         None => Ok((GoogleAccount::ambient().map_err(failed)?, None)),
     }

@@ -116,19 +116,19 @@ mod tests {
         let (status, seen) = watch::channel(None);
         let mut registry = Registry::with_prefix("vaultyard");
         registry.register_collector(Box::new(Conditions(seen)));
-        let told = || {
+        let reported = || {
             let mut text = String::new();
             encode(&mut text, &registry).unwrap();
             let line = text.lines().find(|line| line.starts_with("vaultyard_condition{"));
             line.map(str::to_owned)
         };
-        assert_eq!(told(), None);
+        assert_eq!(reported(), None);
         for (holds, reason, expected) in [
             (false, "Frozen", r#"type="RolledOut",status="False",reason="Frozen""#),
             (true, "Complete", r#"type="RolledOut",status="True",reason="Complete""#),
         ] {
             status.send_replace(rolled_out(holds, reason));
-            assert_eq!(told(), Some(format!("vaultyard_condition{{{expected}}} 1")));
+            assert_eq!(reported(), Some(format!("vaultyard_condition{{{expected}}} 1")));
         }
     }
 }

@@ -40,7 +40,7 @@ pub struct Provider {
 
 impl Provider {
     /// Opens the document's provider. Returns `None` for the embedded DNS server.
-    pub fn of(dns: &Dns, clock: Arc<dyn Clock>) -> Result<Option<Self>, Failure> {
+    pub fn from_spec(dns: &Dns, clock: Arc<dyn Clock>) -> Result<Option<Self>, Failure> {
         let host = dns.host.clone();
         let (zone, first): (Arc<dyn DnsZone>, _) = match &dns.provider {
             DnsProvider::Embedded => return Ok(None),
@@ -50,7 +50,9 @@ impl Provider {
                 let zone = Rfc2136::new(server.clone(), key, host.clone(), clock);
                 (Arc::new(zone), Some(server))
             }
-            DnsProvider::GoogleCloudDns(google) => (Arc::new(of_google(google, &host)?), None),
+            DnsProvider::GoogleCloudDns(google) => {
+                (Arc::new(google_provider(google, &host)?), None)
+            }
             DnsProvider::PowerDns(power_dns) => {
                 let key = read_private(&power_dns.key_file).map_err(bad_input)?;
                 let key = Secret::new(key.trim_ascii().to_vec());
@@ -76,7 +78,7 @@ impl Provider {
     }
 }
 
-fn of_google(google: &GoogleCloudDns, host: &DnsName) -> Result<GoogleDns, Failure> {
+fn google_provider(google: &GoogleCloudDns, host: &DnsName) -> Result<GoogleDns, Failure> {
     let (account, emulator) = key_store::google(EMULATOR)?;
     let choice = ZoneChoice {
         project: google.project.to_string(),
@@ -100,8 +102,8 @@ pub async fn withdraw(
     address: Option<Ipv4Addr>,
     clock: Arc<dyn Clock>,
 ) -> Result<Option<&'static str>, Failure> {
-    let Some(Provider { zone, .. }) = Provider::of(dns, clock)? else { return Ok(None) };
-    let host = RecordName::of(&dns.host);
+    let Some(Provider { zone, .. }) = Provider::from_spec(dns, clock)? else { return Ok(None) };
+    let host = RecordName::from_host(&dns.host);
     let records = zone.records().await.map_err(failed)?;
     // TXT records hold the ownership.
     let concerned = |set: &&RecordSet| set.name == host || set.kind == RecordKind::Txt;

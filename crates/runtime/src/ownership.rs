@@ -76,7 +76,7 @@ pub struct Stores {
 impl Stores {
     /// Opens the stores that the document names. `keys` is its key store, and `keys_outside` is
     /// whether that is outside the cluster's own state directory or namespace.
-    pub fn of(
+    pub fn for_cluster(
         cluster: &Cluster,
         keys: Arc<dyn KeyStore>,
         keys_outside: bool,
@@ -87,7 +87,7 @@ impl Stores {
         let all = [
             (Role::Keys, keys_outside.then(|| keys.clone())),
             (Role::Snapshots, snapshots),
-            (Role::Data, key_store::of_data(&cluster.servers)),
+            (Role::Data, key_store::data_store(&cluster.servers)),
         ];
         let outside = all.into_iter().filter_map(|(role, store)| Some((role, store?))).collect();
         Arc::new(Self { us, keys, outside })

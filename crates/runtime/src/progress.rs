@@ -73,9 +73,9 @@ impl Progress {
         self.with(|show| show.resume());
     }
 
-    fn with(&self, tell: impl FnOnce(&dyn Show)) {
+    fn with(&self, action: impl FnOnce(&dyn Show)) {
         if let Some(show) = &self.0 {
-            tell(&**show);
+            action(&**show);
         }
     }
 }

@@ -51,7 +51,7 @@ pub struct Parts {
 pub fn serving(servers: &Servers, certificates: Option<HeaderName>) -> Serving {
     Serving {
         request: servers.longest_request(),
-        refusals_prove: servers.software.refuses_before_it_begins(),
+        refusals_are_retryable: servers.software.refuses_before_it_begins(),
         certificates: certificates
             .filter(|_| servers.software.takes_certificates(&servers.version)),
     }
@@ -60,30 +60,30 @@ pub fn serving(servers: &Servers, certificates: Option<HeaderName>) -> Serving {
 /// Starts the proxy; returns once it serves.
 pub async fn start(parts: Parts) -> Result<RunningProxy, Failure> {
     let (stop, stopped) = oneshot::channel();
-    let (tell, told) = oneshot::channel();
+    let (handle_tx, handle_rx) = oneshot::channel();
     let (lives, alive) = watch::channel(());
     let thread = std::thread::Builder::new()
         .name("proxy".to_owned())
         .spawn(move || {
             // Dropped with the thread, also when that panics.
             let _lives = lives;
-            serve(parts, tell, stopped);
+            serve(parts, handle_tx, stopped);
         })
         .map_err(cannot("start", "the proxy's thread"))?;
     let ended = |_| failed(RuntimeError::ProxyEnded);
-    let handle = told.await.map_err(ended)??;
+    let handle = handle_rx.await.map_err(ended)??;
     Ok(RunningProxy { handle, alive, stop, thread })
 }
 
 fn serve(
     parts: Parts,
-    tell: oneshot::Sender<Result<Handle, Failure>>,
+    handle_tx: oneshot::Sender<Result<Handle, Failure>>,
     stopped: oneshot::Receiver<Ending>,
 ) {
     let runtime = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
         Ok(runtime) => runtime,
         Err(error) => {
-            tell.send(Err(cannot("start", "the proxy")(error))).ok();
+            handle_tx.send(Err(cannot("start", "the proxy")(error))).ok();
             return;
         }
     };
@@ -92,12 +92,12 @@ fn serve(
         match Proxy::new(listener, config, certificate, &trust, metrics) {
             Ok(proxy) => {
                 let proxy = proxy.with_connections(system::most_connections());
-                tell.send(Ok(proxy.handle())).ok();
+                handle_tx.send(Ok(proxy.handle())).ok();
                 // A dropped sender also means stop.
                 proxy.run(async { stopped.await.unwrap_or_default() }).await;
             }
             Err(error) => {
-                tell.send(Err(failed(error))).ok();
+                handle_tx.send(Err(failed(error))).ok();
             }
         }
     });

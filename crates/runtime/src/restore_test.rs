@@ -104,7 +104,7 @@ impl AdminLogin {
 /// Returns the keys of the snapshot's rekey first, then the others: it may have been taken during a rekey.
 pub fn candidates(ring: &KeyRing, rekey: Option<u32>) -> Vec<&Keys> {
     let others = ring.newest_first().iter().filter(|keys| keys.header.rekey != rekey);
-    ring.of_rekey(rekey).into_iter().chain(others).collect()
+    ring.keys_for_rekey(rekey).into_iter().chain(others).collect()
 }
 
 fn no_keys() -> Failure {

@@ -50,7 +50,7 @@ pub fn listed(kept: StoredSnapshot) -> Listed {
         server: header.as_ref().map(|header| header.server.clone()),
         scheduled: header.as_ref().is_some_and(|header| header.scheduled),
         version: header.map(|header| header.version),
-        proven: kept.proven.map(|proven| proven.to_string()),
+        proven: kept.verified_at.map(|proven| proven.to_string()),
         bucket: kept.elsewhere,
     }
 }
@@ -167,7 +167,7 @@ pub fn pieces_of_archive(archive: File) -> Pieces {
 }
 
 /// Verifies that a snapshot is intact, belongs to this cluster, and that its keys are available.
-pub async fn sound(
+pub async fn verify_restorable(
     name: &Name,
     repository: &SnapshotRepository,
     cluster: &ClusterName,
@@ -192,7 +192,7 @@ pub(crate) fn keys_of<'a>(
     name: &Name,
     rekey: Option<u32>,
 ) -> Result<&'a Keys, Failure> {
-    ring.of_rekey(rekey).ok_or_else(|| {
+    ring.keys_for_rekey(rekey).ok_or_else(|| {
         failed(RuntimeError::SnapshotWithoutKeys {
             name: name.clone(),
             rekey: rekey.map_or("initialisation".to_owned(), |number| format!("rekey {number}")),

@@ -21,7 +21,7 @@ pub struct Stops(Source);
 
 enum Source {
     Signals([Signal; 3]),
-    Told(watch::Receiver<bool>),
+    Channel(watch::Receiver<bool>),
 }
 
 impl Stops {
@@ -37,15 +37,15 @@ impl Stops {
     }
 
     /// Creates a receiver for a task, which stops when the sender sends `true` or is dropped.
-    pub fn told(stop: watch::Receiver<bool>) -> Self {
-        Self(Source::Told(stop))
+    pub fn from_channel(stop: watch::Receiver<bool>) -> Self {
+        Self(Source::Channel(stop))
     }
 
     /// Waits for the next stop request.
     pub async fn next(&mut self) -> Stop {
         let [interrupt, terminate, hangup] = match &mut self.0 {
             Source::Signals(signals) => signals,
-            Source::Told(stop) => {
+            Source::Channel(stop) => {
                 stop.wait_for(|stop| *stop).await.ok();
                 return Stop::Terminate;
             }

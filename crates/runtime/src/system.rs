@@ -97,7 +97,7 @@ pub fn own_call() -> std::io::Result<Command> {
 }
 
 /// Re-executes this process with the same arguments. Returns only on error.
-pub fn begin_anew() -> std::io::Error {
+pub fn reexec() -> std::io::Error {
     own_call().map_or_else(|error| error, |mut call| call.exec())
 }
 
@@ -118,21 +118,21 @@ pub fn read_text(file: &Path) -> Result<String, Failure> {
 
 /// Starts the server spawner on its own thread.
 pub fn spawner() -> std::io::Result<Spawner> {
-    Spawner::start().map(telling)
+    Spawner::start().map(with_go_variables)
 }
 
 /// Runs `work` on another thread while the calling thread, which should be the main one, spawns servers.
 pub fn spawning<T: Send>(work: impl FnOnce(Spawner) -> T + Send) -> std::io::Result<T> {
-    Spawner::here(|spawner| work(telling(spawner)))
+    Spawner::here(|spawner| work(with_go_variables(spawner)))
 }
 
 /// Passes this process's Go runtime variables on to servers.
-fn telling(spawner: Spawner) -> Spawner {
-    faults::spawner(spawner).with_environment(of_go())
+fn with_go_variables(spawner: Spawner) -> Spawner {
+    faults::spawner(spawner).with_environment(go_runtime_variables())
 }
 
 /// Returns the variables that limit a Go program's CPU and memory use (package "runtime", "Environment Variables").
-fn of_go() -> impl Iterator<Item = (OsString, OsString)> {
+fn go_runtime_variables() -> impl Iterator<Item = (OsString, OsString)> {
     // GODEBUG is excluded: it could make a server log tokens.
     let names = ["GOMAXPROCS", "GOMEMLIMIT", "GOGC"];
     names.into_iter().filter_map(|name| Some((name.into(), std::env::var_os(name)?)))

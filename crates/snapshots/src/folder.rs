@@ -58,7 +58,7 @@ pub struct StoredSnapshot {
     /// Its header, not authenticated.
     pub header: Result<Header, FileError>,
     /// When it last passed a restore test.
-    pub proven: Option<Timestamp>,
+    pub verified_at: Option<Timestamp>,
     /// Its location, if it is not in the local directory.
     pub elsewhere: Option<String>,
 }
@@ -106,8 +106,8 @@ impl Folder {
                 let bytes = metadata.len();
                 let opened = File::open(&path).map_err(FileError::Read).map(BufReader::new);
                 let header = opened.and_then(file::open).map(|opened| opened.header().clone());
-                let proven = self.proven(&name)?;
-                all.push(StoredSnapshot { name, bytes, header, proven, elsewhere: None });
+                let verified_at = self.verified_at(&name)?;
+                all.push(StoredSnapshot { name, bytes, header, verified_at, elsewhere: None });
             }
         }
         all.sort_by(|one, other| one.name.cmp(&other.name));
@@ -140,12 +140,12 @@ impl Folder {
     ///
     /// # Errors
     /// An I/O error.
-    pub fn note_proven(&self, name: &Name, at: Timestamp) -> io::Result<()> {
+    pub fn record_verified(&self, name: &Name, at: Timestamp) -> io::Result<()> {
         durable::replace(&self.proof(name), format!("{at}\n").as_bytes(), durable::PRIVATE)
     }
 
     /// Returns the time of the last restore test. A damaged record counts as none, and the next test replaces it.
-    fn proven(&self, name: &Name) -> io::Result<Option<Timestamp>> {
+    fn verified_at(&self, name: &Name) -> io::Result<Option<Timestamp>> {
         let note = durable::read(&self.proof(name))?;
         let text = note.and_then(|note| String::from_utf8(note).ok());
         Ok(text.and_then(|text| text.trim().parse().ok()))

@@ -27,7 +27,7 @@ const HEAD: usize = 4 * 1024;
 /// How many headers are read concurrently.
 const AT_ONCE: usize = 8;
 /// Separates a snapshot's name from the time of its restore test in an object name.
-const PROVEN: &str = ".proven.";
+const VERIFIED_MARKER: &str = ".proven.";
 
 /// Why snapshot storage cannot be used.
 #[derive(Debug, thiserror::Error)]
@@ -122,19 +122,19 @@ impl SnapshotRepository {
             Ok(Some((file, length))) => {
                 let mut pieces = OfFile::new(file, length);
                 let sent = elsewhere.create(&object(name), &mut pieces).await;
-                sent.map_err(|why| self.of_elsewhere(&**elsewhere, why))
+                sent.map_err(|why| self.remote_error(&**elsewhere, why))
             }
-            Ok(None) => Err(self.of_folder(io::ErrorKind::NotFound.into())),
-            Err(error) => Err(self.of_folder(error)),
+            Ok(None) => Err(self.directory_error(io::ErrorKind::NotFound.into())),
+            Err(error) => Err(self.directory_error(error)),
         };
-        self.folder.remove(name).map_err(|error| self.of_folder(error))?;
+        self.folder.remove(name).map_err(|error| self.directory_error(error))?;
         sent
     }
 
     /// Checks that a snapshot could be stored, to avoid requesting one in vain.
     pub(crate) async fn answers(&self) -> Result<(), RepositoryError> {
         let Some(elsewhere) = &self.elsewhere else { return Ok(()) };
-        let refused = |why| self.of_elsewhere(&**elsewhere, why);
+        let refused = |why| self.remote_error(&**elsewhere, why);
         elsewhere.list().await.map_err(refused)?;
         self.permit(&**elsewhere, Guest::may_write).await.map_err(refused)
     }
@@ -144,7 +144,7 @@ impl SnapshotRepository {
     /// # Errors
     /// [`RepositoryError`].
     pub fn in_folder(&self) -> Result<Vec<StoredSnapshot>, RepositoryError> {
-        self.folder.list().map_err(|error| self.of_folder(error))
+        self.folder.list().map_err(|error| self.directory_error(error))
     }
 
     /// Lists all snapshots, oldest first.
@@ -155,7 +155,7 @@ impl SnapshotRepository {
         let mut all = self.in_folder()?;
         if let Some(elsewhere) = &self.elsewhere {
             let there = self.list_of(&**elsewhere).await;
-            let there = there.map_err(|why| self.of_elsewhere(&**elsewhere, why))?;
+            let there = there.map_err(|why| self.remote_error(&**elsewhere, why))?;
             // A snapshot in both places was interrupted after its upload. `remove` deletes both copies.
             all.retain(|kept| there.iter().all(|other| other.name != kept.name));
             all.extend(there);
@@ -185,8 +185,14 @@ impl SnapshotRepository {
         });
         let all: Vec<_> = described.buffered(AT_ONCE).try_collect().await?;
         let kept = all.into_iter().flatten().map(|(name, bytes, header)| {
-            let proven = proofs.get(&name).copied();
-            StoredSnapshot { name, bytes, header, proven, elsewhere: Some(elsewhere.describe()) }
+            let verified_at = proofs.get(&name).copied();
+            StoredSnapshot {
+                name,
+                bytes,
+                header,
+                verified_at,
+                elsewhere: Some(elsewhere.describe()),
+            }
         });
         Ok(kept.collect())
     }
@@ -228,7 +234,7 @@ impl SnapshotRepository {
     /// # Errors
     /// [`RepositoryError`].
     pub async fn read(&self, name: &Name) -> Result<Option<BufReader<File>>, RepositoryError> {
-        let here = self.folder.open(name).map_err(|error| self.of_folder(error))?;
+        let here = self.folder.open(name).map_err(|error| self.directory_error(error))?;
         match (here, &self.elsewhere) {
             (Some((file, _)), _) => Ok(Some(BufReader::new(file))),
             (None, None) => Ok(None),
@@ -241,24 +247,24 @@ impl SnapshotRepository {
         elsewhere: &dyn SnapshotStore,
         name: &Name,
     ) -> Result<Option<BufReader<File>>, RepositoryError> {
-        let mut fetched = self.folder.nameless().map_err(|error| self.of_folder(error))?;
+        let mut fetched = self.folder.nameless().map_err(|error| self.directory_error(error))?;
         let mut at = 0;
         loop {
             let piece = elsewhere.read(&object(name), at, PIECE).await;
-            let piece = piece.map_err(|why| self.of_elsewhere(elsewhere, why))?;
+            let piece = piece.map_err(|why| self.remote_error(elsewhere, why))?;
             let Some(piece) = piece else { return Ok(None) };
             let (length, write) = (piece.len(), move || {
                 fetched.write_all(&piece)?;
                 Ok(fetched)
             });
-            fetched = blocking(write).await.map_err(|error| self.of_folder(error))?;
+            fetched = blocking(write).await.map_err(|error| self.directory_error(error))?;
             at += length as u64;
             if length < PIECE {
                 break;
             }
         }
         let rewound = io::Seek::rewind(&mut fetched);
-        rewound.map_err(|error| self.of_folder(error))?;
+        rewound.map_err(|error| self.directory_error(error))?;
         Ok(Some(BufReader::new(fetched)))
     }
 
@@ -270,10 +276,10 @@ impl SnapshotRepository {
         let _after = Counted(&self.changes);
         if let Some(elsewhere) = &self.elsewhere {
             let removed = self.remove_of(&**elsewhere, name).await;
-            removed.map_err(|why| self.of_elsewhere(&**elsewhere, why))?;
+            removed.map_err(|why| self.remote_error(&**elsewhere, why))?;
             self.headers().remove(name);
         }
-        self.folder.remove(name).map_err(|error| self.of_folder(error))
+        self.folder.remove(name).map_err(|error| self.directory_error(error))
     }
 
     async fn remove_of(
@@ -295,25 +301,25 @@ impl SnapshotRepository {
     ///
     /// # Errors
     /// [`RepositoryError`].
-    pub async fn note_proven(&self, name: &Name, at: Timestamp) -> Result<(), RepositoryError> {
+    pub async fn record_verified(&self, name: &Name, at: Timestamp) -> Result<(), RepositoryError> {
         let _after = Counted(&self.changes);
-        let here = self.folder.open(name).map_err(|error| self.of_folder(error))?;
+        let here = self.folder.open(name).map_err(|error| self.directory_error(error))?;
         match &self.elsewhere {
             Some(elsewhere) if here.is_none() => {
                 // Objects cannot be overwritten, so the time is part of the name.
-                let note = format!("{name}{PROVEN}{}", Name::at(at));
+                let note = format!("{name}{VERIFIED_MARKER}{}", Name::at(at));
                 let made = elsewhere.create(&note, &mut OfText::new(format!("{at}\n"))).await;
-                made.map(drop).map_err(|why| self.of_elsewhere(&**elsewhere, why))
+                made.map(drop).map_err(|why| self.remote_error(&**elsewhere, why))
             }
-            _ => self.folder.note_proven(name, at).map_err(|error| self.of_folder(error)),
+            _ => self.folder.record_verified(name, at).map_err(|error| self.directory_error(error)),
         }
     }
 
-    fn of_folder(&self, source: io::Error) -> RepositoryError {
+    fn directory_error(&self, source: io::Error) -> RepositoryError {
         RepositoryError::Folder { folder: self.folder.path().display().to_string(), source }
     }
 
-    fn of_elsewhere(&self, elsewhere: &dyn SnapshotStore, why: KeyStorageError) -> RepositoryError {
+    fn remote_error(&self, elsewhere: &dyn SnapshotStore, why: KeyStorageError) -> RepositoryError {
         RepositoryError::Elsewhere { place: elsewhere.describe(), why }
     }
 }
@@ -338,7 +344,7 @@ fn snapshot(object: &str) -> Option<Name> {
 
 /// Parses the object name of a restore test record into the snapshot's name and the time.
 fn proof(object: &str) -> Option<(Name, Timestamp)> {
-    let (name, at) = object.split_once(PROVEN)?;
+    let (name, at) = object.split_once(VERIFIED_MARKER)?;
     Some((Name::parse(name)?, Name::parse(at)?.time()?))
 }
 

@@ -43,7 +43,7 @@ pub fn surplus(all: &[StoredSnapshot], retain: usize) -> Vec<Name> {
 }
 
 /// Returns the snapshots that belong to the cluster's keys. A directory or bucket may hold others too.
-pub fn of_generation(all: Vec<StoredSnapshot>, ours: &Generation) -> Vec<StoredSnapshot> {
+pub fn filter_by_generation(all: Vec<StoredSnapshot>, ours: &Generation) -> Vec<StoredSnapshot> {
     let is_ours =
         |kept: &StoredSnapshot| kept.header.as_ref().is_ok_and(|it| it.generation == *ours);
     all.into_iter().filter(is_ours).collect()
@@ -51,9 +51,9 @@ pub fn of_generation(all: Vec<StoredSnapshot>, ours: &Generation) -> Vec<StoredS
 
 /// Returns the snapshot that last passed a restore test, and when. Ignores future times, which occur when the clock is
 /// set back.
-pub fn last_proven(all: &[StoredSnapshot], now: Timestamp) -> Option<(&Name, Timestamp)> {
-    let proven = all.iter().filter_map(|kept| Some((&kept.name, kept.proven?)));
-    proven.filter(|(_, at)| *at <= now).max_by_key(|(_, at)| *at)
+pub fn last_verified(all: &[StoredSnapshot], now: Timestamp) -> Option<(&Name, Timestamp)> {
+    let verified_at = all.iter().filter_map(|kept| Some((&kept.name, kept.verified_at?)));
+    verified_at.filter(|(_, at)| *at <= now).max_by_key(|(_, at)| *at)
 }
 
 #[cfg(test)]
@@ -83,7 +83,7 @@ mod tests {
             name: Name::at(at(second)),
             bytes: 1,
             header: Ok(header),
-            proven: None,
+            verified_at: None,
             elsewhere: None,
         }
     }
@@ -130,11 +130,11 @@ mod tests {
 
     #[test]
     fn the_last_proof_counts_and_not_one_of_the_future() {
-        let proven =
-            |second, proof| StoredSnapshot { proven: Some(at(proof)), ..kept(second, true) };
-        let all = [proven(1, 50), proven(2, 40), kept(3, true), proven(4, 9000)];
-        assert_eq!(last_proven(&all, at(100)), Some((&Name::at(at(1)), at(50))));
-        assert_eq!(last_proven(&all[2..], at(100)), None);
+        let verified_at =
+            |second, proof| StoredSnapshot { verified_at: Some(at(proof)), ..kept(second, true) };
+        let all = [verified_at(1, 50), verified_at(2, 40), kept(3, true), verified_at(4, 9000)];
+        assert_eq!(last_verified(&all, at(100)), Some((&Name::at(at(1)), at(50))));
+        assert_eq!(last_verified(&all[2..], at(100)), None);
     }
 
     #[test]

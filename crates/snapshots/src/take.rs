@@ -111,7 +111,7 @@ fn receive(
     mut file: Unnamed,
 ) -> Result<(Meta, Unnamed), Failed> {
     let encrypted = key.begin(&mut file).map_err(Failed::NotKept)?;
-    let mut arriving = Copied { from: Chunks::of(chunks), to: encrypted, not_kept: None };
+    let mut arriving = Copied { from: Chunks::new(chunks), to: encrypted, not_kept: None };
     let checked = archive::check(&mut arriving).and_then(|meta| {
         // Also store any bytes that follow the archive.
         io::copy(&mut arriving, &mut io::sink()).map_err(ArchiveError::Damaged)?;
@@ -153,7 +153,7 @@ struct Chunks {
 }
 
 impl Chunks {
-    fn of(chunks: mpsc::Receiver<Bytes>) -> Self {
+    fn new(chunks: mpsc::Receiver<Bytes>) -> Self {
         Self { chunks, present: Bytes::new() }
     }
 }

@@ -252,7 +252,7 @@ impl Api {
         body: &Value,
     ) -> Result<Option<Vec<Difference>>, ApiError> {
         match self.get(object).await {
-            Ok(now) => Ok(now.map(|now| difference::of_declared(&now, body))),
+            Ok(now) => Ok(now.map(|now| difference::declared_differences(&now, body))),
             Err(ApiError { reason: Reason::Forbidden { .. }, .. }) => Ok(None),
             Err(error) => Err(error),
         }

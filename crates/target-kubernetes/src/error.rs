@@ -203,8 +203,8 @@ impl ApiError {
             Some(message) if !message.is_empty() => message.to_owned(),
             _ => code.to_string(),
         };
-        let told = body["details"]["retryAfterSeconds"].as_u64().map(Duration::from_secs);
-        let wait = header_wait.or(told);
+        let body_wait = body["details"]["retryAfterSeconds"].as_u64().map(Duration::from_secs);
+        let wait = header_wait.or(body_wait);
         let reason = match code.as_u16() {
             401 => Reason::Credentials { message },
             403 => {

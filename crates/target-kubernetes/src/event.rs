@@ -52,7 +52,7 @@ impl Recorder {
     /// Records an event. A failure is only logged, because the status has the same information.
     ///
     /// Requires the `create` and `patch` permissions on the named events.
-    pub async fn tell(&self, severity: Severity, reason: &str, message: &str, now: Timestamp) {
+    pub async fn publish(&self, severity: Severity, reason: &str, message: &str, now: Timestamp) {
         let turn = self.next.fetch_add(1, Ordering::Relaxed);
         let Some(name) = turn.checked_rem(self.names.len()).and_then(|at| self.names.get(at))
         else {

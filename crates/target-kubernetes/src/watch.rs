@@ -18,8 +18,8 @@ pub fn watch(
     api: Api,
     object: Reference,
 ) -> impl Stream<Item = Result<Option<Value>, ApiError>> + Send {
-    let mut told = LastYield::default();
-    follow_one(api, &object).filter_map(move |change| ready(told.news(change).transpose()))
+    let mut last_yield = LastYield::default();
+    follow_one(api, &object).filter_map(move |change| ready(last_yield.news(change).transpose()))
 }
 
 /// The last yielded state: nothing yet, no object, or a resource version.
@@ -53,8 +53,8 @@ mod tests {
     #[test]
     fn a_state_is_told_once_however_often_it_is_read() {
         let object = |version: &str| json!({"metadata": {"resourceVersion": version}});
-        let mut told = LastYield::default();
-        let mut news = |change| told.news(Ok(change)).unwrap();
+        let mut last_yield = LastYield::default();
+        let mut news = |change| last_yield.news(Ok(change)).unwrap();
         assert_eq!(news(Change::All(Vec::new())), Some(None));
         assert_eq!(news(Change::All(Vec::new())), None);
         assert_eq!(news(Change::Now(object("7"))), Some(Some(object("7"))));

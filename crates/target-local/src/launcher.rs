@@ -117,7 +117,7 @@ impl LocalLauncher {
     }
 
     /// Updates the set of servers. Running servers are not affected.
-    pub fn stand(&self, layout: Layout) {
+    pub fn set_servers(&self, layout: Layout) {
         lock(&self.declared).layout = layout;
     }
 
@@ -125,7 +125,7 @@ impl LocalLauncher {
     ///
     /// # Errors
     /// [`ReleaseError`]
-    pub fn standing(&self) -> Result<(Version, OtherThanDeclared), ReleaseError> {
+    pub fn rollout_state(&self) -> Result<(Version, OtherThanDeclared), ReleaseError> {
         let declared = lock(&self.declared);
         let mut all = BTreeMap::new();
         for place in &declared.layout.servers {
@@ -165,12 +165,12 @@ impl LocalLauncher {
         let write = move || {
             let _alone = lock(&records);
             let Some(kept) = Record::read(&folder.release())? else { return Ok(None) };
-            let told = kept.release.configuration;
-            let anew = reported_again(&told, &declared.configuration);
+            let loaded = kept.release.configuration;
+            let updated = reported_again(&loaded, &declared.configuration);
             // The file may hold a change that was never reloaded and that the document has since reverted.
-            let text = anew.clone().unwrap_or(told);
+            let text = updated.clone().unwrap_or(loaded);
             let written = server_files::write_configuration(&folder, &text)?;
-            Ok::<_, Unprepared>((written || anew.is_some()).then_some(text))
+            Ok::<_, Unprepared>((written || updated.is_some()).then_some(text))
         };
         blocking(write).await.map_err(|why| not_configured(server, why))
     }
@@ -179,7 +179,11 @@ impl LocalLauncher {
     ///
     /// # Errors
     /// [`HostError`]; the call can be repeated.
-    pub fn note_told(&self, server: &ServerName, configuration: String) -> Result<(), HostError> {
+    pub fn record_reload(
+        &self,
+        server: &ServerName,
+        configuration: String,
+    ) -> Result<(), HostError> {
         let path = self.paths.server(server).release();
         let note = || {
             let _alone = lock(&self.records);

@@ -196,7 +196,7 @@ impl Process {
         let held = || {
             let record = durable::read(&folder.process())?.ok_or(io::ErrorKind::NotFound)?;
             let record: Record = serde_json::from_slice(&record)?;
-            Ok((record, watch(pid)?, Inherited::of(pid)?))
+            Ok((record, watch(pid)?, Inherited::from_pid(pid)?))
         };
         let held = held().map_err(|source| StartError::Watch { pid, source });
         let (Record { since, log_from, .. }, handle, child) = held?;
@@ -267,7 +267,7 @@ fn watch(pid: u32) -> io::Result<OwnedFd> {
 /// handover, or if the kernel fails to kill the server with this process.
 fn record(pid: u32, since: Timestamp, log_from: u64, folder: &ServerFolder) {
     // A process that has already exited needs no record.
-    let Ok(identity) = Identity::of(pid) else { return };
+    let Ok(identity) = Identity::for_pid(pid) else { return };
     let written = serde_json::to_vec(&Record { identity, since, log_from })
         .map_err(io::Error::from)
         .and_then(|record| durable::replace(&folder.process(), &record, durable::PRIVATE));

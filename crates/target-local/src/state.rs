@@ -243,21 +243,21 @@ impl StateDirectory {
     ///
     /// # Errors
     /// [`StateError`]
-    pub fn standing(&self) -> Result<Option<u8>, StateError> {
-        ReplicasFile::read(&self.paths.standing())
+    pub fn recorded_replicas(&self) -> Result<Option<u8>, StateError> {
+        ReplicasFile::read(&self.paths.replicas_file())
     }
 
     /// Records the number of servers.
     ///
     /// # Errors
     /// [`StateError`]
-    pub fn keep_standing(&self, servers: u8) -> Result<(), StateError> {
-        ReplicasFile::write(&self.paths.standing(), servers)
+    pub fn store_replicas(&self, servers: u8) -> Result<(), StateError> {
+        ReplicasFile::write(&self.paths.replicas_file(), servers)
     }
 
-    /// Returns the servers beyond the first `standing` that still have files after an interrupted removal.
-    pub fn fallen(&self, standing: u8) -> Vec<ServerName> {
-        let beyond = (standing..=LAST_ORDINAL).map(|ordinal| self.cluster.server(ordinal));
+    /// Returns the servers beyond the first `server_count` that still have files after an interrupted removal.
+    pub fn fallen(&self, server_count: u8) -> Vec<ServerName> {
+        let beyond = (server_count..=LAST_ORDINAL).map(|ordinal| self.cluster.server(ordinal));
         beyond.filter(|server| self.paths.server(server).path().exists()).collect()
     }
 
@@ -355,7 +355,7 @@ impl StateDirectory {
             paths.former_document(),
             paths.document(),
             paths.network(),
-            paths.standing(),
+            paths.replicas_file(),
             paths.record(),
             paths.lock(),
         ];

@@ -26,7 +26,7 @@ pub enum Asked {
 
 /// A simulated rollout.
 pub struct FakeRollout {
-    standing: Mutex<RolloutPosition>,
+    position: Mutex<RolloutPosition>,
     asked: Mutex<Vec<Asked>>,
     refuses: AtomicBool,
 }
@@ -38,7 +38,7 @@ impl FakeRollout {
         servers: BTreeSet<ServerName>,
         stale: BTreeMap<ServerName, Stale>,
     ) -> Self {
-        let standing = RolloutPosition {
+        let position = RolloutPosition {
             generation: 1,
             version,
             servers,
@@ -48,7 +48,7 @@ impl FakeRollout {
             blocking_error: None,
         };
         Self {
-            standing: Mutex::new(standing),
+            position: Mutex::new(position),
             asked: Mutex::default(),
             refuses: AtomicBool::new(false),
         }
@@ -56,7 +56,7 @@ impl FakeRollout {
 
     /// Blocks stopping any server, with this reason.
     pub fn hinder(&self, why: &str) {
-        lock(&self.standing).blocking_error = Some(why.to_owned());
+        lock(&self.position).blocking_error = Some(why.to_owned());
     }
 
     /// Makes the next replacement fail.
@@ -66,14 +66,14 @@ impl FakeRollout {
 
     /// Marks this server as up to date, and all others as unable to lead.
     pub fn unfit_but(&self, fit: &ServerName) {
-        let mut standing = lock(&self.standing);
-        standing.stale.remove(fit);
-        standing.unfit = standing.stale.keys().cloned().collect();
+        let mut position = lock(&self.position);
+        position.stale.remove(fit);
+        position.unfit = position.stale.keys().cloned().collect();
     }
 
     /// Simulates an operator repeating the request.
     pub fn ask_again(&self) {
-        lock(&self.standing).generation += 1;
+        lock(&self.position).generation += 1;
     }
 
     /// Returns all calls so far.
@@ -84,13 +84,13 @@ impl FakeRollout {
 
 #[async_trait]
 impl Rollout for FakeRollout {
-    async fn standing(&self) -> Result<RolloutPosition, HostError> {
-        Ok(lock(&self.standing).clone())
+    async fn position(&self) -> Result<RolloutPosition, HostError> {
+        Ok(lock(&self.position).clone())
     }
 
     async fn take_snapshot(&self) -> Result<(), HostError> {
         lock(&self.asked).push(Asked::Snapshot);
-        lock(&self.standing).snapshot = true;
+        lock(&self.position).snapshot = true;
         Ok(())
     }
 
@@ -105,9 +105,9 @@ impl Rollout for FakeRollout {
             return Err(HostError { what, why });
         }
         lock(&self.asked).push(Asked::Replace(server.clone(), leads));
-        let mut standing = lock(&self.standing);
-        standing.stale.remove(server);
-        standing.unfit.remove(server);
+        let mut position = lock(&self.position);
+        position.stale.remove(server);
+        position.unfit.remove(server);
         Ok(())
     }
 

@@ -28,7 +28,7 @@ pub(crate) struct Call<'a> {
     /// that target one server, such as a step-down.
     pub(crate) only_here: bool,
     /// Whether to open a new connection, so that the current client certificate is presented.
-    pub(crate) anew: bool,
+    pub(crate) fresh_connection: bool,
 }
 
 impl<'a> Call<'a> {
@@ -40,7 +40,7 @@ impl<'a> Call<'a> {
             body: None,
             deadline: DEADLINE,
             only_here: false,
-            anew: false,
+            fresh_connection: false,
         }
     }
 
@@ -62,8 +62,8 @@ impl<'a> Call<'a> {
         self
     }
 
-    pub(crate) fn anew(mut self) -> Self {
-        self.anew = true;
+    pub(crate) fn fresh_connection(mut self) -> Self {
+        self.fresh_connection = true;
         self
     }
 

@@ -63,7 +63,7 @@ impl Client {
 
     /// Sets the server software. The default is OpenBao.
     #[must_use]
-    pub fn of(self, software: Software) -> Self {
+    pub fn for_software(self, software: Software) -> Self {
         Self { software, ..self }
     }
 
@@ -187,7 +187,7 @@ impl Client {
     }
 
     async fn take_idle(&self, call: &Call<'_>) -> Option<Connection> {
-        if call.anew {
+        if call.fresh_connection {
             return None;
         }
         let mut connection = self.idle.lock().await.take()?;

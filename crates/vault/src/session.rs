@@ -156,7 +156,7 @@ impl Session {
             .await
     }
 
-    async fn heard(&self, urls: &BTreeMap<String, ServerName>) -> Result<Vec<Peer>, CallError> {
+    async fn ha_peers(&self, urls: &BTreeMap<String, ServerName>) -> Result<Vec<Peer>, CallError> {
         let client = &self.leader().await?;
         let nodes = self
             .run(client, |token| async move { client.with_token(&token).nodes().await })
@@ -192,7 +192,7 @@ impl Operator for Session {
     async fn peers(&self) -> Result<Vec<Peer>, CallError> {
         let servers = self.servers();
         if let Some(urls) = &servers.sharing {
-            return self.heard(urls).await;
+            return self.ha_peers(urls).await;
         }
         let name = |id: &str| servers.clients.keys().find(|name| name.as_str() == id).cloned();
         // Skip members that are not servers of this cluster.
@@ -205,7 +205,7 @@ impl Operator for Session {
 
     async fn voters(&self) -> Result<usize, CallError> {
         if let Some(urls) = &self.servers().sharing {
-            return Ok(self.heard(urls).await?.len());
+            return Ok(self.ha_peers(urls).await?.len());
         }
         Ok(self.members().await?.iter().filter(|member| member.voter).count())
     }

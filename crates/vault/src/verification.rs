@@ -105,7 +105,7 @@ async fn probe(
 ) -> Result<(), Reason> {
     let requests = &logged_in.requests;
     match probe {
-        Probe::Login => logged_in.prove().await,
+        Probe::Login => logged_in.verify_token().await,
         Probe::KeyValue { mount, path } => {
             key_value::try_out(requests, mount.as_str(), path, with.random).await
         }

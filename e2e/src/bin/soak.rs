@@ -28,7 +28,7 @@ fn main() -> ExitCode {
         for lane in 1..=lanes {
             // The first lanes get the remainder.
             let share = kills / lanes + u64::from(lane <= kills % lanes);
-            scope.spawn(move || run(lane, share, Dice::of(seed, lane)));
+            scope.spawn(move || run(lane, share, Dice::new(seed, lane)));
         }
     });
     let seconds = began.elapsed().as_secs_f64();
@@ -157,7 +157,7 @@ struct Dice(u64);
 
 impl Dice {
     /// Returns a generator with a distinct sequence for each lane.
-    fn of(seed: u64, lane: u64) -> Self {
+    fn new(seed: u64, lane: u64) -> Self {
         Self(seed.wrapping_add(lane.wrapping_mul(0x5851_f42d_4c95_7f2d)))
     }
 

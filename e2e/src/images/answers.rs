@@ -22,7 +22,7 @@ pub struct Package {
 pub type Findings = BTreeMap<(Package, String), Vec<String>>;
 
 /// Runs the command and parses its output as JSON.
-pub fn of(mut command: Command) -> Value {
+pub fn json_output(mut command: Command) -> Value {
     serde_json::from_slice(&succeed(&mut command)).unwrap()
 }
 

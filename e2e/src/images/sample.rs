@@ -32,7 +32,7 @@ pub fn debian_with_openbao(image: &Path) -> u64 {
 }
 
 /// Builds a single-layer image with these files.
-pub fn of_files(image: &Path, files: &[(&str, &[u8])]) {
+pub fn write_with_files(image: &Path, files: &[(&str, &[u8])]) {
     let mut layer = tar::Builder::new(File::create(image.with_extension("1")).unwrap());
     for (path, content) in files {
         let mut header = tar::Header::new_gnu();

@@ -43,7 +43,8 @@ impl Files {
              -addext subjectAltName=IP:{BRIDGE} -addext basicConstraints=CA:FALSE"
         );
         let _ =
-            Said::of(Command::new("openssl").args(words.split(' ')).current_dir(&folder)).done();
+            Said::from_command(Command::new("openssl").args(words.split(' ')).current_dir(&folder))
+                .done();
         let mut python = Command::new("python3");
         python.args(["-c", SERVER, &BRIDGE.to_string()]).current_dir(&folder);
         let mut server = python.stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();

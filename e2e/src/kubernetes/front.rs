@@ -43,7 +43,7 @@ impl Kube {
     pub fn front(&self) -> Front {
         let ingress =
             wait("there is an Ingress", TIMEOUT, || self.object(&["ingress", self.name()]));
-        let route = Route::of(&ingress);
+        let route = Route::from_ingress(&ingress);
         let service = self.object(&["service", &route.service]).expect("its Service is there");
         let treatment = if ingress["spec"]["ingressClassName"].is_string() {
             of_nginx::treatment(&route, &ingress, &service, self.name())

@@ -50,7 +50,7 @@ impl<'a> Logs<'a> {
                 continue;
             };
             if self.followed.insert(uid.to_owned()) {
-                self.followers.push(Follower::of(self.cluster.name(), name));
+                self.followers.push(Follower::for_pod(self.cluster.name(), name));
             }
         }
     }
@@ -74,7 +74,7 @@ impl<'a> Logs<'a> {
 }
 
 impl Follower {
-    fn of(namespace: &str, pod: &str) -> Self {
+    fn for_pod(namespace: &str, pod: &str) -> Self {
         let log = NamedTempFile::new().expect("a file for a log");
         let file = log.reopen().expect("a file for a log");
         let mut kubectl = Command::new("kubectl");

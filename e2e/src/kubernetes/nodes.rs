@@ -139,10 +139,11 @@ impl Machines<'static> {
         let image = format!("--image={}", own_image());
         self.kubectl(&[&words[..], &[&image]].concat());
         let words = ["delete", "deployment", "at-work", "--namespace=default"];
-        let _undo = Undo::of(self, &words);
+        let _undo = Undo::new(self, &words);
         wait("a new Deployment has pods", AT_WORK, || {
             let words = ["get", "pods", "--namespace=default", "--selector=app=at-work"];
-            let said = Said::of(Command::new("kubectl").args(words).args(["--output", "json"]));
+            let said =
+                Said::from_command(Command::new("kubectl").args(words).args(["--output", "json"]));
             let pods: Value = serde_json::from_str(&said.stdout).ok()?;
             let pods = pods["items"].as_array()?;
             let begun = |pod: &Value| pod["status"]["containerStatuses"][0]["imageID"].is_string();
@@ -198,14 +199,14 @@ impl Machines<'_> {
     #[track_caller]
     fn kubectl(&self, words: &[&str]) {
         assert!(matches!(self, Self::Own(_)), "others use these machines");
-        let said = Said::of(Command::new("kubectl").args(words));
+        let said = Said::from_command(Command::new("kubectl").args(words));
         assert_eq!(said.code, Some(0), "kubectl {}: {said:#?}", words.join(" "));
     }
 
     #[track_caller]
     fn tool(&self, words: &[&str]) {
         assert!(matches!(self, Self::Own(_)), "others use these machines");
-        let said = Said::of(&mut tool(words));
+        let said = Said::from_command(&mut tool(words));
         assert_eq!(said.code, Some(0), "{said:#?}");
     }
 }

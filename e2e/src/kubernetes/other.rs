@@ -154,7 +154,7 @@ impl OtherCluster {
             .env("BAO_ADDR", &self.address)
             .env("BAO_TOKEN", ROOT)
             .env("BAO_CACERT", self.authority());
-        Said::of(command.args(words))
+        Said::from_command(command.args(words))
     }
 }
 

@@ -61,12 +61,12 @@ pub fn server_image(software: &str, version: &str) -> String {
 
 #[track_caller]
 fn load(kind: &str) -> String {
-    let made = Said::of(xtask().args(["image", kind])).done();
+    let made = Said::from_command(xtask().args(["image", kind])).done();
     let archive = made.lines().next().unwrap_or_default();
     // If the name includes a version, that is the tag.
     let (name, tag) = kind.split_once('-').unwrap_or((kind, "tests"));
     let name = format!("{name}:{tag}");
-    let loaded = Said::of(xtask().args(["cluster", "load", archive, &name]));
+    let loaded = Said::from_command(xtask().args(["cluster", "load", archive, &name]));
     loaded.done().trim().to_owned()
 }
 
@@ -77,7 +77,7 @@ fn load(kind: &str) -> String {
 #[must_use]
 #[track_caller]
 pub fn another_digest(reference: &str) -> String {
-    let image = Stored::of(reference);
+    let image = Stored::from_reference(reference);
     let mut manifest = image.manifest();
     manifest["annotations"] = json!({"dev.vaultyard.test": "another"});
     image.put(&manifest)
@@ -90,7 +90,7 @@ pub fn another_digest(reference: &str) -> String {
 #[must_use]
 #[track_caller]
 pub fn with(reference: &str, more: &More) -> String {
-    let image = Stored::of(reference);
+    let image = Stored::from_reference(reference);
     let mut manifest = image.manifest();
     let digest = manifest["config"]["digest"].as_str().expect("a digest");
     let mut configuration: Value = image.get(&format!("blobs/{digest}"));
@@ -131,7 +131,7 @@ struct Stored<'a> {
 
 impl<'a> Stored<'a> {
     #[track_caller]
-    fn of(reference: &'a str) -> Self {
+    fn from_reference(reference: &'a str) -> Self {
         let (repository, digest) = reference.split_once('@').expect("named by digest");
         let (registry, path) = repository.split_once('/').expect("named with its registry");
         Self { reference: repository, registry, path, digest }

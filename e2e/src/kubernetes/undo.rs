@@ -19,7 +19,7 @@ impl<'a> Undo<'a> {
     /// Without exclusive use of the nodes.
     #[must_use]
     #[track_caller]
-    pub fn of(machines: &'a Machines<'static>, words: &[impl AsRef<str>]) -> Self {
+    pub fn new(machines: &'a Machines<'static>, words: &[impl AsRef<str>]) -> Self {
         let mut kubectl = Command::new("kubectl");
         kubectl.args(words.iter().map(AsRef::as_ref));
         Self::by(machines, kubectl)
@@ -34,7 +34,7 @@ impl<'a> Undo<'a> {
 
 impl Drop for Undo<'_> {
     fn drop(&mut self) {
-        let said = Said::of(&mut self.command);
+        let said = Said::from_command(&mut self.command);
         if said.code != Some(0) {
             eprintln!("not taken back: {:?}: {}", self.command, said.stderr);
         }

@@ -64,7 +64,7 @@ fn a_definition_or_a_machine_that_does_not_fit() {
 
     let node = json!({"apiVersion": "v1", "kind": "Node", "metadata": {"name": "without-zone"}});
     let node = cluster.write("node.json", &node.to_string());
-    let undo = Undo::of(&machines, &["delete", "node", "without-zone"]);
+    let undo = Undo::new(&machines, &["delete", "node", "without-zone"]);
     let _ = cluster.kubectl(&["create", "-f", &node]);
     refuses(&cluster, &["node without-zone", "no label topology.kubernetes.io/zone"]);
     drop(undo);
@@ -73,7 +73,7 @@ fn a_definition_or_a_machine_that_does_not_fit() {
     let mark =
         |yes: &str| ["annotate", "storageclass", "local", "--overwrite", yes].map(str::to_owned);
     let (yes, no) = (format!("{is_default}=true"), format!("{is_default}=false"));
-    let undo = Undo::of(&machines, &mark(&yes));
+    let undo = Undo::new(&machines, &mark(&yes));
     let _ = cluster.kubectl(&mark(&no).each_ref().map(String::as_str));
     refuses(&cluster, &["there is no default StorageClass", "annotate storageclass local"]);
     drop(undo);
@@ -97,7 +97,7 @@ fn a_definition_or_a_machine_that_does_not_fit() {
             .map(|it| (*it).to_owned())
             .collect::<Vec<_>>()
     };
-    let undo = Undo::of(&machines, &patch("remove"));
+    let undo = Undo::new(&machines, &patch("remove"));
     let add = patch("add");
     let _ = cluster.kubectl(&add.iter().map(String::as_str).collect::<Vec<_>>());
     refuses(&cluster, &["CustomResourceDefinition of VaultCluster", "v1alpha1, v9"]);

@@ -44,7 +44,8 @@ pub(crate) fn what_is_rendered_is_applied_by_kubectl_and_brought_up_afterwards(c
     let rendered = cluster.render();
     let apply = |what: &str| {
         let file = cluster.write("rendered.yaml", what);
-        Said::of(Command::new("kubectl").args(["apply", "--server-side", "-f", &file])).done()
+        Said::from_command(Command::new("kubectl").args(["apply", "--server-side", "-f", &file]))
+            .done()
     };
     // kubectl resolves all kinds before it creates any object.
     let _ = apply(&cluster.definition());

@@ -37,7 +37,8 @@ fn keeps_snapshots_elsewhere(cluster: &Kube, bucket: &str) {
     let kept = wait("the snapshot is told of", LISTED, || listed().pop());
     assert_eq!((&kept["name"], kept["bucket"].as_str()), (&json!(name), Some(bucket)));
     let folder = cluster.files_of(&cluster.server(0), Container::Unsealer).join("vaultyard/data");
-    let found = Said::of(Command::new("find").arg(folder).args(["-name", "*.snapshot"])).done();
+    let found =
+        Said::from_command(Command::new("find").arg(folder).args(["-name", "*.snapshot"])).done();
     assert_eq!(found, "", "it lies on the volume too");
     let proven = run(&["verify", "--restore", &name]);
     assert!(proven.contains("unsealed with the cluster's keys"), "{proven}");
@@ -191,8 +192,8 @@ fn an_identity_of_age_that_comes_later_than_the_cluster() {
     let _machines = Machines::shared();
     let folder = tempfile::tempdir().unwrap();
     let identity = folder.path().join("identity");
-    let _ = Said::of(Command::new("age-keygen").arg("-o").arg(&identity)).done();
-    let recipient = Said::of(Command::new("age-keygen").arg("-y").arg(&identity)).done();
+    let _ = Said::from_command(Command::new("age-keygen").arg("-o").arg(&identity)).done();
+    let recipient = Said::from_command(Command::new("age-keygen").arg("-y").arg(&identity)).done();
     let cluster = declared(&format!(
         "{{encryption: {{age: {{recipients: [{}], identityFile: /run/vaultyard/identity}}}}, \
          store: {{kubernetesSecret: {{}}}}}}",
@@ -222,8 +223,8 @@ fn an_identity_of_age_that_comes_later_than_the_cluster() {
 fn comes_to_another_identity(cluster: &Kube, former: &str) {
     let folder = tempfile::tempdir().unwrap();
     let next = folder.path().join("next");
-    let _ = Said::of(Command::new("age-keygen").arg("-o").arg(&next)).done();
-    let recipient = Said::of(Command::new("age-keygen").arg("-y").arg(&next)).done();
+    let _ = Said::from_command(Command::new("age-keygen").arg("-o").arg(&next)).done();
+    let recipient = Said::from_command(Command::new("age-keygen").arg("-y").arg(&next)).done();
     let text = std::fs::read_to_string(&next).unwrap();
     let patch = json!({"stringData": {"next": text}}).to_string();
     let secret = format!("{}-key-files", cluster.name());

@@ -30,7 +30,7 @@ pub(crate) fn an_application_logs_in_with_its_service_account_as_the_guides_say(
 pub(crate) fn what_is_rendered_is_applied_again_and_nothing_changes(cluster: &Kube) {
     let file = cluster.write("again.yaml", &cluster.render());
     let kubectl = |words: &[&str]| {
-        Said::of(Command::new("kubectl").args(words).args(["--server-side", "-f", &file]))
+        Said::from_command(Command::new("kubectl").args(words).args(["--server-side", "-f", &file]))
     };
     let _ = kubectl(&["apply"]).done();
     let _ = kubectl(&["apply", "--force-conflicts"]).done();

@@ -11,7 +11,7 @@ const TIMEOUT: std::time::Duration = std::time::Duration::from_secs(170);
 fn helm(cluster: &Kube, words: &[&str]) -> Said {
     let program = concat!(env!("CARGO_MANIFEST_DIR"), "/../target/test-parts/helm/helm");
     let name = cluster.name();
-    Said::of(Command::new(PathBuf::from(program)).args(words).args(["--namespace", name]))
+    Said::from_command(Command::new(PathBuf::from(program)).args(words).args(["--namespace", name]))
 }
 
 /// Returns only the repository, because the chart and the manifest contain the image digest.

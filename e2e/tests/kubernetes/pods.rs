@@ -53,7 +53,7 @@ pub(crate) fn a_node_that_cannot_hold_its_pod(machines: &Machines<'static>, clus
     cluster.survives(|cluster| {
         let standby = cluster.standby();
         let node = cluster.node_of(&standby);
-        let undo = Undo::of(machines, &["uncordon", &node]);
+        let undo = Undo::new(machines, &["uncordon", &node]);
         machines.cordon(&node);
         let _ = cluster.kubectl(&["delete", "pod", &standby]);
         let why = format!("{standby}: its pod cannot be scheduled");

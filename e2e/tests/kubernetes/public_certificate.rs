@@ -18,7 +18,7 @@ fn answered(host: &str, authority: &Authority) -> String {
     let at = authority.bind.address;
     let mut dig = Command::new("dig");
     let _ = dig.args(["+short", &format!("@{}", at.ip()), "-p", &at.port().to_string()]);
-    Said::of(dig.args([&format!("{host}.example.test"), "A"])).done().trim().to_owned()
+    Said::from_command(dig.args([&format!("{host}.example.test"), "A"])).done().trim().to_owned()
 }
 
 /// Another application's Ingress gets a record once it has an address, and keeps it until it is deleted.

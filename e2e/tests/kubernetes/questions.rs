@@ -60,14 +60,14 @@ pub(crate) fn keys_are_verified_and_handed_to_people(cluster: &Kube) {
     assert!(restore.stderr.contains("snapshot verify --restore"), "{restore:#?}");
     let folder = tempfile::tempdir().unwrap();
     let identity = folder.path().join("identity");
-    let _ = Said::of(Command::new("age-keygen").arg("-o").arg(&identity)).done();
-    let recipient = Said::of(Command::new("age-keygen").arg("-y").arg(&identity)).done();
+    let _ = Said::from_command(Command::new("age-keygen").arg("-o").arg(&identity)).done();
+    let recipient = Said::from_command(Command::new("age-keygen").arg("-y").arg(&identity)).done();
     let words = ["keys", "export", "--shares", "1", "--recipient", recipient.trim()];
     let exported = cluster.vaultyard(&words).done();
     let begin = exported.find("-----BEGIN AGE").unwrap_or_else(|| panic!("{exported}"));
     let file = cluster.write("share.age", &exported[begin..]);
     let mut age = Command::new("age");
-    let share = Said::of(age.arg("--decrypt").arg("-i").arg(&identity).arg(&file)).done();
+    let share = Said::from_command(age.arg("--decrypt").arg("-i").arg(&identity).arg(&file)).done();
     // Base64 of 33 bytes.
     assert_eq!(share.trim().len(), 44, "it is no share");
 }

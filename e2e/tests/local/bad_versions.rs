@@ -143,7 +143,7 @@ pub(crate) fn where_only_old_servers_are_left_one_of_them_becomes_new_and_leads(
     ["2.6.2", "2.7.1"].iter().for_each(|version| home.has_fetched(version));
     let five = |home: &Home, version| document(home, version, ", replicas: 5");
     let file = five(&home, "2.6.2");
-    let mut cluster = Cluster::of(home, &["-f", &file]);
+    let mut cluster = Cluster::from_parts(home, &["-f", &file]);
     journal::provide(&cluster.access());
     let gone = cluster.home().state().join("gone");
     let real = replace_program(cluster.home(), "2.7.1", |real| {

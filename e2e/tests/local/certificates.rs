@@ -24,7 +24,7 @@ fn serials(status: &Status) -> Vec<String> {
 fn servers_serve_new_certificates_without_a_restart_or_a_failed_write() {
     let home = Home::new();
     let file = home.write("cluster.yaml", SHORT_LIVED).display().to_string();
-    let mut cluster = Cluster::of(home, &["-f", &file]);
+    let mut cluster = Cluster::from_parts(home, &["-f", &file]);
     let before = serials(&cluster.wait_until_ready());
     assert_eq!(before.len(), 3);
     let mut processes = cluster.home().processes().servers();
@@ -73,7 +73,8 @@ fn another_authority_comes_without_a_restart_or_a_failed_write_and_old_snapshots
     // An interrupted command can be repeated.
     let broken = cluster.home().shell("timeout 1 vaultyard certificates rotate-ca --finish");
     assert_eq!(broken.code, Some(124), "{broken:#?}");
-    let _ = cluster.home().run(&["certificates", "rotate-ca", "--finish"]).done();
+    let finished = cluster.home().run(&["certificates", "rotate-ca", "--finish"]);
+    assert_eq!(finished.code, Some(0), "{finished:#?}\n{}", cluster.up().said());
     let new = std::fs::read_to_string(&file).unwrap();
     assert!(both.ends_with(&new) && new.len() < both.len());
     writing.stop().expect_no_failure();
@@ -127,7 +128,7 @@ fn an_authority_of_the_company_stands_above_the_certificates_and_is_replaced() {
         assert!(refused.stderr.contains(words), "{refused:#?}");
     }
     let _ = home.write("company.crt", &good);
-    let mut cluster = Cluster::of(home, &[]);
+    let mut cluster = Cluster::from_parts(home, &[]);
     let _ = cluster.wait_until_ready();
     // A client that trusts only the corporate root and uses OpenSSL, which requires the full chain.
     let sees = |cluster: &Cluster, root: &str| {

@@ -12,7 +12,7 @@ fn said(home: &Home, line: &str) -> String {
 
 #[test]
 fn applications_log_in_by_their_own_certificates_and_snapshots_go_both_ways() {
-    let mut cluster = Cluster::of_one();
+    let mut cluster = Cluster::single_server();
     let home = cluster.home();
     let _ = said(home, "vaultyard login; bao secrets enable -path=secret -version=2 kv");
     an_application_logs_in_by_its_own_certificate(home);

@@ -20,7 +20,7 @@ fn a_clock_before_or_behind_the_authority_is_refused_by_name_and_nothing_is_chan
         assert!(changed.keys().all(|path| path.ends_with("lock")), "{:?}", changed.keys());
     }
     home.set_clock(0);
-    Cluster::of(home, &[]).keys_verify();
+    Cluster::from_parts(home, &[]).keys_verify();
 }
 
 #[test]
@@ -28,7 +28,7 @@ fn a_clock_that_jumps_ends_no_server_and_loses_no_request() {
     // The CA is a day old, so that it is still valid when the clock is two hours behind.
     let home = Home::new();
     home.set_clock(-DAY);
-    let mut cluster = Cluster::of(home, &[]);
+    let mut cluster = Cluster::from_parts(home, &[]);
     let servers = cluster.home().processes().servers();
     let writing = cluster.start_writing();
     for wrong_by in [2 * HOUR, 10 * DAY, 0, -2 * HOUR] {

@@ -11,7 +11,7 @@ fn a_killed_vaultyard_leaves_no_server_behind_and_the_next_up_works() {
     let journal = writing.stop();
     home.processes().wait_until_no_server_runs();
 
-    let cluster = Cluster::of(home, &[]);
+    let cluster = Cluster::from_parts(home, &[]);
     assert_eq!(cluster.faults_of(&journal), []);
     cluster.keys_verify();
 }

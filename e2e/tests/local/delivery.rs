@@ -72,7 +72,7 @@ pub(crate) fn deliver(home: &Home) -> Said {
 }
 
 /// Returns the name of the release and, for each environment, whether it is deployed there.
-pub(crate) fn standing(said: &Said) -> (String, Vec<bool>) {
+pub(crate) fn delivery_state(said: &Said) -> (String, Vec<bool>) {
     let report: Value = serde_json::from_str(&said.stdout).unwrap_or_else(|_| panic!("{said:#?}"));
     let environments = report["environments"].as_array().unwrap();
     let done = environments.iter().map(|it| it["done"].as_bool().unwrap());
@@ -110,11 +110,15 @@ fn a_change_of_version_comes_to_production_by_way_of_a_copy_of_it() {
     let home = written();
     let waits = deliver(&home);
     assert_eq!(waits.code, Some(5), "{waits:#?}");
-    let (first, done) = standing(&waits);
+    let (first, done) = delivery_state(&waits);
     assert_eq!(done, [true, true, false]);
     approve(&home, &first);
     let arrived = deliver(&home);
-    assert_eq!((arrived.code, standing(&arrived).1), (Some(0), vec![true; 3]), "{arrived:#?}");
+    assert_eq!(
+        (arrived.code, delivery_state(&arrived).1),
+        (Some(0), vec![true; 3]),
+        "{arrived:#?}"
+    );
     let state = home.state().join("production").display().to_string();
     let by_hand = home.run(&["--state", &state, "upgrade", "--to", "2.7.2", "--yes"]);
     assert_eq!(by_hand.code, Some(5), "{by_hand:#?}");
@@ -125,7 +129,7 @@ fn a_change_of_version_comes_to_production_by_way_of_a_copy_of_it() {
 
     declare(&home, "2.7.2", REFUSED);
     let waits = deliver(&home);
-    let (second, done) = standing(&waits);
+    let (second, done) = delivery_state(&waits);
     assert_eq!((waits.code, done), (Some(5), vec![true, true, false]), "{waits:#?}");
     assert!(!home.state().join("rehearsal").exists(), "the copy was destroyed");
     assert!(waits.stdout.contains("the server is replaced"), "{waits:#?}");
@@ -137,14 +141,18 @@ fn a_change_of_version_comes_to_production_by_way_of_a_copy_of_it() {
     approve(&home, &second);
     kill_while_production_changes(&home);
     let arrived = deliver(&home);
-    assert_eq!((arrived.code, standing(&arrived).1), (Some(0), vec![true; 3]), "{arrived:#?}");
+    assert_eq!(
+        (arrived.code, delivery_state(&arrived).1),
+        (Some(0), vec![true; 3]),
+        "{arrived:#?}"
+    );
     assert!(in_production(&home, "bao status; bao kv get secret/hello").contains("2.7.2"));
     assert!(in_production(&home, "bao kv get -field=name secret/hello").contains("world"));
 
     // An approval is single-use: redeploying the first release needs a new one.
     declare(&home, "2.7.1", REFUSED);
     let waits = deliver(&home);
-    assert_eq!((waits.code, standing(&waits)), (Some(5), (first, vec![true, true, false])));
+    assert_eq!((waits.code, delivery_state(&waits)), (Some(5), (first, vec![true, true, false])));
 
     // An edited log is detected.
     let heads = home.run(&["history", "verify", "--environment", "production"]).done();
@@ -168,7 +176,7 @@ fn a_kept_plan_is_applied_as_it_is_or_not_at_all() {
         home.has_fetched(version);
     }
     declare(&home, "2.7.1", REFUSED);
-    let mut cluster = Cluster::of(home, &[]);
+    let mut cluster = Cluster::from_parts(home, &[]);
     cluster.wait_for("ready", |_, status| status.is_ready());
     let home = cluster.home();
     declare(home, "2.7.2", REFUSED);
@@ -195,10 +203,10 @@ fn a_kept_plan_is_applied_as_it_is_or_not_at_all() {
 #[test]
 fn a_release_that_fails_its_checks_is_taken_back() {
     let home = written();
-    let (good, _) = standing(&deliver(&home));
+    let (good, _) = delivery_state(&deliver(&home));
     declare(&home, "2.7.2", "404");
     let failed = deliver(&home);
-    assert_eq!((failed.code, standing(&failed).1), (Some(1), vec![false; 3]), "{failed:#?}");
+    assert_eq!((failed.code, delivery_state(&failed).1), (Some(1), vec![false; 3]), "{failed:#?}");
     for told in ["expected 404, got 403", &format!("acceptance is rolled back to {good}")] {
         assert!(failed.stderr.contains(told), "{failed:#?}");
     }
@@ -214,7 +222,7 @@ fn a_release_that_fails_its_checks_is_taken_back() {
     let wrong = "spec: {servers: {configuration: {default_lease_ttl: 2h, max_lease_ttl: 1h}}}\n";
     let _ = home.write("production.yaml", wrong);
     let failed = deliver(&home);
-    assert_eq!((failed.code, standing(&failed).1), (Some(1), vec![true, false, false]));
+    assert_eq!((failed.code, delivery_state(&failed).1), (Some(1), vec![true, false, false]));
     assert!(failed.stderr.contains("max_lease_ttl"), "{failed:#?}");
     assert!(!home.state().join("production").exists());
 }

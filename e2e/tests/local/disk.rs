@@ -31,7 +31,7 @@ fn put_on_disks(home: &Home, folder: &str) -> Vec<(&'static str, Disk)> {
 pub(crate) fn on_disks(folder: &str) -> (Cluster, Vec<(&'static str, Disk)>) {
     let home = Cluster::new().stop();
     let disks = put_on_disks(&home, folder);
-    (Cluster::of(home, &[]), disks)
+    (Cluster::from_parts(home, &[]), disks)
 }
 
 /// Fills the leader's disk, and returns the leader's name and the disk.
@@ -86,7 +86,7 @@ pub(crate) fn a_server_that_panics_for_want_of_room_says_so_and_nothing_is_wiped
     let home = Cluster::new().stop();
     let disks = put_on_disks(&home, "data");
     let _ = put_on_disks(&home, "data/raft");
-    let mut cluster = Cluster::of(home, &[]);
+    let mut cluster = Cluster::from_parts(home, &[]);
     let writing = cluster.start_writing();
     writing.wait_for(20);
     let (full, disk) = fill_the_leaders(&mut cluster, &disks);

@@ -19,7 +19,7 @@ fn addresses(cluster: &Cluster, name: &str) -> Vec<String> {
 }
 
 /// Returns the sorted IP addresses of the servers with this role.
-fn of_role(status: &Status, role: &str) -> Vec<String> {
+fn addresses_with_role(status: &Status, role: &str) -> Vec<String> {
     let servers = status.servers.iter().filter(|server| server.role == role);
     let ip = |address: &str| {
         let host = address.trim_start_matches("https://");
@@ -39,8 +39,8 @@ fn every_name_is_answered_and_the_leader_has_one_that_follows_it() {
     for name in SERVERS {
         assert_eq!(addresses(&cluster, &format!("{name}.vault.test")).len(), 1, "{name}");
     }
-    assert_eq!(addresses(&cluster, "active.vault.test"), of_role(&status, "leader"));
-    assert_eq!(addresses(&cluster, "standby.vault.test"), of_role(&status, "standby"));
+    assert_eq!(addresses(&cluster, "active.vault.test"), addresses_with_role(&status, "leader"));
+    assert_eq!(addresses(&cluster, "standby.vault.test"), addresses_with_role(&status, "standby"));
 
     let old = cluster.leader();
     cluster.kill(&[&old]);
@@ -48,7 +48,7 @@ fn every_name_is_answered_and_the_leader_has_one_that_follows_it() {
         status.leader().is_some_and(|leader| leader != old)
     });
     let began = Instant::now();
-    let leader = of_role(&status, "leader");
+    let leader = addresses_with_role(&status, "leader");
     wait("the name follows the leader", Duration::from_secs(5), || {
         (addresses(&cluster, "active.vault.test") == leader).then_some(())
     });

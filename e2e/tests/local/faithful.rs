@@ -19,7 +19,7 @@ use wire::{Asked, Cut, One, Two};
 
 /// Returns a single-server cluster, access through the proxy, and direct access to the server.
 fn one_server() -> (Cluster, Access, Access) {
-    let mut cluster = Cluster::of_one();
+    let mut cluster = Cluster::single_server();
     let address = cluster.wait_until_ready().servers[0].address.clone();
     let address: SocketAddr = address.trim_start_matches("https://").parse().unwrap();
     let access = cluster.access();

@@ -140,7 +140,7 @@ pub(crate) fn dies_at(home: &Home, faults: &Faults) {
 
 /// Asserts that the next `up` produces a working cluster.
 pub(crate) fn is_whole(home: Home) -> Cluster {
-    let cluster = Cluster::of(home, &[]);
+    let cluster = Cluster::from_parts(home, &[]);
     cluster.keys_verify();
     journal::provide(&cluster.access());
     let writing = cluster.start_writing();
@@ -155,7 +155,7 @@ pub(crate) fn a_follower_with_data_under_other_keys_is_replaced_whenever_vaultya
     let home = Cluster::new().stop();
     let save = "mv state/servers/vault-2/data foreign; vaultyard destroy --yes vault";
     let _ = home.shell(save).done();
-    let mut cluster = Cluster::of(home, &[]);
+    let mut cluster = Cluster::from_parts(home, &[]);
     let points = cluster.home().run(&["fault-points"]).done();
     for faults in points.lines().filter(|point| is_of(point, &REPLACING)).flat_map(both_ways) {
         println!("{faults:?}");

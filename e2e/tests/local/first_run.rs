@@ -65,7 +65,7 @@ fn an_interrupt_before_it_is_ready_ends_it_with_130_and_the_next_up_works() {
     // The kernel kills a server that was still starting.
     processes.wait_until_no_server_runs();
 
-    Cluster::of(home, &[]).keys_verify();
+    Cluster::from_parts(home, &[]).keys_verify();
 }
 
 /// A server that is stopped while joining may be left with partial state from which it cannot recover alone.
@@ -83,7 +83,7 @@ fn an_interrupt_while_followers_join_does_not_keep_the_next_up_from_working() {
                 up.interrupt();
                 assert_eq!(up.wait(Duration::from_secs(60)).code(), Some(130), "{}", up.said());
                 home.processes().wait_until_no_server_runs();
-                Cluster::of(home, &[]).keys_verify();
+                Cluster::from_parts(home, &[]).keys_verify();
             });
         }
     });
@@ -102,7 +102,7 @@ fn a_second_interrupt_stops_at_once_whatever_is_under_way() {
     let home = cluster.stop_at_once();
     let journal = writing.stop();
 
-    let cluster = Cluster::of(home, &[]);
+    let cluster = Cluster::from_parts(home, &[]);
     assert_eq!(cluster.faults_of(&journal), []);
 }
 

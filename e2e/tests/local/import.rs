@@ -67,7 +67,7 @@ fn a_cluster_that_was_given_another_ones_snapshot_by_force_is_led_back() {
     let restored = cluster.home().run(&["snapshot", "restore", &name, "--yes", "vault"]);
     assert_eq!(restored.code, Some(0), "{restored:#?}\n{}", cluster.home().run(&["why"]).stdout);
     assert!(std::fs::metadata(&audit).unwrap().len() >= written, "only its data goes");
-    let mut cluster = Cluster::of(cluster.stop(), &[]);
+    let mut cluster = Cluster::from_parts(cluster.stop(), &[]);
     assert!(cluster.wait_until_ready().is_ready());
     let _ = cluster.home().shell(&line("bao kv get secret/own")).done();
 }

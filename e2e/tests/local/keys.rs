@@ -45,7 +45,7 @@ fn damaged_lost_and_rolled_back_keys_are_told_and_no_server_is_wiped() {
     waits_for_a_person(&home, "rm keys/*", &["rolled back"]);
     waits_for_a_person(&home, "rm -r keys key-encryption", &["keys", "does not exist"]);
 
-    let cluster = Cluster::of(home, &[]);
+    let cluster = Cluster::from_parts(home, &[]);
     cluster.keys_verify();
     assert_eq!(cluster.faults_of(&journal), []);
 }
@@ -119,7 +119,7 @@ fn keys_are_found_where_they_were_copied_to() {
         home.write("vaultyard.yaml", &text).display().to_string()
     };
     let _ = declare(&home, "shares: 3, threshold: 2");
-    let cluster = Cluster::of(home, &[]);
+    let cluster = Cluster::from_parts(home, &[]);
     let _ = cluster.home().run(&["keys", "rekey", "--yes", "vault"]).done();
     let home = cluster.stop();
     let store = format!("store: {}", google.snapshots());
@@ -131,7 +131,7 @@ fn keys_are_found_where_they_were_copied_to() {
     assert!(copied.contains("holds all 4 objects"), "{copied}");
     std::fs::remove_dir_all(home.state().join("keys")).unwrap();
 
-    let mut cluster = Cluster::of(home, &[]);
+    let mut cluster = Cluster::from_parts(home, &[]);
     cluster.keys_verify();
     let _ = cluster.recovers_from(&["vault-0"], |cluster| cluster.kill(&["vault-0"]));
 }

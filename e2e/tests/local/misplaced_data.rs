@@ -30,7 +30,7 @@ fn a_server_with_the_data_of_another_or_half_of_its_own_is_not_started() {
     let home = is_told(home, half, "incomplete");
 
     let _ = home.shell("cd state/servers; mv kept.db vault-1/data/vault.db").done();
-    let cluster = Cluster::of(home, &[]);
+    let cluster = Cluster::from_parts(home, &[]);
     cluster.keys_verify();
     assert_eq!(cluster.faults_of(&journal), []);
 }

@@ -73,7 +73,7 @@ fn a_package_is_upgraded_under_a_running_cluster() {
     for install in [pip, dpkg] {
         let home = Home::new();
         let _ = home.shell(&install).done();
-        let mut cluster = Cluster::of_one_in(home);
+        let mut cluster = Cluster::single_server_in(home);
         let servers = cluster.home().processes().servers();
         journal::provide(&cluster.access());
         let writing = cluster.start_writing();

@@ -65,7 +65,7 @@ fn a_seal_and_a_login_come_to_2_7_as_plugins_and_no_login_fails() {
     declare(&home, "version: 2.7.2", &[], &seal);
     let kms = asked_for(&run(&home, "check"), &registry, "seal", "args: [gcpckms]");
     declare(&home, "version: 2.6.2", &[&kms], &seal);
-    let mut cluster = Cluster::of(home, &FILE);
+    let mut cluster = Cluster::from_parts(home, &FILE);
     let (home, access) = (cluster.home(), cluster.access());
     radius.mount(&access);
 
@@ -93,7 +93,7 @@ fn a_seal_and_a_login_come_to_2_7_as_plugins_and_no_login_fails() {
     drop(registry);
     let status = cluster.recovers_from(&SERVERS, |cluster| cluster.kill(&SERVERS));
     assert_eq!(versions(&status), ["2.7.2"; 3]);
-    let cluster = Cluster::of(cluster.crash(), &FILE);
+    let cluster = Cluster::from_parts(cluster.crash(), &FILE);
     assert_eq!(logging_in(&access, || ()).1, ["v1.0.0"]);
     assert_eq!(processes(&cluster.stop()), 0, "plugins of killed servers go on");
 }
@@ -104,7 +104,7 @@ fn another_version_of_a_plugin_is_rolled_out_or_back_and_one_that_nobody_needs_g
     home.has_fetched("2.6.2");
     let engine = backend("secret", "notes", "v1.0.0", "");
     declare(&home, "version: 2.6.2, replicas: 1", &[&engine], "");
-    let mut cluster = Cluster::of(home, &FILE);
+    let mut cluster = Cluster::from_parts(home, &FILE);
     let (home, access) = (cluster.home(), cluster.access());
     radius.mount(&access);
     let _ = ask(&access, Method::POST, "sys/mounts/notes", &json!({"type": "notes"}));
@@ -162,7 +162,7 @@ fn a_seal_whose_new_plugin_does_not_start_costs_one_server_until_it_is_rolled_ba
     declare(&home, "replicas: 3", &[&kms("v1.0.0", "seal")], &seal);
     refused(&run(&home, "check"), 2, "ends with a line break");
     home.write("pin", "1234");
-    let mut cluster = Cluster::of(home, &FILE);
+    let mut cluster = Cluster::from_parts(home, &FILE);
     let (home, before) = (cluster.home(), cluster.home().processes().servers());
     declare(home, "replicas: 3", &[&kms("v2.0.0", "backend")], &seal);
     refused(&run(home, "apply --yes --timeout 1s"), 4, "the rollout continues");
@@ -185,13 +185,13 @@ fn the_key_of_a_static_seal_is_rotated() {
         declare(home, "replicas: 1", &[], &format!("seal: {{static: {{{keys}}}}}"))
     };
     seal(&home, format!("current: {first}"));
-    let home = Cluster::of(home, &FILE).stop();
+    let home = Cluster::from_parts(home, &FILE).stop();
     seal(&home, format!("current: {second}"));
     refused(&run(&home, "check"), 2, "from static by a to static by b");
     seal(&home, format!("current: {second}, previous: {first}"));
-    let home = Cluster::of(home, &FILE).stop();
+    let home = Cluster::from_parts(home, &FILE).stop();
     seal(&home, format!("current: {second}"));
-    let home = Cluster::of(home, &FILE).stop();
+    let home = Cluster::from_parts(home, &FILE).stop();
     std::fs::remove_file(home.folder().join("a")).unwrap();
-    Cluster::of(home, &FILE).keys_verify();
+    Cluster::from_parts(home, &FILE).keys_verify();
 }

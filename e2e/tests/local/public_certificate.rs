@@ -26,7 +26,7 @@ fn brought_up(authority: &Authority, challenge: &str, encrypted: bool) -> Cluste
         authority.bind.provider()
     );
     let _ = home.write("vaultyard.yaml", &document);
-    let mut cluster = Cluster::of(home, &[]);
+    let mut cluster = Cluster::from_parts(home, &[]);
     cluster.wait_for("served and published", |_, status| {
         let holds = |condition| status.holds(condition) == Some(true);
         holds("PublicCertificate") && holds("NamesPublished")
@@ -123,7 +123,7 @@ fn a_certificate_that_somebody_else_renews_is_served_and_each_new_one() {
          {{files: {{certificate: {folder}/tls.crt, key: {folder}/tls.key}}}}}}}}\n",
     );
     let _ = home.write("vaultyard.yaml", &document);
-    let mut cluster = Cluster::of(home, &[]);
+    let mut cluster = Cluster::from_parts(home, &[]);
     cluster.wait_for("served", |_, status| status.holds("PublicCertificate") == Some(true));
     let seen = |root: &[u8]| {
         let access = Access::named(SocketAddr::new(address.into(), 8200), HOST, root, "");
@@ -147,7 +147,7 @@ fn a_name_is_published_at_powerdns() {
         server.provider()
     );
     let _ = home.write("vaultyard.yaml", &document);
-    let mut cluster = Cluster::of(home, &[]);
+    let mut cluster = Cluster::from_parts(home, &[]);
     cluster.wait_for("published", |_, status| status.holds("NamesPublished") == Some(true));
     let (at, ours) = (server.address, cluster.home().address());
     let ask = format!("dig +short @{} -p {} {HOST} A", at.ip(), at.port());
@@ -173,7 +173,7 @@ fn with_a_proof_that_a_person_has_written_no_access_to_the_zone_is_needed() {
         authority.pebble.issuer("dns-persist-01"),
     );
     let _ = home.write("vaultyard.yaml", &document);
-    let mut cluster = Cluster::of(home, &[]);
+    let mut cluster = Cluster::from_parts(home, &[]);
     // The condition contains the TXT record to create.
     let told = |status: &Status| {
         let message = &status.conditions.iter().find(|it| it.kind == "PublicCertificate")?.message;

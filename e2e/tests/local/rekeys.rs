@@ -99,7 +99,7 @@ fn a_snapshot_of_before_brings_the_shares_of_its_time_back() {
 fn the_same_shares_are_encrypted_by_something_else() {
     let home = Home::new();
     let _ = home.write("vaultyard.yaml", ALONE);
-    let cluster = Cluster::of(home, &[]);
+    let cluster = Cluster::from_parts(home, &[]);
     let early = cluster.home().run(&["snapshot", "take"]).done().trim().to_owned();
     let home = cluster.stop();
     let recipient =
@@ -113,12 +113,12 @@ fn the_same_shares_are_encrypted_by_something_else() {
     declared_in_vain(&home, &alone, "keep the old encryption in spec.keys.formerEncryption");
 
     let _ = home.write("vaultyard.yaml", &with_former);
-    let cluster = Cluster::of(home, &[]);
+    let cluster = Cluster::from_parts(home, &[]);
     cluster.keys_verify();
     let home = cluster.stop();
     declared_in_vain(&home, &alone, "`vaultyard keys rewrap`");
     let _ = home.write("vaultyard.yaml", &with_former);
-    let cluster = Cluster::of(home, &[]);
+    let cluster = Cluster::from_parts(home, &[]);
     let dies = "VAULTYARD_FAULT=rekey/prove-keys/after vaultyard keys rewrap || exit $?";
     let said = cluster.home().shell(dies);
     assert_eq!(said.code, Some(137), "{said:#?}");
@@ -130,7 +130,7 @@ fn the_same_shares_are_encrypted_by_something_else() {
 
     let home = cluster.stop();
     let _ = home.write("vaultyard.yaml", &alone);
-    let mut cluster = Cluster::of(home, &[]);
+    let mut cluster = Cluster::from_parts(home, &[]);
     cluster.keys_verify();
     let _ = cluster.recovers_from(&["vault-0"], |cluster| cluster.kill(&["vault-0"]));
     let lost = cluster.home().run(&["snapshot", "verify", &early]);
@@ -153,7 +153,7 @@ fn declared_in_vain(home: &Home, document: &str, words: &str) {
 fn a_rekey_that_died_anywhere_costs_nothing() {
     let home = Home::new();
     let _ = home.write("vaultyard.yaml", ALONE);
-    dies_at_each_step(Cluster::of(home, &[]));
+    dies_at_each_step(Cluster::from_parts(home, &[]));
 }
 
 /// Kills a rekey of this single-server cluster at each step, and asserts that the next rekey completes.

@@ -3,7 +3,7 @@
 use serde_json::Value;
 use vaultyard_e2e::{Cluster, Home};
 
-use crate::delivery::{in_production, standing};
+use crate::delivery::{delivery_state, in_production};
 
 /// The releases in the pipeline of 00bb33f7, in the order of delivery.
 const RELEASES: [&str; 2] = ["vault-a07a180d1c20", "vault-7efe720ddc89"];
@@ -19,7 +19,7 @@ const SNAPSHOT: &str = "20261225T225339Z";
 /// The state has three servers with secrets and four snapshots, three of them from before a rekey.
 #[test]
 fn a_state_directory_of_6dde5c0_opens_with_its_keys_secrets_and_snapshots() {
-    let mut cluster = Cluster::of(Home::of_release("6dde5c0"), &[]);
+    let mut cluster = Cluster::from_parts(Home::from_release("6dde5c0"), &[]);
     cluster.keys_verify();
     let bao = |cluster: &Cluster, line: &str| {
         let line = format!("eval \"$(vaultyard env)\"; vaultyard login; {line}");
@@ -61,7 +61,7 @@ fn approval_reasons(history: &[Value]) -> Vec<&str> {
 /// The pipeline delivered two releases to acceptance and production, with signed logs, and was then stopped.
 #[test]
 fn a_pipeline_of_00bb33f7_opens_with_its_logs_releases_and_approvals_and_delivers_again() {
-    let home = Home::of_released_pipeline("00bb33f7");
+    let home = Home::from_released_pipeline("00bb33f7");
     let deliver = || home.run(&["deliver", "--author", "author@example.com", "--output", "json"]);
     let approve = |release: &str| {
         home.run(&["approve", release, "--key", "approver-key", "--reason", "third release"])
@@ -72,7 +72,7 @@ fn a_pipeline_of_00bb33f7_opens_with_its_logs_releases_and_approvals_and_deliver
 
     let unchanged = deliver();
     assert_eq!(unchanged.code, Some(0), "{unchanged:#?}");
-    assert_eq!(standing(&unchanged), (RELEASES[1].to_owned(), vec![true; 3]));
+    assert_eq!(delivery_state(&unchanged), (RELEASES[1].to_owned(), vec![true; 3]));
     assert_eq!(verified_history(&home), history);
 
     for environment in ["acceptance", "production"] {
@@ -86,12 +86,12 @@ fn a_pipeline_of_00bb33f7_opens_with_its_logs_releases_and_approvals_and_deliver
 
     let _ = home.shell("sed -i 's/log_level: warn/log_level: info/' vaultyard.yaml").done();
     let waiting = deliver();
-    let (release, done) = standing(&waiting);
+    let (release, done) = delivery_state(&waiting);
     assert_eq!((waiting.code, done), (Some(5), vec![true, true, false]), "{waiting:#?}");
     let _ = approve(&release).done();
     let delivered = deliver();
     assert_eq!(
-        (delivered.code, standing(&delivered)),
+        (delivered.code, delivery_state(&delivered)),
         (Some(0), (release, vec![true; 3])),
         "{delivered:#?}"
     );

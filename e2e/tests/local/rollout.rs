@@ -24,7 +24,7 @@ pub(crate) fn cluster_of(version: &str) -> (Cluster, String) {
         home.has_fetched(version);
     }
     let file = document(&home, version, "");
-    let cluster = Cluster::of(home, &["-f", &file]);
+    let cluster = Cluster::from_parts(home, &["-f", &file]);
     journal::provide(&cluster.access());
     (cluster, file)
 }
@@ -212,7 +212,7 @@ fn a_rollout_goes_on_where_it_was_when_vaultyard_was_killed() {
     assert_eq!(late.code, Some(4), "{late:#?}");
     let _ = cluster
         .wait_for("changed in part", |_, status| versions(status).contains(&"2.7.2".to_owned()));
-    let mut cluster = Cluster::of(cluster.crash(), &[]);
+    let mut cluster = Cluster::from_parts(cluster.crash(), &[]);
     let status = cluster.wait_until_ready();
     assert_eq!(versions(&status), ["2.7.2"; 3].map(str::to_owned));
     assert_eq!(snapshots(cluster.home()).len(), 1);
@@ -238,7 +238,7 @@ fn dies_at_each(home: Home, file: &str, points: &[String]) -> Cluster {
         assert_eq!(ended.signal(), Some(9), "{faults:?} was not reached:\n{}", up.said());
         home.processes().wait_until_no_server_runs();
     }
-    let mut cluster = Cluster::of(home, &[]);
+    let mut cluster = Cluster::from_parts(home, &[]);
     let status = cluster.wait_until_ready();
     assert!(status.servers.iter().all(|server| server.voter == Some(true)), "{status:#?}");
     cluster

@@ -57,7 +57,7 @@ fn servers_are_changed_while_nobody_decrypts_keys() {
         home.write("vaultyard.yaml", &text).display().to_string()
     };
     let _ = declare(&home, "");
-    let mut cluster = Cluster::of(home, &[]);
+    let mut cluster = Cluster::from_parts(home, &[]);
     journal::provide(&cluster.access());
     let before = cluster.home().processes().servers();
     drop(google);

@@ -41,7 +41,7 @@ fn follows(cluster: &mut Cluster, file: &str) -> Status {
 fn three_servers_become_five_and_three_again_without_a_failed_request() {
     let home = Home::new();
     let file = document(&home, 3, "");
-    let mut cluster = Cluster::of(home, &["-f", &file]);
+    let mut cluster = Cluster::from_parts(home, &["-f", &file]);
     journal::provide(&cluster.access());
     let three = cluster.home().processes().servers();
     let file = document(cluster.home(), 5, "");
@@ -74,7 +74,7 @@ fn three_servers_become_five_and_three_again_without_a_failed_request() {
 fn a_single_server_becomes_three_and_one_again_with_another_configuration() {
     let home = Home::new();
     let file = document(&home, 1, "");
-    let mut cluster = Cluster::of(home, &["-f", &file]);
+    let mut cluster = Cluster::from_parts(home, &["-f", &file]);
     journal::provide(&cluster.access());
     let file = document(cluster.home(), 3, ", configuration: {max_lease_ttl: 1000h}");
     let before = cluster.home().processes().servers();
@@ -94,7 +94,7 @@ fn what_was_interrupted_goes_on() {
     const TESTED: &str = "}, snapshots: {restoreTest: {interval: 168h}";
     let home = Home::new();
     let file = document(&home, 3, TESTED);
-    let mut cluster = Cluster::of(home, &["-f", &file]);
+    let mut cluster = Cluster::from_parts(home, &["-f", &file]);
     let _ = cluster.home().run(&["snapshot", "take"]).done();
     let file = document(cluster.home(), 5, TESTED);
     let late = cluster.home().run(&["apply", "-f", &file, "--yes", "--timeout", "1s"]);
@@ -104,7 +104,7 @@ fn what_was_interrupted_goes_on() {
     let home = cluster.crash();
     // The user has reverted the change in the meantime.
     let file = document(&home, 3, TESTED);
-    let mut cluster = Cluster::of(home, &["-f", &file]);
+    let mut cluster = Cluster::from_parts(home, &["-f", &file]);
     let status = cluster.wait_for("the snapshot restored", |_, status| {
         status.is_ready() && status.holds("SnapshotRestored") == Some(true)
     });
@@ -114,7 +114,7 @@ fn what_was_interrupted_goes_on() {
     assert_eq!(log.matches("testing the snapshot by restoring it").count(), 1, "{log}");
     let home = cluster.stop();
     let file = document(&home, 5, "");
-    let mut cluster = Cluster::of(home, &["-f", &file]);
+    let mut cluster = Cluster::from_parts(home, &["-f", &file]);
     assert_eq!(names(&cluster.wait_until_ready()).len(), 5);
 }
 
@@ -122,7 +122,7 @@ fn what_was_interrupted_goes_on() {
 fn a_taken_address_is_told_before_anything_happens() {
     let home = Home::new();
     let file = document(&home, 3, "");
-    let mut cluster = Cluster::of(home, &["-f", &file]);
+    let mut cluster = Cluster::from_parts(home, &["-f", &file]);
     let fifth = std::net::Ipv4Addr::from_bits(cluster.home().address().to_bits() + 5);
     let taken = std::net::TcpListener::bind((fifth, 8200)).unwrap();
     let file = document(cluster.home(), 5, "");

@@ -61,7 +61,7 @@ impl Other {
 #[test]
 fn servers_with_a_seal_become_ready_open_themselves_and_have_recovery_keys() {
     let other = Other::start();
-    let mut cluster = Cluster::of(other.opens(), &[]);
+    let mut cluster = Cluster::from_parts(other.opens(), &[]);
     let status = cluster.wait_until_ready();
     assert_eq!(status.holds("RootTokenRevoked"), Some(true));
     let said = cluster.home().run(&["keys", "verify"]).done();
@@ -76,7 +76,7 @@ fn servers_with_a_seal_become_ready_open_themselves_and_have_recovery_keys() {
     let leaked = format!("! grep -rlF -e '{token}' state /proc/[0-9]*/environ 2>/dev/null");
     let _ = cluster.home().shell(&leaked).done();
 
-    let cluster = Cluster::of(cluster.stop(), &[]);
+    let cluster = Cluster::from_parts(cluster.stop(), &[]);
     let token = cluster.home().run(&["keys", "generate-root", "--yes", "vault"]).done();
     let use_it = format!(
         "eval \"$(vaultyard env)\"; BAO_TOKEN={} bao token lookup -format=json",
@@ -100,7 +100,7 @@ fn servers_with_a_seal_become_ready_open_themselves_and_have_recovery_keys() {
 #[test]
 fn servers_with_a_seal_that_have_lost_all_data_come_back_from_a_snapshot() {
     let other = Other::start();
-    let cluster = Cluster::of(other.opens(), &[]);
+    let cluster = Cluster::from_parts(other.opens(), &[]);
     let _ = with_token(&cluster, "bao secrets enable -path=notes kv; bao write notes/before it=is")
         .done();
     let name = cluster.home().run(&["snapshot", "take"]).done().trim().to_owned();
@@ -114,7 +114,7 @@ fn servers_with_a_seal_that_have_lost_all_data_come_back_from_a_snapshot() {
     let refused = home.run(&["up"]);
     assert!(refused.stderr.contains("no server has any data"), "{refused:#?}");
     let _ = home.run(&["snapshot", "restore", &name, "--yes", "vault"]).done();
-    let cluster = Cluster::of(home, &[]);
+    let cluster = Cluster::from_parts(home, &[]);
     let _ = with_token(&cluster, "bao read notes/before; vaultyard keys generate-root --yes vault")
         .done();
 }
@@ -126,11 +126,11 @@ fn servers_that_had_none_come_to_a_seal_one_after_another() {
     let home = other.opens();
     let document = std::fs::read_to_string(home.folder().join("vaultyard.yaml")).unwrap();
     home.write("without.yaml", document.split_once("spec:").unwrap().0);
-    let cluster = Cluster::of(home, &["-f", "without.yaml"]);
+    let cluster = Cluster::from_parts(home, &["-f", "without.yaml"]);
     journal::provide(&cluster.access());
     let before = cluster.home().run(&["snapshot", "take"]).done();
     let home = cluster.stop();
-    let mut cluster = Cluster::of(home, &["-f", "vaultyard.yaml"]);
+    let mut cluster = Cluster::from_parts(home, &["-f", "vaultyard.yaml"]);
     let writing = cluster.start_writing();
     cluster.wait_for("as declared", |_, status| {
         status.is_ready() && status.holds("RolledOut") == Some(true)
@@ -163,7 +163,7 @@ fn give_it_up(cluster: Cluster) {
     let home = cluster.stop();
     let document = std::fs::read_to_string(home.folder().join("vaultyard.yaml")).unwrap();
     home.write("vaultyard.yaml", &document.replace("  seal:", "  formerSeal:"));
-    let mut cluster = Cluster::of(home, &[]);
+    let mut cluster = Cluster::from_parts(home, &[]);
     let writing = cluster.start_writing();
     cluster.wait_for("as declared", |_, status| {
         status.is_ready() && status.holds("RolledOut") == Some(true)
@@ -172,7 +172,7 @@ fn give_it_up(cluster: Cluster) {
     let journal = writing.stop();
     journal.expect_no_failure();
     let _ = cluster.home().run(&["keys", "rewrap"]).done();
-    let cluster = Cluster::of(cluster.stop(), &["-f", "without.yaml"]);
+    let cluster = Cluster::from_parts(cluster.stop(), &["-f", "without.yaml"]);
     let said = cluster.home().run(&["keys", "verify"]).done();
     assert!(said.contains("5 of which 3 unseal"), "{said}");
     let status = "eval \"$(vaultyard env)\"; bao status -format=json";
@@ -202,7 +202,7 @@ fn dies_once(home: Home, faults: &Faults) {
     let mut up = home.up_until(faults);
     let _ = up.wait(Duration::from_secs(60));
     drop(up);
-    let cluster = Cluster::of(home, &[]);
+    let cluster = Cluster::from_parts(home, &[]);
     cluster.keys_verify();
     let _ = cluster.stop();
 }

@@ -42,7 +42,7 @@ fn what_a_server_cannot_read_is_refused_by_name_before_anything_is_touched() {
 
 #[test]
 fn a_running_cluster_is_told_from_somebody_else_and_takes_no_settings_that_it_cannot_read() {
-    let cluster = Cluster::of_one();
+    let cluster = Cluster::single_server();
     let home = cluster.home();
     let check = home.run(&["check", "-f", "vaultyard.yaml"]);
     assert_eq!(check.code, Some(0), "{check:#?}");

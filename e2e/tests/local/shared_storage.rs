@@ -23,7 +23,7 @@ fn home(version: &str) -> (Google, Home) {
 fn they_lose_their_leader_and_no_acknowledged_write() {
     let (google, home) = home("1.21.1");
     let file = document(&home, "1.21.1", &of_software(&google));
-    let mut cluster = Cluster::of(home, &["-f", &file]);
+    let mut cluster = Cluster::from_parts(home, &["-f", &file]);
     journal::provide(&cluster.access());
     let writing = cluster.start_writing();
     writing.wait_for(20);
@@ -40,7 +40,7 @@ pub(crate) fn they_change_their_version_without_a_failed_request() {
     home.has_vault("1.21.1");
     let servers = of_software(&google);
     let file = document(&home, "1.21.0", &servers);
-    let mut cluster = Cluster::of(home, &["-f", &file]);
+    let mut cluster = Cluster::from_parts(home, &["-f", &file]);
     journal::provide(&cluster.access());
     let planned = document(cluster.home(), "1.21.1", &servers);
     let plan = cluster.home().run(&["plan", "-f", &planned]).done();
@@ -68,5 +68,5 @@ fn a_lost_answer_asks_for_an_empty_bucket_and_begins_anew() {
     up.interrupt();
     up.wait(SOON);
     google.empty();
-    let _ready = Cluster::of(home, &[]);
+    let _ready = Cluster::from_parts(home, &[]);
 }

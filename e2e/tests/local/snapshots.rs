@@ -91,7 +91,7 @@ fn snapshots_are_taken_by_themselves_and_of_those_the_oldest_go() {
     let document = "apiVersion: vaultyard.dev/v1alpha1\nkind: VaultCluster\nmetadata: {name: vault}\n\
                     spec: {servers: {replicas: 1}, snapshots: {interval: 10s, retain: 1}}\n";
     let _ = home.write("vaultyard.yaml", document);
-    let mut cluster = Cluster::of(home, &[]);
+    let mut cluster = Cluster::from_parts(home, &[]);
     let home = cluster.home();
     let (first, asked) = one_by_itself_and_one_asked_for(home);
     let left = wait("the first is removed", Duration::from_secs(60), || {
@@ -118,7 +118,7 @@ fn a_snapshot_is_restored_by_schedule_and_one_that_was_changed_is_told() {
     let document = "apiVersion: vaultyard.dev/v1alpha1\nkind: VaultCluster\nmetadata: {name: vault}\n\
                     spec: {servers: {replicas: 1}, snapshots: {restoreTest: {interval: 10s}}}\n";
     let _ = home.write("vaultyard.yaml", document);
-    let cluster = Cluster::of(home, &[]);
+    let cluster = Cluster::from_parts(home, &[]);
     let home = cluster.home();
     let told = |what: &str, holds: bool| {
         wait(what, Duration::from_secs(120), || {
@@ -164,7 +164,7 @@ fn snapshots_in_a_bucket_are_proven_put_in_place_and_removed_from_there() {
     let checked = home.run(&["check"]).done();
     let works = "stored in gs://vault-keys/vault/snapshots: works";
     assert!(checked.contains(works), "{checked}");
-    let mut cluster = Cluster::of(home, &[]);
+    let mut cluster = Cluster::from_parts(home, &[]);
     let home = cluster.home();
     let (first, asked) = one_by_itself_and_one_asked_for(home);
     let listed = home.run(&["snapshot", "list"]).done();
@@ -226,7 +226,7 @@ fn a_restored_cluster_has_the_data_of_its_snapshot_and_goes_on() {
     cluster.keys_verify();
 
     // Every server has the restored data, whichever becomes the leader.
-    let cluster = Cluster::of(cluster.stop(), &[]);
+    let cluster = Cluster::from_parts(cluster.stop(), &[]);
     let _ = with_token(&cluster, "bao kv get secret/before").done();
     let _ = with_token(&cluster, "bao kv get secret/later").done();
 }
@@ -258,7 +258,7 @@ fn a_cluster_of_which_only_keys_and_a_snapshot_are_left_comes_back() {
         assert_eq!(restored.code, Some(0), "{restored:#?}\n{}", up.said());
         let again = home.run(&["snapshot", "restore", &name, "--yes", "vault"]);
         assert_eq!(again.code, Some(1), "nothing is replaced unseen: {again:#?}");
-        cluster = Cluster::of(home, &[]);
+        cluster = Cluster::from_parts(home, &[]);
         assert!(cluster.wait_until_ready().is_ready());
         let _ = with_token(&cluster, "bao kv get secret/before").done();
         assert_eq!(with_token(&cluster, "bao kv get secret/after").code, Some(2));

@@ -63,7 +63,7 @@ fn the_released_program_gives_way_to_this_one_while_clients_write() {
     let released = PathBuf::from(released.expect("`cargo xtask soak --faults` builds it"));
     let home = Home::new();
     home.has_program(&released);
-    let mut cluster = Cluster::of(home, &[]);
+    let mut cluster = Cluster::from_parts(home, &[]);
     let writing = cluster.start_writing();
     writing.wait_for(50);
     cluster.home().has_program(&binary());

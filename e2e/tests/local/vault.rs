@@ -14,7 +14,7 @@ pub(crate) fn cluster_of(version: &str) -> (Cluster, String) {
     let home = Home::new();
     home.has_vault(version);
     let file = document(&home, version, SOFTWARE);
-    let cluster = Cluster::of(home, &["-f", &file]);
+    let cluster = Cluster::from_parts(home, &["-f", &file]);
     journal::provide(&cluster.access());
     (cluster, file)
 }

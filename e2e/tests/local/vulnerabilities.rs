@@ -39,7 +39,7 @@ fn wait_until_told(cluster: &mut Cluster, reason: &str, words: &str) {
 fn a_new_advisory_for_the_server_that_runs_is_told_with_the_version_that_mends_it() {
     let home = Home::new();
     let _ = home.write("vaultyard.yaml", DOCUMENT);
-    let mut cluster = Cluster::of(home, &[]);
+    let mut cluster = Cluster::from_parts(home, &[]);
     wait_until_told(&mut cluster, "NotKnown", "`vaultyard images advisories update");
     import(cluster.home(), &json!({}));
     wait_until_told(&mut cluster, "Refused", "`vaultyard upgrade --to 2.99.1`");

@@ -96,7 +96,7 @@ pub(super) struct Layout {
 const LOGS: &str = "logs";
 
 impl Layout {
-    pub(super) fn of_this_checkout() -> Self {
+    pub(super) fn for_this_checkout() -> Self {
         Self { state: shell::root().join("target/test-cluster") }
     }
 

@@ -110,13 +110,13 @@ pub(super) fn names(layout: &Layout) -> Vec<String> {
 
 impl Process {
     /// The process that has this id now.
-    fn of(id: u32) -> Option<(Self, char)> {
+    fn from_pid(id: u32) -> Option<(Self, char)> {
         parse(id, &std::fs::read_to_string(format!("/proc/{id}/stat")).ok()?)
     }
 
     /// Returns whether the process exists and is not a zombie.
     pub(super) fn runs(self) -> bool {
-        Self::of(self.id).is_some_and(|(now, state)| now == self && !"ZX".contains(state))
+        Self::from_pid(self.id).is_some_and(|(now, state)| now == self && !"ZX".contains(state))
     }
 
     /// Returns the PID, for display.
@@ -152,14 +152,14 @@ impl Process {
             let network = std::fs::metadata(format!("/proc/{id}/ns/net"));
             network.is_ok_and(|it| (it.dev(), it.ino()) == (theirs.dev(), theirs.ino()))
         };
-        ids.filter(inside).filter_map(Self::of).map(|(process, _)| process).collect()
+        ids.filter(inside).filter_map(Self::from_pid).map(|(process, _)| process).collect()
     }
 
     /// Lists the processes in a cgroup, excluding its children.
     pub(super) fn in_cgroup(cgroup: &Path) -> Vec<Self> {
         let listed = std::fs::read_to_string(cgroup.join("cgroup.procs")).unwrap_or_default();
         let ids = listed.lines().filter_map(|line| line.parse().ok());
-        ids.filter_map(Self::of).map(|(process, _)| process).collect()
+        ids.filter_map(Self::from_pid).map(|(process, _)| process).collect()
     }
 }
 
@@ -220,7 +220,7 @@ mod tests {
 
     #[test]
     fn a_process_of_the_same_id_that_started_at_another_time_is_another() {
-        let (own, _) = Process::of(std::process::id()).unwrap();
+        let (own, _) = Process::from_pid(std::process::id()).unwrap();
         assert!(own.runs());
         assert!(!Process { started: own.started + 1, ..own }.runs());
     }

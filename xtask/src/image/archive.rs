@@ -26,14 +26,14 @@ pub(super) fn write(image: &Image, architecture: &str, path: &Path) -> Result<Ar
     };
     let steps = || {
         let made_of = unchanged::made_of(image, architecture, &unchanged::packer()?);
-        if let Some(note) = Note::of(path).filter(|note| note.made_of == made_of) {
+        if let Some(note) = Note::for_archive(path).filter(|note| note.made_of == made_of) {
             return Ok(made(note));
         }
         let layer = layer::pack(&image.entries, image.packing)?;
         std::fs::create_dir_all(path.parent().unwrap_or(path))?;
         let fresh = path.with_extension(format!("tar.{}", std::process::id()));
         let mut file = io::BufWriter::new(std::fs::File::create(&fresh)?);
-        let part = Part::of(image, layer, architecture)?;
+        let part = Part::from_layer(image, layer, architecture)?;
         let manifest = part.manifest.digest();
         let named = part.manifest.descriptor(MANIFEST);
         pack(&reference(image), named, part.blobs().into(), &mut file)?;
@@ -48,9 +48,9 @@ pub(super) fn write(image: &Image, architecture: &str, path: &Path) -> Result<Ar
 }
 
 /// Returns the archive of a multi-architecture image and the digest of its index.
-pub(super) fn of_several(images: &[(&str, Image)]) -> io::Result<(Vec<u8>, String)> {
+pub(super) fn multi_platform(images: &[(&str, Image)]) -> io::Result<(Vec<u8>, String)> {
     let parts = images.iter().map(|(architecture, image)| {
-        Part::of(image, layer::pack(&image.entries, image.packing)?, architecture)
+        Part::from_layer(image, layer::pack(&image.entries, image.packing)?, architecture)
     });
     let parts = parts.collect::<io::Result<Vec<_>>>()?;
     let described = parts.iter().zip(images).map(|(part, (architecture, _))| {
@@ -79,7 +79,7 @@ struct Part {
 }
 
 impl Part {
-    fn of(image: &Image, layer: Layer, architecture: &str) -> io::Result<Self> {
+    fn from_layer(image: &Image, layer: Layer, architecture: &str) -> io::Result<Self> {
         let configuration = Blob::json(&json!({
             "architecture": architecture,
             "os": "linux",
@@ -177,7 +177,7 @@ mod tests {
     /// Returns the archive's files by path, and the reported digest.
     fn made() -> (BTreeMap<String, Vec<u8>>, String) {
         let (archive, digest) =
-            of_several(&[("amd64", image("tool")), ("arm64", image("other"))]).unwrap();
+            multi_platform(&[("amd64", image("tool")), ("arm64", image("other"))]).unwrap();
         let mut archive = tar::Archive::new(archive.as_slice());
         let files = archive.entries().unwrap().map(|entry| {
             let mut entry = entry.unwrap();

@@ -34,7 +34,7 @@ pub(super) struct Note {
 
 impl Note {
     /// Reads the metadata of an archive that exists and is complete.
-    pub(super) fn of(archive: &Path) -> Option<Self> {
+    pub(super) fn for_archive(archive: &Path) -> Option<Self> {
         let noted = std::fs::read_to_string(beside(archive)).ok()?;
         let lines: Vec<_> = noted.lines().collect();
         let [made_of, manifest, size] = *lines.as_slice() else { return None };
@@ -110,9 +110,9 @@ mod tests {
         std::fs::write(&archive, "four").unwrap();
         let note = Note { made_of: "a".to_owned(), manifest: "sha256:b".to_owned(), size: 4 };
         note.put(&archive).unwrap();
-        assert_eq!(Note::of(&archive), Some(note));
+        assert_eq!(Note::for_archive(&archive), Some(note));
         std::fs::write(&archive, "fo").unwrap();
-        assert_eq!(Note::of(&archive), None);
+        assert_eq!(Note::for_archive(&archive), None);
         std::fs::remove_dir_all(&folder).unwrap();
     }
 }

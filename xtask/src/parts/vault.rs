@@ -23,16 +23,16 @@ fn folder_of(version: &str) -> String {
 
 /// Builds all versions that are not cached, and installs them where tests look for them.
 pub(crate) fn build() -> Result<(), String> {
-    VERSIONS.iter().try_for_each(|version| of(version).placed(&folder_of(version)))
+    VERSIONS.iter().try_for_each(|version| build_for_version(version).placed(&folder_of(version)))
 }
 
 /// Builds only the version that tests need.
 pub(crate) fn for_tests() -> Result<(), String> {
-    of(OF_TESTS).placed(&folder_of(OF_TESTS))
+    build_for_version(OF_TESTS).placed(&folder_of(OF_TESTS))
 }
 
 /// Returns the build of one version.
-fn of(version: &str) -> Build {
+fn build_for_version(version: &str) -> Build {
     let module = format!("{version}.mod");
     let files = [&module, &format!("{version}.sum"), "main.go", "discover/discover.go"];
     Build {

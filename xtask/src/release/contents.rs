@@ -41,7 +41,7 @@ pub(super) struct Page {
 
 impl Contents {
     /// Generates the files by running `program`, which must be built for the host.
-    pub(super) fn of(program: &Path, packing: Packing) -> Result<Self, String> {
+    pub(super) fn for_binary(program: &Path, packing: Packing) -> Result<Self, String> {
         let read = |path: &Path| std::fs::read(path).map_err(|error| fault(path, &error));
         let mut documentation = Vec::new();
         for (shell, name, installed) in COMPLETIONS {

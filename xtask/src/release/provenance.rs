@@ -12,7 +12,7 @@ use crate::shell::{self, fault};
 const RELEASE: &str = "urn:vaultyard:make-release";
 
 /// The statement about these files.
-pub(super) fn of(packages: &[Package]) -> Result<Package, String> {
+pub(super) fn for_packages(packages: &[Package]) -> Result<Package, String> {
     let mut inputs: Vec<_> = commit().into_iter().collect();
     // The lock file lists every crate with its checksum.
     for file in ["Cargo.lock", "rust-toolchain.toml"] {

@@ -19,7 +19,7 @@ pub(super) fn list(own: &Path, image: &Path, architecture: Architecture) -> Resu
 }
 
 /// Returns the SBOM of a package, given one component list per architecture.
-pub(super) fn of(lists: &[&Value], (name, bytes): &Package) -> Result<Package, String> {
+pub(super) fn for_package(lists: &[&Value], (name, bytes): &Package) -> Result<Package, String> {
     let mut document = lists.first().copied().cloned().unwrap_or_default();
     let mut components: Vec<Value> = Vec::new();
     for listed in lists.iter().filter_map(|list| list["components"].as_array()).flatten() {
@@ -60,11 +60,12 @@ mod tests {
             json!({"components": names.iter().map(component).collect::<Vec<_>>()})
         };
         let package = ("image.tar".to_owned(), Vec::new());
-        let (name, document) = of(&[&list(&["a", "b"]), &list(&["b", "c"])], &package).unwrap();
+        let (name, document) =
+            for_package(&[&list(&["a", "b"]), &list(&["b", "c"])], &package).unwrap();
         assert_eq!(name, "image.tar.cdx.json");
         let document: Value = serde_json::from_slice(&document).unwrap();
         assert_eq!(document["components"], json!([{"name": "a"}, {"name": "b"}, {"name": "c"}]));
         assert_eq!(document["metadata"]["component"]["name"], "image.tar");
-        assert!(of(&[&list(&[])], &package).is_err());
+        assert!(for_package(&[&list(&[])], &package).is_err());
     }
 }

@@ -11,7 +11,7 @@ pub(crate) const RUNNER: [&str; 2] =
 /// Test binary arguments that print each test's duration.
 pub(crate) const TIMED: [&str; 2] = ["-Zunstable-options", "--report-time"];
 /// The number of tests to report.
-const TOLD: usize = 10;
+const MAX_REPORTED: usize = 10;
 
 /// Runs the command with its output on the terminal, then prints the slowest tests, passed or failed.
 pub(super) fn run(command: &mut Command) -> Result<(), String> {
@@ -25,7 +25,10 @@ pub(super) fn run(command: &mut Command) -> Result<(), String> {
     let status = child.wait().map_err(|error| error.to_string())?;
     times.sort_by(|(one, _), (other, _)| other.total_cmp(one));
     println!("the slowest of {} tests:", times.len());
-    times.iter().take(TOLD).for_each(|(seconds, test)| println!("{seconds:>6.0} s  {test}"));
+    times
+        .iter()
+        .take(MAX_REPORTED)
+        .for_each(|(seconds, test)| println!("{seconds:>6.0} s  {test}"));
     if status.success() { Ok(()) } else { Err(shell::failed(status, command)) }
 }
 

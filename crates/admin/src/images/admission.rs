@@ -53,7 +53,7 @@ impl<'a> Admission<'a> {
         let source = Image::new(&name, &self.registries).await.map_err(failed)?;
         let Some(mirror) = self.mirror else {
             if self.gate.is_some() {
-                let listed = self.inventories.of(&source).await?;
+                let listed = self.inventories.inventory_for(&source).await?;
                 self.judge(image, &listed, [&source.store; 2]).await?;
             }
             return Ok(image.to_owned());

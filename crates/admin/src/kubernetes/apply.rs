@@ -46,7 +46,7 @@ pub(super) async fn checked(
     protection::change(api, cluster, release).await?;
     let release = ports::placed(api, cluster, release, progress).await?;
     let objects = install::objects(document, &release)?;
-    let objects = install::beside_others(api, &Names::of(cluster), objects).await?;
+    let objects = install::beside_others(api, &Names::for_cluster(cluster), objects).await?;
     let workload = workload(cluster, &release, &document.text);
     let wanted = Wanted { cluster, installation: &objects, workload: &workload, adopt: *adopt };
     check::preflight(api, &wanted).await?.iter().for_each(|note| progress.say(note));
@@ -86,7 +86,7 @@ async fn roll_out(
     progress: &Progress,
 ) -> Result<Applied, Failure> {
     let (began, cluster) = (Instant::now(), &request.document.cluster);
-    let handle = ClusterHandle { api: api.clone(), names: Names::of(cluster) };
+    let handle = ClusterHandle { api: api.clone(), names: Names::for_cluster(cluster) };
     let (object, names) = (handle.object(), &handle.names);
     let (release, objects) = checked(api, request, progress).await?;
     // These annotations must be set before the new version is declared. A new cluster needs none.
@@ -205,7 +205,7 @@ async fn not_followed(
     cluster: &Cluster,
     release: &Release,
 ) -> Result<Option<String>, Failure> {
-    let names = &Names::of(cluster);
+    let names = &Names::for_cluster(cluster);
     if let Some(why) = rollout::pending(api, cluster, &release.vaultyard).await.map_err(failed)? {
         return Ok(Some(why));
     }

@@ -33,8 +33,8 @@ pub struct Wanted<'a> {
 /// Fails before anything is written if `up` cannot succeed. Returns the non-blocking findings as messages.
 pub(super) async fn preflight(api: &Api, plan: &Wanted<'_>) -> Result<Vec<String>, Failure> {
     let facts = observe::facts(api, plan).await?;
-    let findings = findings::of(plan, &facts);
-    refuse(&Names::of(plan.cluster), &findings)?;
+    let findings = findings::evaluate(plan, &facts);
+    refuse(&Names::for_cluster(plan.cluster), &findings)?;
     removed_plugins::refuse(api, plan.cluster).await?;
     Ok(findings.iter().map(display::finding).collect())
 }
@@ -45,9 +45,9 @@ pub(super) async fn adopt(
     plan: &Wanted<'_>,
     progress: &Progress,
 ) -> Result<(), Failure> {
-    let seen = observe::standing(api, plan.cluster, plan.workload, false).await?;
-    for (ExistingObject { reference, standing }, object) in seen.iter().zip(plan.workload) {
-        if let ObjectOwnership::Foreign(whose) = standing {
+    let seen = observe::existing(api, plan.cluster, plan.workload, false).await?;
+    for (ExistingObject { reference, ownership }, object) in seen.iter().zip(plan.workload) {
+        if let ObjectOwnership::Foreign(whose) = ownership {
             install::label(api, reference, object).await.map_err(failed)?;
             progress.done(format!("adopted {reference} from {whose}"));
         }

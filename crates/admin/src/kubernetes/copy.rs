@@ -88,7 +88,7 @@ pub(super) async fn discard(
     document: &Document,
     progress: &Progress,
 ) -> Result<(), Failure> {
-    let names = &Names::of(&document.cluster);
+    let names = &Names::for_cluster(&document.cluster);
     if !rehearsal::is_marked(api, names).await? {
         return Ok(());
     }

@@ -131,7 +131,7 @@ pub(super) async fn remove(
     for controller in installed.iter().filter(|it| kind(it) == "Deployment") {
         delete(api, controller, progress).await?;
     }
-    for component in controllers::of(cluster).map(|controller| controller.component) {
+    for component in controllers::for_cluster(cluster).map(|controller| controller.component) {
         until_terminated(api, names, operations, component, progress, AGAIN).await?;
     }
     progress.done("the controllers are deleted");
@@ -215,7 +215,7 @@ mod tests {
             vaultyard_runtime::document::built_in(vaultyard_manifest::Target::Kubernetes);
         let Ok(document) = document else { panic!("the built-in document is refused") };
         let options = DestroyOptions { volumes, keys, ignore_not_found: false };
-        warning(&Names::of(&document.cluster), options, store)
+        warning(&Names::for_cluster(&document.cluster), options, store)
     }
 
     #[test]

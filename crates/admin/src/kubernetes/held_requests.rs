@@ -28,8 +28,8 @@ type HeldByProxy = BTreeMap<String, Waits>;
 pub(crate) async fn ask(api: &Api, names: &Names, within: Duration) -> Option<HeldByProxy> {
     let mut all = HeldByProxy::new();
     for pod in port_forward::ready_proxies(api, names).await.ok()? {
-        let told = ask_pod(api, &pod, &format!("{WAITS}{}", within.as_millis())).await?;
-        all.insert(pod.name().to_owned(), told);
+        let held_by_proxy = ask_pod(api, &pod, &format!("{WAITS}{}", within.as_millis())).await?;
+        all.insert(pod.name().to_owned(), held_by_proxy);
     }
     Some(all)
 }

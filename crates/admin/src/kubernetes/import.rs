@@ -52,7 +52,7 @@ impl Kubernetes {
         self.check_import(request, progress).await?;
         let api = self.api().await?;
         connect::version(api).await?;
-        refuse_data(api, &Names::of(&request.document.cluster)).await?;
+        refuse_data(api, &Names::for_cluster(&request.document.cluster)).await?;
         let Header { shares, threshold, .. } = declare(api, request, keys, progress).await?;
         progress.done(format!("{shares} shares, of which {threshold} unseal a server, are stored"));
         fill(api, request, archive, progress).await
@@ -67,7 +67,7 @@ pub(super) async fn fill(
     progress: &Progress,
 ) -> Result<Applied, Failure> {
     let (names, first) =
-        (Names::of(&request.document.cluster), request.document.cluster.name.server(0));
+        (Names::for_cluster(&request.document.cluster), request.document.cluster.name.server(0));
     let name = send(api, (&names, first.as_str()), archive, progress).await?;
     progress.done(format!("the snapshot is stored as {name}"));
     let cluster = ClusterHandle { api: api.clone(), names };
@@ -97,8 +97,8 @@ async fn send(
 
 /// Refuses to overwrite the data of an existing cluster.
 async fn refuse_data(api: &Api, names: &Names) -> Result<(), Failure> {
-    let standing = ClusterObject::new(api.clone(), names).read().await.ok().flatten();
-    let status = standing.as_ref().and_then(declared::status);
+    let existing = ClusterObject::new(api.clone(), names).read().await.ok().flatten();
+    let status = existing.as_ref().and_then(declared::status);
     let mut servers = status.iter().flat_map(|status| &status.servers);
     if !servers.any(|server| server.initialized == Some(true)) {
         return Ok(());
@@ -122,12 +122,12 @@ async fn declare(
 ) -> Result<Header, Failure> {
     let ApplyRequest { document, adopt, .. } = request;
     let cluster = &document.cluster;
-    let names = Names::of(cluster);
+    let names = Names::for_cluster(cluster);
     let (_, objects) = apply::checked(api, request, progress).await?;
     let (grounds, rest): (Vec<_>, Vec<_>) =
         objects.into_iter().partition(|object| object.kind == NAMESPACE.kind);
     install::apply(api, cluster, &grounds, *adopt, progress).await?;
-    let (store, encryption) = key_store::of_a_new_cluster(api, &names, &cluster.keys).await?;
+    let (store, encryption) = key_store::open_for_new_cluster(api, &names, &cluster.keys).await?;
     let header = keep(cluster, keys, &*store, &*encryption).await?;
     install::apply(api, cluster, &rest, *adopt, progress).await?;
     Ok(header)

@@ -31,7 +31,7 @@ pub(super) async fn plan(
     connect::version(api).await?;
     let (ApplyRequest { document, adopt, snapshot, .. }, cluster) =
         (request, &request.document.cluster);
-    let names = Names::of(cluster);
+    let names = Names::for_cluster(cluster);
     let release = &ports::placed(api, cluster, release, progress).await?;
     let installation =
         install::beside_others(api, &names, install::objects(document, release)?).await?;
@@ -56,7 +56,7 @@ pub(super) async fn plan(
     let plan =
         KubernetesPlan { under_way, ..proposal::plan(cluster, before, *snapshot, changes, notes) };
     Ok(Plan {
-        text: display::of(&plan),
+        text: display::format_plan(&plan),
         has_changes: !plan.changes.is_empty(),
         text_differs: false,
         rollout_pending: plan.under_way.is_some(),

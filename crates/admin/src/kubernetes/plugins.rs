@@ -52,12 +52,12 @@ pub async fn first(
     let Some(first) = edit::plugins_first(&old.cluster, new, Target::Kubernetes)? else {
         return Ok(None);
     };
-    let Release { server, .. } = images(api, &Names::of(&new.cluster)).await?;
+    let Release { server, .. } = images(api, &Names::for_cluster(&new.cluster)).await?;
     Ok(Some((first, Release { server, ..release.clone() })))
 }
 
 /// Returns the plugin files that each server was started with.
-pub async fn of_servers(
+pub async fn plugins_by_server(
     api: &Api,
     names: &Names,
 ) -> Result<BTreeMap<String, Vec<String>>, Failure> {

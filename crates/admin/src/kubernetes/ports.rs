@@ -1,5 +1,5 @@
-//! Discovers the ports of the API server and the cluster DNS. [`observe`] queries the endpoints, and [`of_api_server`]
-//! and [`of_resolver`] parse them.
+//! Discovers the ports of the API server and the cluster DNS. [`observe`] queries the endpoints, and [`api_server_ports`]
+//! and [`resolver_ports`] parse them.
 
 use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
@@ -24,19 +24,19 @@ const RESOLVERS: [(&str, &str); 2] = [
 /// Returns the observed ports and those already configured on the cluster controller. A resolver that is down has no
 /// endpoints, and a user who may not read them must not close ports that are in use.
 async fn observe(api: &Api, cluster: &Cluster) -> Result<Ports, Failure> {
-    let (names, slices) = (Names::of(cluster), list(api, API_SERVER).await?);
-    let mut seen = Ports { api_server: of_api_server(&slices), ..Ports::default() };
+    let (names, slices) = (Names::for_cluster(cluster), list(api, API_SERVER).await?);
+    let mut seen = Ports { api_server: api_server_ports(&slices), ..Ports::default() };
     if cluster.is_rehearsal() {
         let service = api.get(&Reference::within(SERVICE, API_SERVER.0, "kubernetes")).await;
         seen.api_addresses =
             addresses(&seen_at_all(service)?.flatten().unwrap_or_default(), &slices);
     }
     for resolver in RESOLVERS {
-        seen.dns.extend(of_resolver(&list(api, resolver).await?));
+        seen.dns.extend(resolver_ports(&list(api, resolver).await?));
     }
     let controller = Reference::within(DEPLOYMENT, names.operations(), &names.cluster_controller());
     let controller = seen_at_all(api.get(&controller).await)?.flatten();
-    Ok(told(&controller.unwrap_or_default()).and(seen))
+    Ok(configured_ports(&controller.unwrap_or_default()).and(seen))
 }
 
 /// Returns the release with the ports of the target Kubernetes cluster.
@@ -72,7 +72,7 @@ fn seen_at_all<T>(answer: Result<T, ApiError>) -> Result<Option<T>, Failure> {
     }
 }
 
-fn of_api_server(slices: &[Value]) -> BTreeSet<u16> {
+fn api_server_ports(slices: &[Value]) -> BTreeSet<u16> {
     ports(slices).filter_map(number).collect()
 }
 
@@ -96,7 +96,7 @@ fn addresses(service: &Value, slices: &[Value]) -> BTreeSet<SocketAddr> {
 }
 
 /// Returns a resolver's DNS ports, without its metrics port.
-fn of_resolver(slices: &[Value]) -> BTreeSet<u16> {
+fn resolver_ports(slices: &[Value]) -> BTreeSet<u16> {
     let names = |port: &&Value| !port["name"].as_str().is_some_and(|name| name.contains("metrics"));
     ports(slices).filter(names).filter_map(number).collect()
 }
@@ -114,7 +114,7 @@ fn number(port: &Value) -> Option<u16> {
 }
 
 /// Returns the ports configured in the cluster controller's Deployment.
-fn told(controller: &Value) -> Ports {
+fn configured_ports(controller: &Value) -> Ports {
     Ports::read(|name| variable(controller, name))
 }
 
@@ -134,14 +134,14 @@ mod tests {
     #[test]
     fn ports_are_those_behind_the_services() {
         let api = json!({"ports": [{"name": "https", "port": 16443, "protocol": "TCP"}]});
-        assert_eq!(of_api_server(&[api]), [16443].into());
+        assert_eq!(api_server_ports(&[api]), [16443].into());
         let dns = json!({"ports": [
             {"name": "dns", "port": 5353, "protocol": "UDP"},
             {"name": "dns-tcp", "port": 5353, "protocol": "TCP"},
             {"name": "metrics", "port": 9153, "protocol": "TCP"},
         ]});
         let away = json!({"endpoints": [], "ports": null});
-        assert_eq!(of_resolver(&[dns, away]), [5353].into());
+        assert_eq!(resolver_ports(&[dns, away]), [5353].into());
     }
 
     #[test]
@@ -160,7 +160,10 @@ mod tests {
             {"name": "VAULTYARD_API_SERVER_PORTS", "value": "16443"}]);
         let controller =
             json!({"spec": {"template": {"spec": {"containers": [{"env": variables}]}}}});
-        assert_eq!(told(&controller), Ports { api_server: [16443].into(), ..Ports::default() });
-        assert_eq!(told(&Value::Null), Ports::default());
+        assert_eq!(
+            configured_ports(&controller),
+            Ports { api_server: [16443].into(), ..Ports::default() }
+        );
+        assert_eq!(configured_ports(&Value::Null), Ports::default());
     }
 }

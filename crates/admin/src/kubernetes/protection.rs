@@ -31,15 +31,15 @@ pub async fn by_hand(api: &Api, names: &Names) -> Result<(), Failure> {
         return Ok(());
     }
     let object = object(api, names).await?.unwrap_or_default();
-    Allowed::of(kept(api, names).await?, &object, SystemClock.now()).by_hand()
+    Allowed::new(kept(api, names).await?, &object, SystemClock.now()).by_hand()
 }
 
 /// Refuses a document or images that differ from those of the release.
 pub async fn change(api: &Api, wanted: &Cluster, images: &Release) -> Result<(), Failure> {
-    let names = &Names::of(wanted);
+    let names = &Names::for_cluster(wanted);
     let Some(Some(followed)) = seen(declared::followed(api, names).await)? else { return Ok(()) };
     let object = object(api, names).await?.unwrap_or_default();
-    let allowed = Allowed::of(kept(api, names).await?, &object, SystemClock.now());
+    let allowed = Allowed::new(kept(api, names).await?, &object, SystemClock.now());
     allowed.document(Some(&followed.cluster), wanted)?;
     // A deleted `VaultCluster` may be recreated unchanged.
     if object.is_null() { Ok(()) } else { allowed.images(images) }
@@ -51,7 +51,7 @@ pub async fn show(api: &Api, names: &Names, permit: &str) -> Result<(), Failure>
         return Ok(());
     }
     let shown = json!({"metadata": {"annotations": {PERMIT: permit}}});
-    let after = |before| Allowed::of(before, &shown, SystemClock.now()).protection;
+    let after = |before| Allowed::new(before, &shown, SystemClock.now()).protection;
     if kept(api, names).await?.is_none() && after(None).is_none() {
         return Ok(());
     }

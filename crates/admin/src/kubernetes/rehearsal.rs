@@ -40,7 +40,7 @@ pub(crate) async fn is_marked(api: &Api, names: &Names) -> Result<bool, Failure>
 
 /// Creates and marks the namespaces of a copy.
 pub(crate) async fn claim(api: &Api, copy: &Document) -> Result<(), Failure> {
-    let names = Names::of(&copy.cluster);
+    let names = Names::for_cluster(&copy.cluster);
     let traces = [
         Reference::within(VAULT_CLUSTER, names.namespace(), names.cluster()),
         Reference::within(SECRET, names.namespace(), &names.intent(1)),
@@ -64,7 +64,7 @@ pub(crate) async fn copy_secrets(
     original: &Names,
     copy: &Cluster,
 ) -> Result<(), Failure> {
-    let names = Names::of(copy);
+    let names = Names::for_cluster(copy);
     for (from, to) in given(copy, original).iter().zip(given(copy, &names)) {
         copy_secret(api, &names, from, &to).await?;
     }
@@ -77,7 +77,7 @@ pub(crate) async fn copy_keys(
     original: &Cluster,
     copy: &Cluster,
 ) -> Result<(), Failure> {
-    let (theirs, ours) = (Names::of(original), Names::of(copy));
+    let (theirs, ours) = (Names::for_cluster(original), Names::for_cluster(copy));
     let key = |of: &Names| Reference::within(SECRET, of.namespace(), &of.key_encryption());
     copy_secret(api, &ours, &key(&theirs), &key(&ours)).await?;
     let from = key_store::store(api, &theirs, &original.keys.store).await?;

@@ -19,7 +19,7 @@ pub async fn refuse(api: &Api, new: &Cluster) -> Result<(), Failure> {
     if !versions::removes_any(after.software, &before.version, &after.version) {
         return Ok(());
     }
-    let found = ClusterHandle { api: api.clone(), names: Names::of(new) };
+    let found = ClusterHandle { api: api.clone(), names: Names::for_cluster(new) };
     let mounts = login::as_administrator(&found, async |client, login| {
         let authorised = client.with_token(&login.token);
         authorised.revoke_after(authorised.every_mount()).await

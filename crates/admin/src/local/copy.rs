@@ -41,7 +41,7 @@ pub(super) async fn copy(
     if !has_cluster(&original) {
         return Ok(false);
     }
-    let (known, key_storage) = keys::of_state(Some(&original)).await?;
+    let (known, key_storage) = keys::open_from_state(Some(&original)).await?;
     let document =
         rehearsal::copy_of(&known.document, wanted.cluster.namespace.as_str(), Target::Local)?;
     let theirs = key_storage.load(&document.cluster.name).await?;
@@ -80,7 +80,7 @@ pub(super) async fn discard(local: &Local, progress: &Progress) -> Result<(), Fa
     let folder = &local.directory()?;
     if has_cluster(folder) {
         let state = StateDirectory::open(folder).map_err(failed)?;
-        if document::of_state(&state)?.is_some_and(|it| !it.cluster.is_rehearsal()) {
+        if document::from_state(&state)?.is_some_and(|it| !it.cluster.is_rehearsal()) {
             return Err(not_a_copy(folder.display()));
         }
         destroy::destroy(local, progress).await?;

@@ -41,7 +41,7 @@ pub(super) async fn plan(local: &Local) -> Result<DestroyPlan, Failure> {
 async fn inspect(local: &Local) -> Result<(StateDirectory, Option<Cluster>, Keys), Failure> {
     local.guard()?;
     let state = StateDirectory::open(&local.directory()?).map_err(bad_input)?;
-    let cluster = daemon::document::of_state(&state)?.map(|document| document.cluster);
+    let cluster = daemon::document::from_state(&state)?.map(|document| document.cluster);
     let keys = match &cluster {
         Some(cluster) => keys(cluster, &state).await,
         None => Keys::Inside,

@@ -32,7 +32,7 @@ pub(super) async fn plan(local: &Local, request: &ApplyRequest) -> Result<Plan> 
         refuse_unreadable(&known, cluster, program).await?;
     }
     plugins::check(cluster, &binaries).await?;
-    proposal.kept = Before::of(cluster, request.snapshot);
+    proposal.kept = Before::new(cluster, request.snapshot);
     proposal.expected = status.as_ref().ok().map(|status| status.expected(Expected::HERE));
 
     let changes = describe(&proposal, cluster, status.as_ref().ok());
@@ -48,7 +48,7 @@ pub(super) async fn plan(local: &Local, request: &ApplyRequest) -> Result<Plan> 
         fingerprint: json!({
             "cluster": known.document.cluster.name.as_str(),
             "address": known.layout.proxy.to_string(),
-            "document": Digest::of(known.document.text.as_bytes()),
+            "document": Digest::compute(known.document.text.as_bytes()),
             "servers": proposal.servers.0,
         }),
         obstacle: status.err().map(not_running).or(program.err().filter(|_| !proposal.is_empty())),

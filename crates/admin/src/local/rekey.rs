@@ -25,7 +25,8 @@ impl Local {
     /// Generates and stores new shares, and returns their header.
     pub async fn rekey(&self, wanted: Wanted, progress: &Progress) -> Result<Header, Failure> {
         self.check_rekey().await?;
-        let (known, key_storage) = &vaultyard_daemon::keys::of_state(self.state.as_deref()).await?;
+        let (known, key_storage) =
+            &vaultyard_daemon::keys::open_from_state(self.state.as_deref()).await?;
         let cluster = &known.document.cluster;
         progress.waiting("taking a snapshot first");
         // The snapshot allows recovery if a server crashes during the rekey.

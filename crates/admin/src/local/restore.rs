@@ -19,7 +19,9 @@ use vaultyard_runtime::error::RuntimeError;
 use vaultyard_runtime::failure::{Failure, failed};
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::restore_test::candidates;
-use vaultyard_runtime::snapshots::{IN_PLACE, Leader, named, not_intact, put_in_place, sound};
+use vaultyard_runtime::snapshots::{
+    IN_PLACE, Leader, named, not_intact, put_in_place, verify_restorable,
+};
 use vaultyard_runtime::stops::Stops;
 use vaultyard_runtime::system::SystemClock;
 use vaultyard_snapshots::file::Unlocked;
@@ -41,7 +43,7 @@ pub(super) async fn plan(
     local.guard()?;
     let snapshot = named(name)?;
     let ((known, key_storage), control) =
-        (keys::of_state(local.state.as_deref()).await?, local.control()?);
+        (keys::open_from_state(local.state.as_deref()).await?, local.control()?);
     let offline = match control.status().await {
         Ok(_) => is_lost(&known, &control).await?,
         Err(AskError::NotRunning(_)) if recovery::loss_is_noted(&known) => true,
@@ -50,8 +52,10 @@ pub(super) async fn plan(
     let (repository, cluster) = (repository(&known)?, &known.document.cluster.name);
     let ring = key_storage.load_all(cluster).await?;
     progress.waiting(format!("verifying the snapshot {snapshot}"));
-    let taken =
-        sound(&snapshot, &repository, cluster, &ring, &*key_storage.encryption).await?.header.taken;
+    let taken = verify_restorable(&snapshot, &repository, cluster, &ring, &*key_storage.encryption)
+        .await?
+        .header
+        .taken;
     Ok(RestorePlan { cluster: cluster.to_string(), snapshot, taken: taken.to_string(), offline })
 }
 
@@ -62,7 +66,7 @@ pub(super) async fn restore(
 ) -> Result<(), Failure> {
     local.guard()?;
     let ((known, key_storage), control) =
-        (keys::of_state(local.state.as_deref()).await?, local.control()?);
+        (keys::open_from_state(local.state.as_deref()).await?, local.control()?);
     let (repository, cluster) = (repository(&known)?, &known.document.cluster.name);
     let ring = key_storage.load_all(cluster).await?;
     let keys = &ring.current().header.generation;

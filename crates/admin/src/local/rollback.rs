@@ -62,7 +62,7 @@ async fn replace_data(
     request: &ApplyRequest,
     progress: &Progress,
 ) -> Result<(), Failure> {
-    let (known, key_storage) = &keys::of_state(local.state.as_deref()).await?;
+    let (known, key_storage) = &keys::open_from_state(local.state.as_deref()).await?;
     let cluster = &known.document.cluster.name;
     let (repository, ring) = (snapshots::repository(known)?, key_storage.load_all(cluster).await?);
     let control = local.control()?;

@@ -164,7 +164,8 @@ impl Local {
     /// Returns the phase once the cluster serves, or `None` if the process exits. Ctrl-C stops the process.
     async fn watch(&self, child: &mut Child, progress: &Progress) -> Result<Option<Phase>> {
         let directory = self.directory()?;
-        let control = Control::new(&directory, &directory.join("control.sock")).of(child.id());
+        let control =
+            Control::new(&directory, &directory.join("control.sock")).for_process(child.id());
         let (mut stops, began, mut crashes) =
             (Stops::listen()?, Instant::now(), Crashes::default());
         while child.try_wait().map_err(cannot("wait for", "the background process"))?.is_none() {

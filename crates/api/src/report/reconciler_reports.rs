@@ -27,7 +27,7 @@ struct ReconcilerReport {
 
 impl ReconcilerReports {
     /// Returns a reconciler's status. One that an unsealer of another version omits counts as not started.
-    pub fn of(&self, row: &Row) -> Report {
+    pub fn report_for(&self, row: &Row) -> Report {
         self.0.get(row.reported_as).map(Report::from).unwrap_or_default()
     }
 }
@@ -36,25 +36,25 @@ impl ReconcilerReports {
 impl<'de> Deserialize<'de> for ReconcilerReports {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let all = BTreeMap::<String, Value>::deserialize(deserializer)?.into_iter();
-        let reconciler = |(name, told)| Some((name, serde_json::from_value(told).ok()?));
+        let reconciler = |(name, reported)| Some((name, serde_json::from_value(reported).ok()?));
         Ok(Self(all.filter_map(reconciler).collect()))
     }
 }
 
 impl FromIterator<(&'static Row, Report)> for ReconcilerReports {
     fn from_iter<T: IntoIterator<Item = (&'static Row, Report)>>(reports: T) -> Self {
-        let told = |(row, report): (&Row, Report)| (row.reported_as.to_owned(), report.into());
-        Self(reports.into_iter().map(told).collect())
+        let reported = |(row, report): (&Row, Report)| (row.reported_as.to_owned(), report.into());
+        Self(reports.into_iter().map(reported).collect())
     }
 }
 
 impl From<&Reports> for ReconcilerReports {
     fn from(reports: &Reports) -> Self {
-        let told = |row: &&Row| {
-            let report = reports.of(row).cloned().unwrap_or_default();
+        let reported = |row: &&Row| {
+            let report = reports.report_for(row).cloned().unwrap_or_default();
             (row.reported_as.to_owned(), ReconcilerReport::from(report))
         };
-        Self(ALL.iter().map(told).collect())
+        Self(ALL.iter().map(reported).collect())
     }
 }
 
@@ -67,8 +67,8 @@ impl From<Report> for ReconcilerReport {
 }
 
 impl From<&ReconcilerReport> for Report {
-    fn from(told: &ReconcilerReport) -> Self {
-        let ReconcilerReport { last_success, waiting, stuck, begun, found } = told.clone();
+    fn from(reported: &ReconcilerReport) -> Self {
+        let ReconcilerReport { last_success, waiting, stuck, begun, found } = reported.clone();
         let waiting = waiting.map(|reason| Waiting { reason, stuck });
         Self { last_success, waiting, begun, found }
     }
@@ -85,19 +85,19 @@ mod tests {
     #[test]
     fn what_another_version_tells_is_read_as_far_as_it_is_known() {
         let reconciler = |waiting: Option<&str>| json!({"lastSuccess": null, "waiting": waiting, "stuck": false, "begun": true});
-        let told = json!({"access": reconciler(None), "schedule": reconciler(Some("no room")), "later": 1});
-        let told: ReconcilerReports = serde_json::from_value(told).unwrap();
-        assert!(told.of(&ACCESS).begun);
-        let waiting = told.of(&SNAPSHOTS).waiting.map(|waiting| waiting.reason);
+        let reported = json!({"access": reconciler(None), "schedule": reconciler(Some("no room")), "later": 1});
+        let reported: ReconcilerReports = serde_json::from_value(reported).unwrap();
+        assert!(reported.report_for(&ACCESS).begun);
+        let waiting = reported.report_for(&SNAPSHOTS).waiting.map(|waiting| waiting.reason);
         assert_eq!(waiting.as_deref(), Some("no room"));
-        assert_eq!(told.of(&RESTORE_TEST), Report::default());
+        assert_eq!(reported.report_for(&RESTORE_TEST), Report::default());
     }
 
     #[test]
     fn every_field_is_told_that_an_earlier_controller_needs() {
-        let told = serde_json::to_value(ReconcilerReports::from(&Reports::default())).unwrap();
+        let reported = serde_json::to_value(ReconcilerReports::from(&Reports::default())).unwrap();
         for field in ["unsealer", "access", "logins", "custody", "certificates"] {
-            assert_eq!(told[field]["begun"], false, "{field}");
+            assert_eq!(reported[field]["begun"], false, "{field}");
         }
     }
 }

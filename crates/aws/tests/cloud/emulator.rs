@@ -18,7 +18,7 @@ pub(crate) fn region() -> AwsRegion {
 }
 
 pub(crate) fn account() -> Account {
-    Account::of_key("AKIATEST", &Secret::from("secret-of-the-test".to_owned())).unwrap()
+    Account::from_key("AKIATEST", &Secret::from("secret-of-the-test".to_owned())).unwrap()
 }
 
 impl Emulator {

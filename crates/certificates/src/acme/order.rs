@@ -31,17 +31,17 @@ impl Acme {
     /// Returns [`AcmeError`], and records the failure for [`hold`](super::pace::hold).
     pub async fn obtain(
         &self,
-        wish: CertificateOrder<'_>,
+        new_order: CertificateOrder<'_>,
         (kind, challenges): (Challenge, &dyn Challenges),
         memory: &dyn Memory,
         now: Timestamp,
     ) -> Result<Issued, AcmeError> {
         let mut record = Record::load(memory).await?;
-        let mut obtained = self.order(wish, (kind, challenges), &mut record, memory).await;
+        let mut obtained = self.order(new_order, (kind, challenges), &mut record, memory).await;
         if let Err(error) = &mut obtained
             && (kind, error.of) == (Challenge::DnsPersist01, Failed::Proof)
             // Must not return early: the failure has to be recorded below to delay the next order.
-            && let Ok(written) = self.to_be_written(wish.names, &mut record, memory).await
+            && let Ok(written) = self.to_be_written(new_order.names, &mut record, memory).await
         {
             error.why = format!("{}; {written}", error.why);
         }
@@ -60,7 +60,7 @@ impl Acme {
                     .and_then(|wait| now.checked_add(SignedDuration::try_from(wait).ok()?).ok()),
             },
         };
-        record.note(wish.names, now, outcome);
+        record.note(new_order.names, now, outcome);
         record.failed(obtained.as_ref().err().map(|error| error.why.clone()));
         record.keep(memory).await?;
         obtained
@@ -68,21 +68,21 @@ impl Acme {
 
     async fn order(
         &self,
-        wish: CertificateOrder<'_>,
+        new_order: CertificateOrder<'_>,
         (kind, challenges): (Challenge, &dyn Challenges),
         record: &mut Record,
         memory: &dyn Memory,
     ) -> Result<Issued, AcmeError> {
         let failed = |error: instant_acme::Error| self.failed(&error);
-        let mut order = self.begin(wish, record, memory).await?;
+        let mut order = self.begin(new_order, record, memory).await?;
         let kind = match kind {
             Challenge::Dns01 => ChallengeType::Dns01,
             Challenge::DnsPersist01 => ChallengeType::Unknown("dns-persist-01".to_owned()),
             Challenge::Http01 => ChallengeType::Http01,
         };
-        let stands = matches!(kind, ChallengeType::Unknown(_));
+        let is_persistent = matches!(kind, ChallengeType::Unknown(_));
         let proofs = self.proofs(&mut order, &kind).await?;
-        if stands {
+        if is_persistent {
             self.ask_to_look(&mut order, &kind).await?;
         } else if !proofs.is_empty() {
             let mut left = record.proofs();
@@ -101,7 +101,7 @@ impl Acme {
         if order.poll_ready(&TIMEOUT).await.map_err(failed)? != OrderStatus::Ready {
             return Err(self.why_not(&mut order).await);
         }
-        let (key, request) = request(wish.names).map_err(AcmeError::own)?;
+        let (key, request) = request(new_order.names).map_err(AcmeError::own)?;
         order.finalize_csr(&request).await.map_err(failed)?;
         let chain = order.poll_certificate(&TIMEOUT).await.map_err(failed)?;
         Ok(Issued { chain: self.preferred(chain, record, memory).await, key })
@@ -162,7 +162,7 @@ impl Acme {
             }
         };
         let mut account: Account = self.account(record, memory).await?;
-        let mut made_anew = false;
+        let mut recreated = false;
         loop {
             let error = match account.new_order(&wanted(replaces.clone())).await {
                 Ok(order) => return Ok(order),
@@ -174,8 +174,8 @@ impl Acme {
             };
             match kind.strip_prefix("urn:ietf:params:acme:error:") {
                 // The ACME server was reset, or the account belongs to another server.
-                Some("accountDoesNotExist") if !made_anew => {
-                    made_anew = true;
+                Some("accountDoesNotExist") if !recreated => {
+                    recreated = true;
                     record.lost_account();
                     account = self.account(record, memory).await?;
                 }

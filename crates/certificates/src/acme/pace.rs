@@ -14,7 +14,7 @@ use crate::renew::renewal;
 /// Limits"). One of each is reserved for manual use.
 const LIMITS: [(Counted, usize, SignedDuration); 2] = [
     (Counted::Issued, 4, SignedDuration::from_hours(168)),
-    (Counted::Unproven, 4, SignedDuration::from_hours(1)),
+    (Counted::Unverified, 4, SignedDuration::from_hours(1)),
 ];
 /// Host name suffixes of the ACME servers with these limits.
 const LIMITED: [&str; 1] = ["letsencrypt.org"];
@@ -22,7 +22,7 @@ const LIMITED: [&str; 1] = ["letsencrypt.org"];
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Counted {
     Issued,
-    Unproven,
+    Unverified,
 }
 
 /// A delay before the next order.
@@ -64,14 +64,14 @@ pub fn hold(record: &Record, directory: &str, names: &[DnsName], now: Timestamp)
     LIMITS.iter().find_map(|(counted, most, within)| {
         let counts = |past: &&Past| match past.outcome {
             Outcome::Issued => *counted == Counted::Issued,
-            Outcome::Failed { of, .. } => *counted == Counted::Unproven && of == Failed::Proof,
+            Outcome::Failed { of, .. } => *counted == Counted::Unverified && of == Failed::Proof,
         };
         let recent = record.orders.iter().filter(same).filter(counts);
         let recent: Vec<_> = recent.filter(|past| now.duration_since(past.at) < *within).collect();
         let oldest = recent.len().checked_sub(*most).and_then(|beyond| recent.get(beyond))?;
         let why = match counted {
             Counted::Issued => "the CA issues only 5 certificates a week for the same host names",
-            Counted::Unproven => "the CA allows only 5 failed validations an hour",
+            Counted::Unverified => "the CA allows only 5 failed validations an hour",
         };
         Some(Hold { until: oldest.at + *within, why })
     })
@@ -161,8 +161,8 @@ mod tests {
     #[test]
     fn an_authority_is_left_alone_as_long_as_it_says() {
         let not_before = Some(at(7_200));
-        let told = Outcome::Failed { of: Failed::RateLimited, not_before };
-        assert_eq!(until(&record(&[(0, told)]), "https://a.example/", 700), Some(7_200));
+        let rate_limited = Outcome::Failed { of: Failed::RateLimited, not_before };
+        assert_eq!(until(&record(&[(0, rate_limited)]), "https://a.example/", 700), Some(7_200));
     }
 
     #[test]

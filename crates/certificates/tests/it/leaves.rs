@@ -3,7 +3,7 @@ use std::fs;
 
 use jiff::{SignedDuration, Timestamp};
 use vaultyard_certificates::leaf::LeafError;
-use vaultyard_certificates::leaves::{Content, UpToDate, bring_up_to_date};
+use vaultyard_certificates::leaves::{Content, UpToDate, reconcile_leaves};
 use vaultyard_certificates::renew::Reason;
 use vaultyard_certificates::{Ensured, Entries, Leaf, Usage};
 use zeroize::Zeroizing;
@@ -27,7 +27,7 @@ fn attempt(
     now: Timestamp,
 ) -> Result<UpToDate, LeafError> {
     let present = Entries::new("Secret vault-server-certificates", data);
-    bring_up_to_date(&present, content, &scene.authority(), &scene.random, now)
+    reconcile_leaves(&present, content, &scene.authority(), &scene.random, now)
 }
 
 fn run(scene: &Scene, data: Data, content: &Content, now: Timestamp) -> UpToDate {

@@ -81,9 +81,9 @@ async fn it_is_left_alone_for_as_long_as_it_says_and_by_what_is_wrong() {
         };
         let (acme, memory) = (Acme::new(&directory, client).unwrap(), Remembered::default());
         let (names, now) = ([DnsName::new("vault.example.test").unwrap()], Timestamp::now());
-        let wish = CertificateOrder { names: &names, replaces: None };
+        let new_order = CertificateOrder { names: &names, replaces: None };
         let way = (Challenge::Dns01, &Nowhere as &dyn Challenges);
-        let error = acme.obtain(wish, way, &memory, now).await.err().unwrap();
+        let error = acme.obtain(new_order, way, &memory, now).await.err().unwrap();
         assert_eq!(error.of, of, "{error}");
         let record = Record::load(&memory).await.unwrap();
         let until = |after| now + SignedDuration::from_secs(after);

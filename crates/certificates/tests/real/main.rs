@@ -62,9 +62,9 @@ fn client(pebble: &Pebble, preferred_chain: Option<String>) -> Acme {
 
 async fn obtained(acme: &Acme, memory: &Remembered, replaces: Option<&str>) -> String {
     let names = [DnsName::new("vault.example.test").unwrap()];
-    let wish = CertificateOrder { names: &names, replaces };
+    let new_order = CertificateOrder { names: &names, replaces };
     let way = (Challenge::Dns01, &Nowhere as &dyn Challenges);
-    acme.obtain(wish, way, memory, Timestamp::now()).await.unwrap().chain
+    acme.obtain(new_order, way, memory, Timestamp::now()).await.unwrap().chain
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -106,8 +106,9 @@ async fn cert_manager_takes_over_what_was_issued() {
     let memory = Remembered::default();
     let names = [DnsName::new("vault.example.test").unwrap()];
     let way = (Challenge::Dns01, &Nowhere as &dyn Challenges);
-    let wish = CertificateOrder { names: &names, replaces: None };
-    let issued = client(&pebble, None).obtain(wish, way, &memory, Timestamp::now()).await.unwrap();
+    let new_order = CertificateOrder { names: &names, replaces: None };
+    let issued =
+        client(&pebble, None).obtain(new_order, way, &memory, Timestamp::now()).await.unwrap();
     let mut secret = json!({
         "type": "kubernetes.io/tls",
         "data": {

@@ -35,17 +35,17 @@ pub(super) async fn deliver(common: &Common, arguments: &Deliver) -> Result<Exit
         return once(common, arguments, &mut None).await;
     }
     let mut stops = Stops::listen()?;
-    let (mut told, mut report) = (None, None);
+    let (mut last_reported, mut report) = (None, None);
     loop {
         // An error may be transient, so keep polling and print it only once.
         let wrong = match once(common, arguments, &mut report).await {
             Err(failure) if failure.kind() == Kind::Interrupted => return Ok(ExitCode::SUCCESS),
             result => result.err().map(|failure| failure.in_full()),
         };
-        if let Some(wrong) = wrong.as_ref().filter(|_| wrong != told) {
+        if let Some(wrong) = wrong.as_ref().filter(|_| wrong != last_reported) {
             eprintln!("{wrong}");
         }
-        told = wrong;
+        last_reported = wrong;
         tokio::select! {
             () = tokio::time::sleep(POLL_INTERVAL) => {}
             _ = stops.next() => return Ok(ExitCode::SUCCESS),
@@ -56,7 +56,7 @@ pub(super) async fn deliver(common: &Common, arguments: &Deliver) -> Result<Exit
 async fn once(
     common: &Common,
     arguments: &Deliver,
-    told: &mut Option<Report>,
+    last_reported: &mut Option<Report>,
 ) -> Result<ExitCode, Failure> {
     let mut file = arguments.pipeline.file.clone();
     let author = match &arguments.author_file {
@@ -77,7 +77,7 @@ async fn once(
     let ending =
         with_context(common, arguments.images.options(), of, vaultyard_pipeline::deliver_written)
             .await?;
-    report::end(ending, arguments.output.output, told)
+    report::end(common, ending, arguments.output.output, last_reported)
 }
 
 /// `vaultyard promote`
@@ -91,7 +91,7 @@ pub(super) async fn promote(common: &Common, arguments: &Promote) -> Result<Exit
         vaultyard_pipeline::promote(context, environment, &arguments.reason).await?;
         vaultyard_pipeline::deliver(context).await
     });
-    report::end(ending.await?, Format::Table, &mut None)
+    report::end(common, ending.await?, Format::Table, &mut None)
 }
 
 /// `vaultyard rollback ENVIRONMENT`

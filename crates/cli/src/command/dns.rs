@@ -70,7 +70,11 @@ fn show(records: &[Record], arguments: &Output) -> Result<ExitCode, Failure> {
             let Record { name, ttl, kind, value, published } = record;
             let mut row = vec![name.clone(), ttl.to_string(), kind.clone(), value.clone()];
             if at_a_provider {
-                row.extend(published.as_ref().map_or_else(|| ["-"; 3].map(str::to_owned), told));
+                row.extend(
+                    published
+                        .as_ref()
+                        .map_or_else(|| ["-"; 3].map(str::to_owned), published_columns),
+                );
             }
             row
         };
@@ -80,7 +84,7 @@ fn show(records: &[Record], arguments: &Output) -> Result<ExitCode, Failure> {
 }
 
 /// Returns a record's owner, the number of name servers that serve it, and its error.
-fn told(Published { owner, servers, error }: &Published) -> [String; 3] {
+fn published_columns(Published { owner, servers, error }: &Published) -> [String; 3] {
     let all = servers.len();
     let right = servers.iter().filter(|server| !server.values.is_empty()).count();
     let none = || "-".to_owned();

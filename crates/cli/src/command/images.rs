@@ -57,13 +57,13 @@ impl Registries {
 /// Opens the requested image and reads its inventory.
 async fn read<O: clap::Args>(asked: &OneImage<O>) -> Result<(Image, Examined), Failure> {
     let image = Image::new(&asked.image, &asked.registries.open()?).await.map_err(failed)?;
-    let platform = asked.platform.clone().unwrap_or_else(of_this_machine);
+    let platform = asked.platform.clone().unwrap_or_else(host_platform);
     let examined = examine(&image, &platform).await.map_err(failed)?;
     Ok((image, examined))
 }
 
 /// Returns this machine's platform, in Go's naming.
-fn of_this_machine() -> Platform {
+fn host_platform() -> Platform {
     let architecture = match std::env::consts::ARCH {
         "x86_64" => "amd64",
         "aarch64" => "arm64",

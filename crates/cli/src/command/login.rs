@@ -40,7 +40,7 @@ pub(super) async fn run(common: &Common, print: bool) -> Result<ExitCode, Failur
             .then(|| local::state::known(common.state.as_deref()))
             .transpose()?;
         let is_ours = |address: &str| known.as_ref().is_none_or(|known| leads_to(known, address));
-        let env = SameCluster::of(common, system::variable).command("env");
+        let env = SameCluster::new(common, system::variable).command("env");
         for note in environment::overruled(system::variable, is_ours, &env) {
             eprintln!("Note: {note}");
         }

@@ -19,7 +19,7 @@ pub(super) async fn run(common: &Common, arguments: &Output) -> Result<ExitCode,
             local::state::control(common.state.as_deref())?.status().await.map_err(failed)?;
             let known = local::state::known(common.state.as_deref())?;
             let (servers, leader) = (
-                local::plugins::of_servers(&known.layout, known.state.paths())?,
+                local::plugins::plugins_by_server(&known.layout, known.state.paths())?,
                 local::login::log_in(&known).await?,
             );
             (known.document, servers, ask(&leader.client, leader.login).await?)
@@ -27,7 +27,8 @@ pub(super) async fn run(common: &Common, arguments: &Output) -> Result<ExitCode,
         Target::Kubernetes => {
             let found = common.cluster().await?;
             let servers =
-                vaultyard_admin::kubernetes::plugins::of_servers(&found.api, &found.names).await?;
+                vaultyard_admin::kubernetes::plugins::plugins_by_server(&found.api, &found.names)
+                    .await?;
             (found.document().await?, servers, as_administrator(&found, ask).await??)
         }
     };

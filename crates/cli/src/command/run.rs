@@ -73,10 +73,10 @@ async fn around(
     progress: &Progress,
     stops: &mut Stops,
 ) -> Result<ExitCode, Failure> {
-    let told = async {
+    let stop_requested = async {
         stops.next().await;
     };
-    match until_ready(assembly, progress, arguments.timeout, told).await? {
+    match until_ready(assembly, progress, arguments.timeout, stop_requested).await? {
         Outcome::Ready(_) => {}
         Outcome::Stop => {
             return Err(Failure::text(Kind::Interrupted, "stopped before the cluster was ready"));

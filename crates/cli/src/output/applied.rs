@@ -12,7 +12,9 @@ use crate::shell::SameCluster;
 pub(crate) fn summary(common: &Common, cluster: &Cluster, applied: &Applied) -> String {
     let Applied { timeline, held_requests, took, .. } = applied;
     let result = match (common.target, applied.servers) {
-        (Target::Kubernetes, _) => ready_on_kubernetes(common, &Names::of(cluster), applied),
+        (Target::Kubernetes, _) => {
+            ready_on_kubernetes(common, &Names::for_cluster(cluster), applied)
+        }
         (_, ServerChange::None) => "no server had to be replaced".to_owned(),
         (_, ServerChange::Reload) => {
             "the servers reload their configuration; no server had to be replaced".to_owned()
@@ -29,7 +31,7 @@ fn ready_on_kubernetes(
     names: &Names,
     Applied { status, took, .. }: &Applied,
 ) -> String {
-    let (same, namespace) = (SameCluster::of(common, system::variable), names.namespace());
+    let (same, namespace) = (SameCluster::new(common, system::variable), names.namespace());
     let keys = status.conditions.iter().find(|condition| condition.kind == "KeyBesideData");
     let mut lines = vec![
         format!("\n{} is ready after {}.\n", status.name, Short(*took)),

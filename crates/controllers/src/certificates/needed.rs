@@ -14,12 +14,12 @@ use crate::{proxy, sites};
 
 /// Returns all required certificates.
 pub(super) fn all(cluster: &Cluster, names: &Names) -> Result<Vec<Wanted>, Failure> {
-    let all = [of_servers(cluster, names)?, of_identities(), of_proxies(cluster, names)?];
+    let all = [for_servers(cluster, names)?, for_identities(), for_proxies(cluster, names)?];
     Ok(all.into_iter().flat_map(BTreeMap::into_values).collect())
 }
 
 /// Returns one certificate per server, for its name in cluster DNS.
-pub(super) fn of_servers(
+pub(super) fn for_servers(
     cluster: &Cluster,
     names: &Names,
 ) -> Result<BTreeMap<String, Wanted>, Failure> {
@@ -33,12 +33,12 @@ pub(super) fn of_servers(
     (0..cluster.servers.replicas.count()).map(one).collect()
 }
 
-pub(super) fn of_identities() -> BTreeMap<String, Wanted> {
+pub(super) fn for_identities() -> BTreeMap<String, Wanted> {
     Identity::ALL.map(|it| (it.as_str().to_owned(), identities::wanted(it))).into()
 }
 
 /// Returns the proxies' shared serving certificate, for the Service names, and their client certificate for unsealers.
-pub(super) fn of_proxies(
+pub(super) fn for_proxies(
     cluster: &Cluster,
     names: &Names,
 ) -> Result<BTreeMap<String, Wanted>, Failure> {

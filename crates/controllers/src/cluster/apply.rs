@@ -64,7 +64,7 @@ struct ObjectVersion {
 }
 
 impl ObjectVersion {
-    fn of(object: &Value) -> Self {
+    fn from_object(object: &Value) -> Self {
         let metadata = &object["metadata"];
         // Objects without a status have no generation.
         let generation = &metadata["generation"];
@@ -136,7 +136,7 @@ pub(super) async fn keep(
             warn!("{what}");
             context.corrected.inc();
             let (severity, now) = (Severity::Warning, SystemClock.now());
-            outcomes.events.tell(severity, "DriftCorrected", &what, now).await;
+            outcomes.events.publish(severity, "DriftCorrected", &what, now).await;
             outcomes.drift.send_replace(Some(what));
         }
     }
@@ -170,7 +170,7 @@ fn changed(
 ) -> Option<&mut ManagedObject> {
     let kept = all.get_mut(index)?;
     let now = match change {
-        Ok(now) => now.as_ref().map(ObjectVersion::of),
+        Ok(now) => now.as_ref().map(ObjectVersion::from_object),
         Err(error) => {
             warn!("{error}");
             return None;
@@ -196,13 +196,13 @@ async fn settle(
     let reference = &kept.reference;
     let apply = || context.api.apply_alone(reference, &kept.object.body, options);
     let mut applied = apply().await;
-    let mut anew = false;
+    let mut recreated = false;
     if reference.kind() == STATEFUL_SET && applied.as_ref().is_err_and(is_immutable) {
         let made =
             volumes::make_way(&context.api, &context.names, &kept.object.body, MANAGER).await;
         match made {
             Ok(false) => {}
-            Ok(true) => (applied, anew) = (apply().await, true),
+            Ok(true) => (applied, recreated) = (apply().await, true),
             Err(error) => applied = Err(error.into()),
         }
     }
@@ -222,7 +222,7 @@ async fn settle(
     }
     match applied {
         Applied::Unchanged => None,
-        Applied::Created if anew => {
+        Applied::Created if recreated => {
             info!("recreated {reference} to expand the volumes, without restarting its pods");
             None
         }

@@ -23,7 +23,7 @@ pub(super) struct Sources<'a> {
     pub(super) url: String,
     pub(super) scene: &'a Scene<'a>,
     /// The report of each unsealer.
-    pub(super) told: &'a ServerReports,
+    pub(super) reported: &'a ServerReports,
     pub(super) seen: &'a Observed,
     pub(super) history: &'a History,
     /// The rollout progress, or `None` if the servers are stopped.
@@ -35,10 +35,12 @@ pub(super) struct Sources<'a> {
 
 /// Builds the cluster status.
 pub(super) fn status(sources: Sources<'_>) -> Status {
-    let Sources { cluster, scene, told, seen, history, beside, .. } = sources;
-    let reports: BTreeMap<&ServerName, &Report> =
-        told.iter().filter_map(|(server, told)| Some((server, told.as_ref().ok()?))).collect();
-    let mut reconcilers = of_servers(cluster, told, seen);
+    let Sources { cluster, scene, reported, seen, history, beside, .. } = sources;
+    let reports: BTreeMap<&ServerName, &Report> = reported
+        .iter()
+        .filter_map(|(server, reported)| Some((server, reported.as_ref().ok()?)))
+        .collect();
+    let mut reconcilers = merged_reports(cluster, reported, seen);
     // Add the issuing controller's error to the reports of the unsealers, which check the served certificates.
     if let Some(made) = scene.certificates.blocking_error(Instant::now()) {
         reconcilers.add(&reconcilers::CERTIFICATES, None, made);
@@ -46,13 +48,17 @@ pub(super) fn status(sources: Sources<'_>) -> Status {
     let elsewhere = scene.certificates.reconcilers();
     for row in [&reconcilers::PUBLIC_CERTIFICATE, &reconcilers::NAMES] {
         if (row.wanted)(cluster) {
-            reconcilers.add(row, None, elsewhere.of(row));
+            reconcilers.add(row, None, elsewhere.report_for(row));
         }
     }
     if cluster.images.watch.is_some() {
         let (row, controller) = (&reconcilers::IMAGE_POLICY, &scene.image_watch);
         let hindered = controller.blocking_error(Instant::now());
-        reconcilers.add(row, None, hindered.unwrap_or_else(|| controller.reconcilers().of(row)));
+        reconcilers.add(
+            row,
+            None,
+            hindered.unwrap_or_else(|| controller.reconcilers().report_for(row)),
+        );
     }
     if let Some(rollout) = sources.rollout {
         reconcilers.add(&reconcilers::ROLLOUT, None, rollout);
@@ -102,18 +108,18 @@ fn optional_objects(refusals: &[String]) -> Condition {
 }
 
 /// Collects the reports of the reconcilers in the server pods. Cluster-wide ones come from the leader's pod.
-fn of_servers(cluster: &Cluster, told: &ServerReports, seen: &Observed) -> Reports {
+fn merged_reports(cluster: &Cluster, reported: &ServerReports, seen: &Observed) -> Reports {
     let mut reports = Reports::default();
     for row in ALL.into_iter().filter(|row| (row.wanted)(cluster)) {
-        match row.told {
+        match row.report_scope {
             Who::Within | Who::OfCluster => {}
-            Who::OfLeader => reports.add(row, None, of_leader(told, seen, row)),
+            Who::OfLeader => reports.add(row, None, leader_report(reported, seen, row)),
             Who::OfEveryServer => {
-                for (server, report) in told {
+                for (server, report) in reported {
                     let Ok(report) = report else { continue };
-                    reports.add(row, Some(server.clone()), report.reconcilers.of(row));
+                    reports.add(row, Some(server.clone()), report.reconcilers.report_for(row));
                 }
-                if reports.of(row).is_none() {
+                if reports.report_for(row).is_none() {
                     reports.add(row, None, reconciler::Report::default());
                 }
             }
@@ -123,9 +129,13 @@ fn of_servers(cluster: &Cluster, told: &ServerReports, seen: &Observed) -> Repor
 }
 
 /// Returns the report of this reconciler in the leader's pod.
-pub(super) fn of_leader(told: &ServerReports, seen: &Observed, row: &Row) -> reconciler::Report {
-    let leader = seen.leader().and_then(|leader| told.get(leader)?.as_ref().ok());
-    leader.map(|report| report.reconcilers.of(row)).unwrap_or_default()
+pub(super) fn leader_report(
+    reported: &ServerReports,
+    seen: &Observed,
+    row: &Row,
+) -> reconciler::Report {
+    let leader = seen.leader().and_then(|leader| reported.get(leader)?.as_ref().ok());
+    leader.map(|report| report.reconcilers.report_for(row)).unwrap_or_default()
 }
 
 /// Returns the kstatus condition that distinguishes work in progress (`Reconciling`) from a state that needs an

@@ -95,7 +95,7 @@ impl<'a> Scene<'a> {
         };
         Ok(Self {
             cluster,
-            sites: sites::of(cluster)?,
+            sites: sites::for_cluster(cluster)?,
             certificates: other(&CERTIFICATES),
             image_watch: other(&IMAGES),
             pods: BTreeMap::new(),
@@ -159,9 +159,10 @@ impl<'a> Scene<'a> {
         sites.map(|site| (site.name.clone(), address(&site.name))).collect()
     }
 
-    pub(super) fn observed(&self, told: &ServerReports, uptime: Duration) -> Observed {
+    pub(super) fn observed(&self, reported: &ServerReports, uptime: Duration) -> Observed {
         let name = &self.cluster.name;
-        let servers = told.iter().map(|(server, told)| (server.clone(), self.seen(server, told)));
+        let servers =
+            reported.iter().map(|(server, reported)| (server.clone(), self.seen(server, reported)));
         let mut seen = Observed {
             at: SystemClock.now(),
             uptime,
@@ -170,7 +171,7 @@ impl<'a> Scene<'a> {
             probe: Probe::NotTried,
             elections_won: BTreeMap::new(),
         };
-        let leader = seen.leader().and_then(|leader| told.get(leader)?.as_ref().ok());
+        let leader = seen.leader().and_then(|leader| reported.get(leader)?.as_ref().ok());
         if let Some(leader) = leader {
             seen.peers = leader.peers(name);
             seen.probe = leader.probe(name);
@@ -180,21 +181,21 @@ impl<'a> Scene<'a> {
 
     /// Returns the pods that are not being deleted and how they differ from the StatefulSet's template, or `None` if
     /// that is unknown. `declared` is the StatefulSet generation that matches the document.
-    pub(super) fn standing(&self, declared: Option<i64>) -> Option<BTreeMap<ServerName, Pod>> {
+    pub(super) fn live_pods(&self, declared: Option<i64>) -> Option<BTreeMap<ServerName, Pod>> {
         revisions::pods(self.servers.as_ref()?, declared?, &self.pods)
     }
 
     /// Combines a server's pod state with its unsealer's report.
-    fn seen(&self, server: &ServerName, told: &Result<Report, String>) -> ServerSeen {
+    fn seen(&self, server: &ServerName, reported: &Result<Report, String>) -> ServerSeen {
         let pod = self.pods.get(server);
         let mut last_end = pod.and_then(|pod| pods::last_end(pod, SERVER));
-        let restart = told.as_ref().ok().and_then(|report| report.restart.as_ref());
+        let restart = reported.as_ref().ok().and_then(|report| report.restart.as_ref());
         if let (Some(end), Some(restart)) = (&mut last_end, restart)
             && end.at.duration_since(restart.at).abs() <= SAME_EXIT
         {
             end.exit.reason = Some(restart.why.clone());
         }
-        let seen = match told {
+        let seen = match reported {
             Ok(report) => report.seen(),
             Err(why) => ServerSeen {
                 process: ProcessSeen::Elsewhere,

@@ -36,8 +36,10 @@ impl Operations {
     }
 
     /// Writes the changes to the status.
-    pub(super) async fn write(&mut self, object: &ClusterObject, told: &ServerReports) {
-        let reports = told.iter().filter_map(|(server, told)| Some((server, told.as_ref().ok()?)));
+    pub(super) async fn write(&mut self, object: &ClusterObject, reported: &ServerReports) {
+        let reports = reported
+            .iter()
+            .filter_map(|(server, reported)| Some((server, reported.as_ref().ok()?)));
         let reports: Vec<_> = reports.collect();
         for (server, report) in &reports {
             if let Some(kept) = report.kept_snapshots.clone() {
@@ -45,7 +47,7 @@ impl Operations {
             }
         }
         // Keep the previous controller's list until every server has reported once.
-        let all_known = told.keys().all(|server| self.on_volumes.contains_key(server));
+        let all_known = reported.keys().all(|server| self.on_volumes.contains_key(server));
         let snapshots = all_known.then(|| newest(self.on_volumes.values().flatten()));
         if let Some(snapshots) = snapshots.filter(|all| self.snapshots.as_ref() != Some(all)) {
             let status =
@@ -55,9 +57,11 @@ impl Operations {
                 Err(error) => warn!("{error}"),
             }
         }
-        let told = reports.iter().filter_map(|(_, report)| report.operation.as_ref());
-        let news = told.filter(|told| told.is_news_after(self.written.as_ref()));
-        let Some(news) = news.max_by_key(|told| (told.asked, told.phase)) else { return };
+        let reported = reports.iter().filter_map(|(_, report)| report.operation.as_ref());
+        let news = reported.filter(|reported| reported.is_news_after(self.written.as_ref()));
+        let Some(news) = news.max_by_key(|reported| (reported.asked, reported.phase)) else {
+            return;
+        };
         match object.patch_status(MANAGER, &operation::status(news)).await {
             Ok(_) => self.written = Some(news.clone()),
             Err(error) => warn!("{error}"),

@@ -14,11 +14,11 @@ pub(super) struct OtherController {
     name: &'static str,
     lease: Option<Value>,
     /// When the Lease last changed, or `None` if it was already stale when first observed.
-    heard: Option<Instant>,
+    last_seen: Option<Instant>,
     /// The current error, and the error that was reported twice in a row. This hides transient failures, and the gap
     /// before a new leader knows whether it can work.
     says: Option<String>,
-    told: Option<String>,
+    reported: Option<String>,
     /// Why the Lease cannot be watched.
     unseen: Option<String>,
     /// The namespace of the controller's pods.
@@ -30,9 +30,9 @@ impl OtherController {
         Self {
             name,
             lease: None,
-            heard: Some(now),
+            last_seen: Some(now),
             says: None,
-            told: None,
+            reported: None,
             unseen: None,
             operations: operations.to_owned(),
         }
@@ -59,25 +59,26 @@ impl OtherController {
         let first = self.lease.is_none();
         let says = lease.as_ref().and_then(lease::blocking_error).map(str::to_owned);
         if first || says == self.says {
-            self.told = says.clone();
+            self.reported = says.clone();
         }
         let old = first && lease.as_ref().is_some_and(|lease| lease::is_doubtful(lease, time));
-        self.heard = (!old).then_some(now);
+        self.last_seen = (!old).then_some(now);
         (self.says, self.lease) = (says, lease);
     }
 
     /// Returns the state of the controller's reconcilers.
     pub(super) fn reconcilers(&self) -> ReconcilerReports {
-        let told = self.lease.as_ref().and_then(lease::reconcilers);
-        told.and_then(|told| serde_json::from_str(told).ok()).unwrap_or_default()
+        let reported = self.lease.as_ref().and_then(lease::reconcilers);
+        reported.and_then(|reported| serde_json::from_str(reported).ok()).unwrap_or_default()
     }
 
     /// Returns the error that blocks the controller, if any.
     pub(super) fn blocking_error(&self, now: Instant) -> Option<Report> {
         let name = self.name;
-        let silent = self.heard.is_none_or(|heard| now.duration_since(heard) > lease::DOUBTFUL);
+        let silent =
+            self.last_seen.is_none_or(|last_seen| now.duration_since(last_seen) > lease::DOUBTFUL);
         let reason = match (silent, &self.unseen) {
-            (false, _) => self.told.clone()?,
+            (false, _) => self.reported.clone()?,
             (true, Some(why)) => {
                 format!("cannot determine whether the {name} controller is running: {why}")
             }

@@ -80,11 +80,11 @@ mod tests {
             "spec": {"template": {"spec": spec("i")}},
             "status": {"observedGeneration": observed, "updateRevision": "new"}});
         let found = super::pods(&set, declared, &pods)?;
-        let told = |(server, pod): (ServerName, Pod)| match pod.stale {
+        let reported = |(server, pod): (ServerName, Pod)| match pod.stale {
             None => format!("{server} {}", pod.uid),
             Some(stale) => format!("{server} {}, another {stale:?}", pod.uid),
         };
-        Some(found.into_iter().map(told).collect())
+        Some(found.into_iter().map(reported).collect())
     }
 
     #[test]

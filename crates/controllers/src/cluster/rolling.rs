@@ -69,7 +69,7 @@ pub(super) fn begin(
     cluster: &Cluster,
     object: &ClusterObject,
     declared: &Value,
-    stands: Membership,
+    membership: Membership,
 ) -> (Rolling, impl Future<Output = ()> + use<>) {
     let (observed, looks) = watch::channel(None);
     let (pods, of_pods) = watch::channel(None);
@@ -82,8 +82,8 @@ pub(super) fn begin(
         software: cluster.servers.software,
         version: cluster.servers.version.clone(),
         servers: cluster.wanted().into_iter().chain(standing::coming(declared, cluster)).collect(),
-        standing: stands.servers,
-        comes: stands.runs > stands.servers,
+        current_replicas: membership.servers,
+        comes: membership.runs > membership.servers,
         generation: view.generation.unwrap_or_default(),
         wants_snapshot: cluster.servers.bucket.is_none()
             && wants_snapshot(declared, &cluster.servers.version),
@@ -97,7 +97,7 @@ pub(super) fn begin(
     let roller = Roller::new(Arc::new(port), looks);
     let roller = match status::frozen(declared) {
         Some(why) => roller.frozen(why),
-        None if stands.resumes => roller.resuming(),
+        None if membership.resumes => roller.resuming(),
         None => roller,
     };
     let roller = Box::new(roller);
@@ -115,7 +115,7 @@ impl Rolling {
     /// Publishes an observation. If the pods are unknown, their last state is retained and none is replaced.
     pub(super) fn look(
         &self,
-        told: &ServerReports,
+        reported: &ServerReports,
         observed: &Observed,
         stay: Option<BTreeMap<ServerName, Pod>>,
         blocking_error: Option<String>,
@@ -126,7 +126,7 @@ impl Rolling {
             let before = last.as_ref().map(|last| last.stay.clone());
             let put_back = || "the StatefulSet does not match the document".to_owned();
             let blocking_error = if stay.is_some() { blocking_error } else { Some(put_back()) };
-            let next = stay.or(before).map(|it| Pods::of(told, observed, it, blocking_error));
+            let next = stay.or(before).map(|it| Pods::new(reported, observed, it, blocking_error));
             let news = *last != next;
             *last = next;
             news
@@ -140,8 +140,8 @@ impl Rolling {
 }
 
 impl Pods {
-    fn of(
-        told: &ServerReports,
+    fn new(
+        reported: &ServerReports,
         observed: &Observed,
         stay: BTreeMap<ServerName, Pod>,
         blocking_error: Option<String>,
@@ -151,40 +151,45 @@ impl Pods {
             .filter_map(|(server, seen)| Some((server.clone(), seen.version()?.clone())))
             .collect();
         let leader = observed.leader();
-        let answered = |(server, told): (&ServerName, &Result<report::Report, String>)| {
-            let answered = told.as_ref().ok()?.snapshot.clone()?;
+        let answered = |(server, reported): (&ServerName, &Result<report::Report, String>)| {
+            let answered = reported.as_ref().ok()?.snapshot.clone()?;
             // The snapshot is stored on that server's volume.
             Some(AskedSnapshot { name: format!("{server}/{}", answered.name), ..answered })
         };
-        let of_leader = leader.and_then(|leader| told.get(leader)?.as_ref().ok());
+        let of_leader = leader.and_then(|leader| reported.get(leader)?.as_ref().ok());
         Self {
             stay,
             blocking_error,
             servers: observed.servers.len(),
             leads: leader.and_then(|leader| versions.get(leader).cloned()),
             versions,
-            snapshots: told.iter().filter_map(answered).collect(),
+            snapshots: reported.iter().filter_map(answered).collect(),
             no_snapshot: of_leader.and_then(no_snapshot),
             members: observed
                 .peers
                 .as_ref()
                 .map(|peers| peers.iter().map(|peer| peer.server.clone()).collect()),
-            left: those(told, |error| error == LEFT),
-            silent: those(told, |error| error != LEFT),
+            left: those(reported, |error| error == LEFT),
+            silent: those(reported, |error| error != LEFT),
         }
     }
 }
 
 /// Returns the servers whose report failed with an error that matches `because`.
-fn those(told: &ServerReports, because: impl Fn(&str) -> bool) -> BTreeSet<ServerName> {
-    let of_them =
-        |told: &Result<report::Report, String>| told.as_ref().is_err_and(|error| because(error));
-    told.iter().filter(|(_, told)| of_them(told)).map(|(server, _)| server.clone()).collect()
+fn those(reported: &ServerReports, because: impl Fn(&str) -> bool) -> BTreeSet<ServerName> {
+    let of_them = |reported: &Result<report::Report, String>| {
+        reported.as_ref().is_err_and(|error| because(error))
+    };
+    reported
+        .iter()
+        .filter(|(_, reported)| of_them(reported))
+        .map(|(server, _)| server.clone())
+        .collect()
 }
 
 /// Returns why this unsealer cannot take a snapshot.
 fn no_snapshot(report: &report::Report) -> Option<String> {
-    let Report { waiting, begun, .. } = report.reconcilers.of(&ASKED_SNAPSHOTS);
+    let Report { waiting, begun, .. } = report.reconcilers.report_for(&ASKED_SNAPSHOTS);
     let earlier = "the leader's unsealer does not take snapshots and may be an older Vaultyard version; run `up` with the old document and the new --image first";
     waiting.map(|waiting| waiting.reason).or_else(|| (!begun).then(|| earlier.to_owned()))
 }

@@ -94,14 +94,14 @@ pub(super) async fn keep(
     cluster: &Cluster,
     object: &ClusterObject,
     declared: &Value,
-    standing: Membership,
+    membership: Membership,
     beside: Beside<'_>,
 ) -> Result<Infallible, Failure> {
-    let (rolling, work) = rolling::begin(context, cluster, object, declared, standing);
-    let stands = cluster.standing(standing.servers);
+    let (rolling, work) = rolling::begin(context, cluster, object, declared, membership);
+    let resized = cluster.with_replicas(membership.servers);
     tokio::select! {
         () = work => Err(failed(ControllerError::Fault("the rollout"))),
-        failure = look(context, &stands, object, declared, beside, &rolling) => failure,
+        failure = look(context, &resized, object, declared, beside, &rolling) => failure,
     }
 }
 
@@ -124,16 +124,17 @@ async fn look(
     timeout(STARTUP_TIMEOUT, scene.look_once(&mut workloads)).await.ok();
     let until = Instant::now() + STARTUP_TIMEOUT;
     loop {
-        let told = reports::all(scene.addresses()).await;
-        operations.write(object, &told).await;
-        let seen = scene.observed(&told, began.elapsed());
+        let reported = reports::all(scene.addresses()).await;
+        operations.write(object, &reported).await;
+        let seen = scene.observed(&reported, began.elapsed());
         let quorum = usize::from(cluster.servers.replicas.quorum());
         history = history.after(&seen, quorum);
-        let keys =
-            build_status::of_leader(&told, &seen, &KEY_CHECK).waiting.map(|lost| lost.reason);
+        let keys = build_status::leader_report(&reported, &seen, &KEY_CHECK)
+            .waiting
+            .map(|lost| lost.reason);
         // A stopped cluster is not rolled out.
-        let pods = (!beside.stopped).then(|| scene.standing(*beside.servers.borrow())).flatten();
-        rolling.look(&told, &seen, pods, keys);
+        let pods = (!beside.stopped).then(|| scene.live_pods(*beside.servers.borrow())).flatten();
+        rolling.look(&reported, &seen, pods, keys);
         let rollout = rolling.report();
         let frozen = rollout.as_ref().filter(|report| report.begun).map(|report| {
             let stuck = report.waiting.as_ref().filter(|waiting| waiting.stuck);
@@ -147,7 +148,7 @@ async fn look(
                 cluster,
                 url: sites::url(&context.names),
                 scene: &scene,
-                told: &told,
+                reported: &reported,
                 seen: &seen,
                 history: &history,
                 rollout: (!beside.stopped).then(|| rollout.unwrap_or_else(|| not_known(context))),
@@ -158,7 +159,7 @@ async fn look(
             let now = SystemClock.now();
             context.status.send_replace(Some(status.clone()));
             if let Some(news) = written.write(object, &status, frozen, now).await {
-                beside.events.tell(news.severity, &news.reason, &news.message, now).await;
+                beside.events.publish(news.severity, &news.reason, &news.message, now).await;
             }
             if status.phase == Phase::Ready {
                 pause = IDLE_INTERVAL;

@@ -40,7 +40,7 @@ pub(super) struct Watched {
 
 impl Watched {
     /// Returns `None` while no server has a pod.
-    pub(super) fn of(cluster: &Cluster, status: vaultyard_api::Status) -> Option<Self> {
+    pub(super) fn for_cluster(cluster: &Cluster, status: vaultyard_api::Status) -> Option<Self> {
         let servers: BTreeSet<_> = status.servers.into_iter().filter_map(|it| it.image).collect();
         servers.first()?;
         let mut policy = cluster.images.policy.clone().unwrap_or_default();
@@ -94,8 +94,10 @@ impl ImageWatcher {
         let (mut all, mut sources) = (Vec::new(), BTreeSet::new());
         for name in watched.servers.iter().chain([&self.own]) {
             let image = watched.image(name).await?;
-            let listed = self.inventories.of(&image).await?;
-            sources.extend(listed.platforms.iter().flat_map(|it| Source::of(&it.inventory)));
+            let listed = self.inventories.inventory_for(&image).await?;
+            sources.extend(
+                listed.platforms.iter().flat_map(|it| Source::for_inventory(&it.inventory)),
+            );
             all.push((name, image.store, listed));
         }
         // The cached advisories may already reject an image, which takes precedence over a fetch error.
@@ -126,7 +128,7 @@ fn way_out(own: &str, refused: &str, verdict: &Verdict, fixed: Option<Fixed>) ->
             return Some(format!("; `vaultyard apply` with `--image {image}` replaces it"));
         }
         Some(Fixed { version, image }) => (version.to_string(), image),
-        None => (fix::of_server(verdict)?.1.to_owned(), "IMAGE".to_owned()),
+        None => (fix::server_fix(verdict)?.1.to_owned(), "IMAGE".to_owned()),
     };
     let images = format!("--image {own} --server-image {image}");
     Some(format!("; `vaultyard upgrade --to {version} --target kubernetes {images}` replaces it"))

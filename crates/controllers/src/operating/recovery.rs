@@ -36,10 +36,13 @@ const UNSEALED: Duration = Duration::from_secs(60);
 impl OperationReconciler {
     /// See [`loss::is_lost`].
     pub(super) fn is_lost(&self) -> bool {
-        let told = declared::status(&self.declared.borrow());
+        let reported = declared::status(&self.declared.borrow());
         let said = |server: &ServerName| {
-            let told = told.iter().flat_map(|told| &told.servers);
-            told.filter(|told| told.name == server.as_str()).map(|told| &told.why[..]).next()
+            let reported = reported.iter().flat_map(|reported| &reported.servers);
+            reported
+                .filter(|reported| reported.name == server.as_str())
+                .map(|reported| &reported.why[..])
+                .next()
         };
         let seen = self.leader_access.observed.borrow();
         seen.as_ref().is_some_and(|seen| {
@@ -63,11 +66,15 @@ impl OperationReconciler {
     }
 
     /// Restores a snapshot onto this server. The others then join it.
-    pub(super) async fn bring_back(&self, name: &str, now: Timestamp) -> Result<Value, Failure> {
-        let sound = self.leader_access.sound(name).await?;
-        self.restore_tests.program_for(&sound.verified.header.version)?;
-        let (bytes, unlocked) = (sound.bytes().await?, sound.unlock().await?);
-        let IntactSnapshot { ring, verified: Verified { header, .. }, .. } = sound;
+    pub(super) async fn recover_from_snapshot(
+        &self,
+        name: &str,
+        now: Timestamp,
+    ) -> Result<Value, Failure> {
+        let intact = self.leader_access.intact_snapshot(name).await?;
+        self.restore_tests.program_for(&intact.verified.header.version)?;
+        let (bytes, unlocked) = (intact.bytes().await?, intact.unlock().await?);
+        let IntactSnapshot { ring, verified: Verified { header, .. }, .. } = intact;
         let candidates = restore_test::candidates(&ring, header.rekey);
         let work = async |asked: &Asked| {
             let (client, stage) = (&asked.administrator, &self.restore_tests.stage);
@@ -89,8 +96,8 @@ impl OperationReconciler {
     /// Restores another cluster's snapshot, whose keys are already in the store, and sets up Vaultyard's auth methods.
     pub(super) async fn import(&self, name: &str) -> Result<Value, Failure> {
         self.all_are_empty().await?;
-        let sound = self.leader_access.sound(name).await?;
-        let (bytes, unlocked) = (sound.bytes().await?, sound.unlock().await?);
+        let intact = self.leader_access.intact_snapshot(name).await?;
+        let (bytes, unlocked) = (intact.bytes().await?, intact.unlock().await?);
         let LeaderAccess { cluster, store, encryption, .. } = &*self.leader_access;
         let keys = stored::load(cluster, &**store, &**encryption).await.map_err(failed)?;
         let work = async |asked: &Asked| {

@@ -32,7 +32,7 @@ pub(super) fn follow(
     let object = object.map_err(failed)?;
     let kind = resource.kind.to_ascii_lowercase();
     let resource = format!("{kind}/{}/{name}", context.names.namespace());
-    let (title, host) = (object.to_string(), RecordName::of(&cluster.dns.host));
+    let (title, host) = (object.to_string(), RecordName::from_host(&cluster.dns.host));
     let (publish, known) = watch::channel(Err(format!("{title} has not been read yet")));
     let mut changes =
         Box::pin(vaultyard_target_kubernetes::watch::watch(context.api.clone(), object));
@@ -71,7 +71,7 @@ fn records(object: &Value, host: &RecordName, resource: &str) -> Vec<Wanted> {
     let gateway = texts(&status["addresses"], &["value"]);
     let own = texts(&spec["clusterIPs"], &[]);
     let said = [balancer, gateway, own].into_iter().find(|said| !said.is_empty());
-    of(&said.unwrap_or_default(), host, resource)
+    records_for_targets(&said.unwrap_or_default(), host, resource)
 }
 
 /// Returns each list entry, or the first of `fields` that it has. Skips the `None` of a headless Service.
@@ -84,7 +84,11 @@ pub(super) fn texts(list: &Value, fields: &[&str]) -> Vec<String> {
 }
 
 /// Returns the A and AAAA records for these targets, or else a CNAME record.
-pub(super) fn of(targets: &[String], name: &RecordName, resource: &str) -> Vec<Wanted> {
+pub(super) fn records_for_targets(
+    targets: &[String],
+    name: &RecordName,
+    resource: &str,
+) -> Vec<Wanted> {
     let of = |kind: RecordKind| {
         let fits = |text: &&String| match text.parse::<IpAddr>() {
             Ok(IpAddr::V4(_)) => kind == RecordKind::A,

@@ -51,7 +51,7 @@ impl Asked {
         };
         let mut all = Vec::new();
         for name in &self.names {
-            let mut records = addresses::of(targets, name, &self.resource);
+            let mut records = addresses::records_for_targets(targets, name, &self.resource);
             if records.is_empty() {
                 let (kind, values) = (RecordKind::A, BTreeSet::new());
                 let (name, resource) = (name.clone(), self.resource.clone());
@@ -85,7 +85,7 @@ pub(super) fn read(kind: SourceKind, object: &Value, zone: &DnsName) -> Vec<Aske
     };
     let (namespace, name) = key(object);
     let ttl = annotation(object, "ttl").and_then(seconds);
-    let zone = RecordName::of(zone);
+    let zone = RecordName::from_host(zone);
     let asked = all.into_iter().map(|(names, targets)| {
         let names: BTreeSet<_> =
             names.iter().filter_map(|name| RecordName::new(name).ok()).collect();

@@ -180,7 +180,7 @@ impl Seen {
             }
             SourceContent::Addresses(_) => Vec::new(),
         };
-        let host = vaultyard_model::port::zone::RecordName::of(&cluster.dns.host);
+        let host = vaultyard_model::port::zone::RecordName::from_host(&cluster.dns.host);
         // Sources cannot claim the cluster's own host name.
         let records: Vec<Wanted> =
             self.objects.values().flat_map(of).filter(|one| one.name != host).collect();

@@ -57,8 +57,8 @@ impl KubernetesStore {
             SecretMap::new(context.api.clone(), object, labels(names, None), kind, MANAGER, random)
         };
         let tls = |name: &str| secret(names.namespace(), name, "kubernetes.io/tls");
-        let is_proven_there = |acme: &Acme| acme.challenge == Challenge::Http01;
-        let first = cluster.acme().filter(|acme| is_proven_there(acme));
+        let is_validated_there = |acme: &Acme| acme.challenge == Challenge::Http01;
+        let first = cluster.acme().filter(|acme| is_validated_there(acme));
         Self {
             account: secret(names.operations(), &names.acme_account(), "Opaque"),
             certificate: tls(&names.public_certificate()),

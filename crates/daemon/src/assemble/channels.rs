@@ -27,7 +27,7 @@ pub struct Channels {
     /// The target version whose pre-upgrade snapshot is skipped.
     pub(crate) without_snapshot: watch::Sender<Option<Version>>,
     /// The servers that should run now.
-    pub(crate) standing: watch::Sender<Stand>,
+    pub(crate) desired_servers: watch::Sender<DesiredServers>,
 }
 
 /// How this process should exit.
@@ -41,15 +41,15 @@ pub enum End {
 
 /// The servers that should run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Stand {
+pub(crate) struct DesiredServers {
     /// The number of servers.
     pub(crate) servers: u8,
     /// A counter that is incremented to restart a stopped server.
-    pub(crate) anew: u32,
+    pub(crate) restart_count: u32,
 }
 
 impl Channels {
-    pub(super) fn new(cluster: Cluster, standing: u8) -> Self {
+    pub(super) fn new(cluster: Cluster, desired_servers: u8) -> Self {
         Self {
             observed: watch::Sender::new(None),
             status: watch::Sender::new(None),
@@ -60,7 +60,10 @@ impl Channels {
             cluster: watch::Sender::new(cluster),
             generation: watch::Sender::new(1),
             without_snapshot: watch::Sender::new(None),
-            standing: watch::Sender::new(Stand { servers: standing, anew: 0 }),
+            desired_servers: watch::Sender::new(DesiredServers {
+                servers: desired_servers,
+                restart_count: 0,
+            }),
         }
     }
 }

@@ -74,7 +74,7 @@ impl ClusterReconcilers {
     }
 
     /// Updates the set of servers.
-    pub(super) fn stand(
+    pub(super) fn set_servers(
         &mut self,
         target_ports: &TargetPorts,
         members: Members,
@@ -98,7 +98,7 @@ impl ClusterReconcilers {
             ),
             observed: channels.observed.subscribe(),
             cluster: channels.cluster.subscribe(),
-            standing: channels.standing.clone(),
+            desired_servers: channels.desired_servers.clone(),
             without_snapshot: channels.without_snapshot.subscribe(),
             generation: channels.generation.subscribe(),
             clock: target_ports.clock.clone(),
@@ -116,9 +116,9 @@ impl ClusterReconcilers {
         }
         let (members, paths) = (self.members.subscribe(), target_ports.paths().clone());
         let programs = move || {
-            let standing = members.borrow().processes.keys().cloned().collect::<Vec<_>>();
+            let servers = members.borrow().processes.keys().cloned().collect::<Vec<_>>();
             let read = |server: &ServerName| Record::read(&paths.server(server).release());
-            let started = standing.iter().filter_map(|server| read(server).transpose());
+            let started = servers.iter().filter_map(|server| read(server).transpose());
             let program = |it: Record| (it.release.program, it.release.version);
             started.map(|it| it.map(program).map_err(|error| chain(&error))).collect()
         };
@@ -139,7 +139,7 @@ impl ClusterReconcilers {
         served: Arc<ByHost>,
     ) -> Result<(), Failure> {
         let dns = &target_ports.cluster().dns;
-        let provider = names::Provider::of(dns, target_ports.clock.clone())?;
+        let provider = names::Provider::from_spec(dns, target_ports.clock.clone())?;
         let acme = target_ports.cluster().acme();
         // HTTP-01 needs the host name to resolve first; DNS challenges do not.
         let name_first = acme.is_none_or(|acme| acme.challenge == Challenge::Http01);
@@ -178,7 +178,7 @@ impl ClusterReconcilers {
                     ..Desired::default()
                 })
                 .1,
-                host: RecordName::of(&dns.host),
+                host: RecordName::from_host(&dns.host),
                 // A single name never has enough deletions to need approval.
                 approved: watch::channel(None).1,
                 owner: dns.ownership.id.clone(),
@@ -189,7 +189,7 @@ impl ClusterReconcilers {
                 policy: dns.policy,
                 naming: names::naming(&dns.ownership)?,
                 after: certificate,
-                told: channels.published.clone(),
+                records_tx: channels.published.clone(),
                 before: Before::default(),
             };
             let report = self.running.start(&reconcilers::NAMES, None, reconciler, never());
@@ -256,7 +256,7 @@ fn ports(
 fn wanted(dns: &Dns, layout: &Layout) -> Wanted {
     let address = layout.proxy.ip();
     Wanted {
-        name: RecordName::of(&dns.host),
+        name: RecordName::from_host(&dns.host),
         kind: if address.is_ipv4() { RecordKind::A } else { RecordKind::Aaaa },
         ttl: None,
         values: BTreeSet::from([address.to_string()]),

@@ -23,7 +23,8 @@ use vaultyard_target_local::LocalLauncher;
 
 use super::target_ports::TargetPorts;
 use crate::certificates::{
-    CertificateReconciler, Public, ServerCertificate, of_proxy, of_server, proxy_folder,
+    CertificateReconciler, Public, ServerCertificate, proxy_certificate_spec, proxy_folder,
+    server_certificate_spec,
 };
 use crate::error::DaemonError;
 
@@ -66,7 +67,7 @@ pub(super) fn start_certificates(
         let host: Arc<dyn Host> = Arc::new(servers.get(&place.name)?.clone());
         Some(ServerCertificate {
             name: place.name.clone(),
-            wanted: of_server(target_ports.cluster(), place),
+            wanted: server_certificate_spec(target_ports.cluster(), place),
             folder: target_ports.paths().server(&place.name),
             address: place.api,
             host,
@@ -79,7 +80,7 @@ pub(super) fn start_certificates(
         random: target_ports.random.clone(),
         servers: target_ports.layout().servers.iter().filter_map(held).collect(),
         proxy: Public {
-            wanted: of_proxy(target_ports.cluster(), target_ports.layout()),
+            wanted: proxy_certificate_spec(target_ports.cluster(), target_ports.layout()),
             folder: proxy_folder(target_ports.paths()),
             served: public,
             address: target_ports.layout().proxy,
@@ -103,7 +104,7 @@ impl Configuration for Configured {
         self.0.reconfigure(&self.1).await
     }
 
-    async fn note_told(&self, configuration: String) -> Result<(), HostError> {
-        self.0.note_told(&self.1, configuration)
+    async fn record_reload(&self, configuration: String) -> Result<(), HostError> {
+        self.0.record_reload(&self.1, configuration)
     }
 }

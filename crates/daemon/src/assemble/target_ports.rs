@@ -87,10 +87,10 @@ impl TargetPorts {
     /// Prepares this number of servers under the current document: certificates for new ones, and clients for all.
     pub(super) fn next(&self, servers: u8) -> Result<Next, Failure> {
         let prepared = &self.prepared;
-        let declared = document::of_state(&prepared.state)?;
+        let declared = document::from_state(&prepared.state)?;
         let document = declared.unwrap_or_else(|| prepared.document.clone());
         let (cluster, first) = (&document.cluster, prepare::first(&prepared.layout));
-        let layout = Layout::of_servers(cluster, servers, first).map_err(bad_input)?;
+        let layout = Layout::for_servers(cluster, servers, first).map_err(bad_input)?;
         let paths = prepared.state.paths();
         let (authority, now) = (&prepared.authority, self.clock.now());
         let leaves = prepare::leaves(cluster, &layout, paths, authority, now)?;
@@ -100,9 +100,9 @@ impl TargetPorts {
     }
 
     /// Switches to the prepared set of servers.
-    pub(super) fn stand(&mut self, next: Next) {
+    pub(super) fn set_servers(&mut self, next: Next) {
         let Next { document, layout, leaves, clients } = next;
-        self.launcher.stand(layout.clone());
+        self.launcher.set_servers(layout.clone());
         let prepared = &mut self.prepared;
         (prepared.document, prepared.layout) = (document, layout);
         [prepared.proxy, prepared.own, prepared.administrator] = leaves;

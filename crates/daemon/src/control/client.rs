@@ -70,7 +70,7 @@ impl Control {
     }
 
     /// Restricts the client to this process.
-    pub fn of(self, process: u32) -> Self {
+    pub fn for_process(self, process: u32) -> Self {
         Self { only: Some(process), ..self }
     }
 

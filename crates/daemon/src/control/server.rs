@@ -72,14 +72,14 @@ const LONGEST_STEP: usize = 256;
 pub(crate) async fn serve_until_told_to_stop(listener: &UnixListener) {
     let (_, status) = watch::channel(None);
     let records = [watch::channel(Vec::new()).1, watch::channel(Vec::new()).1];
-    let (end, mut told) = watch::channel(None);
-    let told = async move {
+    let (end, mut stop_requested) = watch::channel(None);
+    let stop_requested = async move {
         // The sender is in the `Desk`, which outlives this wait.
-        let _ = told.wait_for(Option::is_some).await;
+        let _ = stop_requested.wait_for(Option::is_some).await;
     };
     let program = own_program();
     let desk = Desk { status, records, proxy: None, end, change: None, authority: None, program };
-    serve_until(listener, desk, told).await;
+    serve_until(listener, desk, stop_requested).await;
 }
 
 /// Serves forever.
@@ -177,12 +177,16 @@ async fn replace_authority(
     let Some(asked) = text.and_then(|text| text.parse::<Asked>().ok()) else {
         return plain(StatusCode::BAD_REQUEST);
     };
-    let known = known.clone();
-    let done = tokio::task::spawn_blocking(move || rotation::advance(&known, &asked)).await;
-    match done.map_err(failed).and_then(|done| done) {
-        Ok(()) => exec_new_binary(end).await,
-        Err(failure) => refused(&failure),
-    }
+    let (known, end) = (known.clone(), end.clone());
+    // A separate task, because a step on disk must be followed by the restart even if the client disconnects.
+    let step = tokio::spawn(async move {
+        let done = tokio::task::spawn_blocking(move || rotation::advance(&known, &asked)).await;
+        match done.map_err(failed).and_then(|done| done) {
+            Ok(()) => exec_new_binary(&end).await,
+            Err(failure) => refused(&failure),
+        }
+    });
+    step.await.unwrap_or_else(|error| refused(&failed(error)))
 }
 
 /// Applies the document in the request.

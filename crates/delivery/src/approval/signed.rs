@@ -113,7 +113,7 @@ mod tests {
     fn statement(reason: &str) -> Statement {
         Statement {
             format: FORMAT,
-            release: Digest::of(b""),
+            release: Digest::compute(b""),
             environment: "production".to_owned(),
             principal: None,
             reason: reason.to_owned(),

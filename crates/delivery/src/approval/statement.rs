@@ -173,7 +173,7 @@ mod tests {
     fn statement() -> Statement {
         Statement {
             format: FORMAT,
-            release: Digest::of(b""),
+            release: Digest::compute(b""),
             environment: "production".to_owned(),
             principal: None,
             reason: "Seen in acceptance – works".to_owned(),

@@ -13,7 +13,7 @@ fn name(text: &str) -> ClusterName {
 }
 
 fn release(text: &str) -> Digest {
-    Digest::of(text.as_bytes())
+    Digest::compute(text.as_bytes())
 }
 
 fn at(minute: i64) -> Timestamp {
@@ -59,7 +59,10 @@ fn situation(text: &str, events: &[(&str, Event)]) -> (ClusterName, Situation) {
         let (_, line) = log.next(at(minute as i64), Some(release(about)), event.clone()).unwrap();
         log.push(line).unwrap();
     }
-    (name(text), Situation { standing: log.standing(), approvals: Ok(()), promoted: None })
+    (
+        name(text),
+        Situation { env_state: log.environment_state(), approvals: Ok(()), promoted: None },
+    )
 }
 
 fn delivered(about: &str) -> Vec<(&str, Event)> {

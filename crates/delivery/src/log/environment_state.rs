@@ -77,18 +77,18 @@ impl EnvironmentState {
     /// Replays the entries, oldest first.
     #[must_use]
     pub fn after(entries: &[Entry]) -> Self {
-        let mut standing = Self::default();
+        let mut env_state = Self::default();
         // The sequence number of the last verification of each possible rollback target.
         let mut good = BTreeMap::new();
         for entry in entries {
-            standing.add(entry, &mut good);
+            env_state.add(entry, &mut good);
         }
-        let interrupted = standing.interrupted.as_ref().map(|it| &it.release);
-        let left = interrupted.or(standing.running.as_ref());
+        let interrupted = env_state.interrupted.as_ref().map(|it| &it.release);
+        let left = interrupted.or(env_state.running.as_ref());
         good.retain(|release, _| Some(*release) != left);
         let last = good.into_iter().max_by_key(|(_, sequence)| *sequence);
-        standing.last_good = last.map(|(release, _)| release.clone());
-        standing
+        env_state.last_good = last.map(|(release, _)| release.clone());
+        env_state
     }
 
     /// Returns the running release's failure if neither a rollback nor a freeze was recorded for it. A crash right
@@ -206,7 +206,7 @@ mod tests {
     use vaultyard_model::ClusterName;
 
     fn release(name: &str) -> Digest {
-        Digest::of(name.as_bytes())
+        Digest::compute(name.as_bytes())
     }
 
     fn at(minute: usize) -> Timestamp {
@@ -214,13 +214,13 @@ mod tests {
     }
 
     /// One event a minute.
-    fn standing(events: &[(&str, Event)]) -> EnvironmentState {
+    fn state_after(events: &[(&str, Event)]) -> EnvironmentState {
         let mut log = Log::read(&ClusterName::new("production").unwrap(), "").unwrap();
         for (minute, (name, event)) in events.iter().enumerate() {
             let (_, line) = log.next(at(minute), Some(release(name)), event.clone()).unwrap();
             log.push(line).unwrap();
         }
-        log.standing()
+        log.environment_state()
     }
 
     fn verified() -> Event {
@@ -238,17 +238,17 @@ mod tests {
     #[test]
     fn a_release_runs_once_it_is_applied_and_is_verified_since_its_first_verification() {
         let delivered = [("1", Began), ("1", Applied), ("1", verified()), ("1", verified())];
-        let standing = standing(&delivered);
-        assert_eq!(standing.running, Some(release("1")));
-        assert_eq!(standing.verified_since, Some(at(2)));
-        assert_eq!((standing.interrupted, standing.last_good), (None, None));
+        let env_state = state_after(&delivered);
+        assert_eq!(env_state.running, Some(release("1")));
+        assert_eq!(env_state.verified_since, Some(at(2)));
+        assert_eq!((env_state.interrupted, env_state.last_good), (None, None));
     }
 
     #[test]
     fn the_last_accepted_release_is_known_before_it_is_applied() {
         let accepted = || Event::Accepted { approvals: Vec::new() };
-        let standing = standing(&[("1", accepted()), ("1", Began), ("2", accepted())]);
-        assert_eq!(standing.accepted, Some(release("2")));
+        let env_state = state_after(&[("1", accepted()), ("1", Began), ("2", accepted())]);
+        assert_eq!(env_state.accepted, Some(release("2")));
     }
 
     #[test]
@@ -257,9 +257,9 @@ mod tests {
         for (rest, step) in
             [(vec![("2", Began)], Step::Apply), (vec![("2", Began), ("2", Applied)], Step::Verify)]
         {
-            let standing = standing(&[&good[..], &rest[..]].concat());
-            assert_eq!(standing.interrupted, Some(Interrupted { release: release("2"), step }));
-            assert_eq!(standing.last_good, Some(release("1")));
+            let env_state = state_after(&[&good[..], &rest[..]].concat());
+            assert_eq!(env_state.interrupted, Some(Interrupted { release: release("2"), step }));
+            assert_eq!(env_state.last_good, Some(release("1")));
         }
     }
 
@@ -267,12 +267,12 @@ mod tests {
     fn a_release_that_fails_is_refused_and_the_one_before_is_the_last_good_one() {
         let good = [("1", Began), ("1", Applied), ("1", verified()), ("2", Began)];
         for rest in [vec![("2", Applied), ("2", failed())], vec![("2", failed())]] {
-            let standing = standing(&[&good[..], &rest[..]].concat());
-            assert_eq!(standing.running, Some(release("2")));
-            assert_eq!((standing.verified_since, &standing.interrupted), (None, &None));
-            assert_eq!(standing.last_good, Some(release("1")));
-            assert_eq!(standing.refused[&release("2")].cause, Cause::Verification);
-            assert_eq!(standing.undecided(), standing.refused.get(&release("2")));
+            let env_state = state_after(&[&good[..], &rest[..]].concat());
+            assert_eq!(env_state.running, Some(release("2")));
+            assert_eq!((env_state.verified_since, &env_state.interrupted), (None, &None));
+            assert_eq!(env_state.last_good, Some(release("1")));
+            assert_eq!(env_state.refused[&release("2")].cause, Cause::Verification);
+            assert_eq!(env_state.undecided(), env_state.refused.get(&release("2")));
         }
     }
 
@@ -281,7 +281,7 @@ mod tests {
         let failed = [("2", Began), ("2", Applied), ("2", failed())];
         let frozen = Event::Frozen { reason: "no way back".to_owned() };
         for decision in [back_to("1"), frozen] {
-            let decided = standing(&[&failed[..], &[("2", decision)]].concat());
+            let decided = state_after(&[&failed[..], &[("2", decision)]].concat());
             assert_eq!(decided.undecided(), None);
         }
     }
@@ -291,16 +291,16 @@ mod tests {
         let mut events = vec![("1", Began), ("1", Applied), ("1", verified())];
         events.extend([("2", Began), ("2", Applied), ("2", verified()), ("2", back_to("1"))]);
         let step = Interrupted { release: release("1"), step: Step::Apply };
-        assert_eq!(standing(&events).interrupted, Some(step));
-        assert_eq!(standing(&events).refused[&release("2")].cause, Cause::Rollback);
+        assert_eq!(state_after(&events).interrupted, Some(step));
+        assert_eq!(state_after(&events).refused[&release("2")].cause, Cause::Rollback);
 
         events.extend([("1", Began), ("1", Applied), ("1", verified())]);
-        let back = standing(&events);
+        let back = state_after(&events);
         assert_eq!((back.running, back.interrupted), (Some(release("1")), None));
         assert_eq!(back.last_good, None, "2 was left, and 1 runs");
 
         events.extend([("2", Began), ("2", Applied), ("2", verified())]);
-        let again = standing(&events);
+        let again = state_after(&events);
         assert_eq!((again.refused.len(), again.last_good), (0, Some(release("1"))));
     }
 
@@ -309,27 +309,30 @@ mod tests {
         let events = [("2", Began), ("2", Applied), ("2", failed()), ("2", back_to("1"))];
         let refusal =
             Refusal { at: at(3), cause: Cause::Verification, reason: "no answer".to_owned() };
-        assert_eq!(standing(&events).refused[&release("2")], refusal);
+        assert_eq!(state_after(&events).refused[&release("2")], refusal);
     }
 
     #[test]
     fn an_environment_is_frozen_until_a_person_resumes_it() {
         let frozen = ("1", Event::Frozen { reason: "no way back".to_owned() });
         let resumed = ("1", Event::Resumed { reason: "repaired".to_owned() });
-        assert_eq!(standing(std::slice::from_ref(&frozen)).frozen.as_deref(), Some("no way back"));
-        assert_eq!(standing(&[frozen, resumed]).frozen, None);
+        assert_eq!(
+            state_after(std::slice::from_ref(&frozen)).frozen.as_deref(),
+            Some("no way back")
+        );
+        assert_eq!(state_after(&[frozen, resumed]).frozen, None);
     }
 
     #[test]
     fn a_rehearsal_has_an_end_of_its_own_and_is_destroyed() {
         let reason = "took too long".to_owned();
         let mut events = vec![("1", Began), ("1", RehearsalFailed { reason }), ("1", Destroyed)];
-        let failed = standing(&events);
+        let failed = state_after(&events);
         assert_eq!(failed.refused[&release("1")].cause, Cause::Rehearsal);
         assert!(!failed.exists);
 
         events.extend([("1", Began), ("1", Rehearsed)]);
-        let passed = standing(&events);
+        let passed = state_after(&events);
         assert!(passed.rehearsed.contains(&release("1")) && passed.refused.is_empty());
         assert!(passed.exists && passed.interrupted.is_none());
     }

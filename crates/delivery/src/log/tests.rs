@@ -9,7 +9,7 @@ fn at(minute: i64) -> Timestamp {
 }
 
 fn release() -> Digest {
-    Digest::of(b"release")
+    Digest::compute(b"release")
 }
 
 /// The text of a log with one event for each of these minutes.
@@ -48,7 +48,7 @@ fn a_line_is_canonical_json_that_is_read_as_it_was_written() {
     assert_eq!(line, expected + "\n");
     let read = Log::read(&production(), &line).unwrap();
     assert_eq!(read.entries(), [entry]);
-    assert_eq!(read.head(), Some(Digest::of(line.trim_end().as_bytes())));
+    assert_eq!(read.head(), Some(Digest::compute(line.trim_end().as_bytes())));
 }
 
 #[test]

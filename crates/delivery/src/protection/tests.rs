@@ -92,7 +92,7 @@ fn an_old_permit_leads_back_and_changes_no_approver() {
 #[test]
 fn a_protected_cluster_does_not_believe_where_it_would_go_back_to() {
     let unapproved = permit(9, 9, 9, "production");
-    let last_good = Some(Digest::of(unapproved.release.as_bytes()));
+    let last_good = Some(Digest::compute(unapproved.release.as_bytes()));
     let second = Permit { last_good, ..permit(2, 1, 1, "production") };
     for (before, believed) in [(Some(first()), false), (None, true)] {
         let after = second.judge(before.as_ref(), at(2)).unwrap().protection;

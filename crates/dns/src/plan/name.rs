@@ -65,7 +65,7 @@ impl Row<'_, '_> {
         match self.present.claim(self.name, kind, self.rules.naming) {
             Some((claim, _)) => match self.rules.title(&claim) {
                 Title::Ours | Title::Released => None,
-                Title::Unproven => Some(format!(
+                Title::Unverified => Some(format!(
                     "another cluster with the owner id {0:?} may own it (if it is this cluster's, \
                      set spec.dns.ownership.id to {0:?})",
                     claim.owner()
@@ -99,7 +99,7 @@ impl Row<'_, '_> {
     fn restate(&mut self, now: &RecordSet) {
         let naming = self.rules.naming;
         let Some((claim, found)) = self.present.claim(self.name, now.kind, naming) else { return };
-        let Ok(place) = naming.of(self.name, now.kind) else { return };
+        let Ok(place) = naming.registry_record_name(self.name, now.kind) else { return };
         let there = self.present.get(&place, RecordKind::Txt);
         let holds_only_claim = there.is_none_or(|there| there == found && there.values.len() == 1);
         if holds_only_claim && self.rules.must_restate(&claim) {
@@ -123,7 +123,7 @@ impl Row<'_, '_> {
                 return self.withhold(wanted.kind, why);
             }
         }
-        let owner = match self.rules.naming.of(self.name, wanted.kind) {
+        let owner = match self.rules.naming.registry_record_name(self.name, wanted.kind) {
             Ok(owner) => owner,
             Err(error) => return self.withhold(wanted.kind, error),
         };
@@ -131,7 +131,7 @@ impl Row<'_, '_> {
         if let Some(present) = self.present.get(&owner, RecordKind::Txt) {
             let not_ours = match read(present, self.rules.naming).map(|it| self.rules.title(&it)) {
                 Ok(Title::Foreign(owner)) => Some(format!("belongs to {owner}")),
-                Ok(Title::Ours | Title::Released | Title::Unproven) => None,
+                Ok(Title::Ours | Title::Released | Title::Unverified) => None,
                 Err(why) => Some(why.to_string()),
             };
             if let Some(why) = not_ours {
@@ -162,7 +162,7 @@ impl Row<'_, '_> {
                 "the existing record differs, but the create-only policy does not update records",
             );
         }
-        let owner = match self.rules.naming.of(self.name, now.kind) {
+        let owner = match self.rules.naming.registry_record_name(self.name, now.kind) {
             Ok(owner) => owner,
             Err(error) => return self.withhold(now.kind, error),
         };
@@ -190,7 +190,8 @@ fn claims(
     present: &Present<'_>,
     rules: &Rules<'_>,
 ) -> Vec<RecordSet> {
-    let places = [rules.naming.of(name, kind).ok(), rules.naming.former(name, kind)];
+    let places =
+        [rules.naming.registry_record_name(name, kind).ok(), rules.naming.former(name, kind)];
     let texts = places.into_iter().flatten().filter_map(|it| present.get(&it, RecordKind::Txt));
     let ours = |set: &&RecordSet| {
         let is_ours = |it: Claim| !matches!(rules.title(&it), Title::Foreign(_));
@@ -198,7 +199,7 @@ fn claims(
     };
     // The legacy format covers all types of a name, so it is deleted with the last of them.
     let alone = KINDS.iter().filter(|it| present.get(name, **it).is_some()).count() == 1;
-    let new = rules.naming.of(name, kind).ok();
+    let new = rules.naming.registry_record_name(name, kind).ok();
     texts.filter(ours).filter(|set| alone || Some(&set.name) == new.as_ref()).cloned().collect()
 }
 

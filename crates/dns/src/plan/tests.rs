@@ -176,7 +176,7 @@ fn a_name_that_cannot_be_owned_keeps_no_other_waiting() {
 }
 
 /// Plans for the cluster instance with this id and the default owner id.
-fn of_instance(records: &[RecordSet], id: &str, wanted: &[Wanted], leaving: bool) -> Plan {
+fn plan_for_instance(records: &[RecordSet], id: &str, wanted: &[Wanted], leaving: bool) -> Plan {
     let instance = Instance { id: id.to_owned(), trusts_owner_id: false, leaving };
     let policy = if leaving { DnsPolicy::UpsertOnly } else { DnsPolicy::Sync };
     let (naming, instance) = (&Naming::default(), Some(&instance));
@@ -187,29 +187,29 @@ fn of_instance(records: &[RecordSet], id: &str, wanted: &[Wanted], leaving: bool
 fn clusters_with_one_owner_id_leave_each_others_records_alone() {
     let [one, other] = ["10.0.0.1", "10.0.0.2"].map(|to| [wanted("a.x", RecordKind::A, to)]);
     let legacy = vec![set("a.x", RecordKind::A, "10.0.0.1"), owned("a-a.x", "us")];
-    let labelled = after(&legacy, &of_instance(&legacy, "one", &one, false));
-    assert_eq!(labelled, after(&[], &of_instance(&[], "one", &one, false)));
+    let labelled = after(&legacy, &plan_for_instance(&legacy, "one", &one, false));
+    assert_eq!(labelled, after(&[], &plan_for_instance(&[], "one", &one, false)));
     for zone in [&legacy, &labelled] {
-        assert_eq!(of_instance(zone, "other", &[], false), Plan::default());
-        assert_eq!(of_instance(zone, "other", &[], true), Plan::default());
-        let refused = of_instance(zone, "other", &other, false);
+        assert_eq!(plan_for_instance(zone, "other", &[], false), Plan::default());
+        assert_eq!(plan_for_instance(zone, "other", &[], true), Plan::default());
+        let refused = plan_for_instance(zone, "other", &other, false);
         assert_eq!(refused.steps, []);
         assert!(refused.withheld[0].why.contains("another cluster"), "{refused:?}");
     }
-    assert_eq!(shown(&of_instance(&labelled, "one", &[], false)), ["-a.x A"]);
-    let released = after(&labelled, &of_instance(&labelled, "one", &[], true));
-    assert_eq!(of_instance(&released, "other", &[], false), Plan::default());
-    assert_eq!(shown(&of_instance(&released, "other", &other, false)), ["~a.x A"]);
+    assert_eq!(shown(&plan_for_instance(&labelled, "one", &[], false)), ["-a.x A"]);
+    let released = after(&labelled, &plan_for_instance(&labelled, "one", &[], true));
+    assert_eq!(plan_for_instance(&released, "other", &[], false), Plan::default());
+    assert_eq!(shown(&plan_for_instance(&released, "other", &other, false)), ["~a.x A"]);
 }
 
 #[test]
 fn the_records_of_a_lost_instance_are_taken_over_by_naming_it() {
     let [one, other] = ["10.0.0.1", "10.0.0.2"].map(|to| [wanted("a.x", RecordKind::A, to)]);
-    let zone = after(&[], &of_instance(&[], "one", &one, false));
+    let zone = after(&[], &plan_for_instance(&[], "one", &one, false));
     let us = Instance { id: "other".to_owned(), trusts_owner_id: true, leaving: false };
     let (naming, policy) = (&Naming::default(), DnsPolicy::UpsertOnly);
     let rules = Rules { owner: "one", instance: Some(&us), policy, naming, approved: None };
     let zone = after(&zone, &plan(&zone, &other, &rules));
     assert_eq!(plan(&zone, &other, &rules), Plan::default());
-    assert_eq!(of_instance(&zone, "one", &one, false).steps, []);
+    assert_eq!(plan_for_instance(&zone, "one", &one, false).steps, []);
 }

@@ -29,7 +29,7 @@ pub(super) enum Title {
     /// Its cluster was destroyed. We may take it if we want the name.
     Released,
     /// An earlier version of Vaultyard wrote it for a cluster with our name. It is ours if it has the desired values.
-    Unproven,
+    Unverified,
     /// It belongs to another owner, described by the string.
     Foreign(String),
 }
@@ -43,7 +43,7 @@ impl Rules<'_> {
             _ if !same_owner => Title::Foreign(format!("{:?}", claim.owner())),
             (None, _) => Title::Ours,
             (Some(us), None) if us.trusts_owner_id => Title::Ours,
-            (Some(_), None) => Title::Unproven,
+            (Some(_), None) => Title::Unverified,
             (Some(us), Some(theirs)) if theirs == us.id => Title::Ours,
             (Some(_), Some(RELEASED)) => Title::Released,
             (Some(_), Some(theirs)) => Title::Foreign(format!(
@@ -58,7 +58,7 @@ impl Rules<'_> {
     pub(super) fn claim(&self, resource: &str) -> Claim {
         let claim = Claim::new(self.owner, resource);
         match self.instance {
-            Some(us) => claim.of_instance(if us.leaving { RELEASED } else { &us.id }),
+            Some(us) => claim.with_instance(if us.leaving { RELEASED } else { &us.id }),
             None => claim,
         }
     }

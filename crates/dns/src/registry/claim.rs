@@ -24,7 +24,7 @@ impl Claim {
 
     /// Adds which cluster instance makes the claim. external-dns ignores this label.
     #[must_use]
-    pub fn of_instance(mut self, instance: &str) -> Self {
+    pub fn with_instance(mut self, instance: &str) -> Self {
         self.labels.insert(INSTANCE.to_owned(), instance.to_owned());
         self
     }

@@ -105,7 +105,11 @@ impl Naming {
     /// # Errors
     /// Returns [`Unnamed`] if the name would be invalid. In that case external-dns writes the record without an owner,
     /// and can never change it again.
-    pub fn of(&self, name: &RecordName, kind: RecordKind) -> Result<RecordName, Unnamed> {
+    pub fn registry_record_name(
+        &self,
+        name: &RecordName,
+        kind: RecordKind,
+    ) -> Result<RecordName, Unnamed> {
         let kind = kind.as_str().to_ascii_lowercase();
         let label = if self.names_kind() { "" } else { &format!("{kind}-") };
         let wanted = self.affixed(name, label, &kind);
@@ -172,7 +176,7 @@ mod tests {
             ("", "", "", "example", RecordKind::A, "a-example"),
         ] {
             let naming = Naming::new(prefix, suffix, wildcard).unwrap();
-            assert_eq!(naming.of(&name(of), kind).unwrap().as_str(), expected);
+            assert_eq!(naming.registry_record_name(&name(of), kind).unwrap().as_str(), expected);
         }
         assert_eq!(Naming::new("a", "b", "").unwrap_err(), NamingError);
     }
@@ -181,13 +185,18 @@ mod tests {
     fn a_name_that_would_be_too_long_is_refused_before_anything_is_written() {
         let naming = Naming::default();
         let fits = name(&format!("{}.example.com", "a".repeat(57)));
-        assert!(naming.of(&fits, RecordKind::Cname).is_ok());
+        assert!(naming.registry_record_name(&fits, RecordKind::Cname).is_ok());
         let long = name(&format!("{}.example.com", "a".repeat(58)));
         assert!(
-            naming.of(&long, RecordKind::Cname).unwrap_err().to_string().contains("at most 63")
+            naming
+                .registry_record_name(&long, RecordKind::Cname)
+                .unwrap_err()
+                .to_string()
+                .contains("at most 63")
         );
-        assert!(naming.of(&long, RecordKind::A).is_ok());
-        let wildcard = naming.of(&name("*.example.com"), RecordKind::A).unwrap_err();
+        assert!(naming.registry_record_name(&long, RecordKind::A).is_ok());
+        let wildcard =
+            naming.registry_record_name(&name("*.example.com"), RecordKind::A).unwrap_err();
         assert_eq!(wildcard.why, Wrong::Wildcard);
     }
 

@@ -65,8 +65,8 @@ async fn another_number_of_servers_is_come_to_one_at_a_time() {
     let cluster = sample::cluster(5);
     let port = FakeRollout::new(cluster.servers.version.clone(), cluster.wanted(), [].into());
     let mut scene = Scene::with(port);
-    for standing in 3..=5 {
-        scene.seen = Observed { uptime: scene.seen.uptime, ..sample::observed(standing) };
+    for server_count in 3..=5 {
+        scene.seen = Observed { uptime: scene.seen.uptime, ..sample::observed(server_count) };
         for _ in 0..LOOKS {
             scene.reconcile(Duration::from_secs(1)).await;
         }

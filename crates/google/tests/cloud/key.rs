@@ -93,7 +93,7 @@ async fn the_account_of_the_platform_is_shown_and_its_token_kept() {
     let kms = FakeKms::start().await;
     kms.require("token-of-the-platform");
     let (metadata, asked) = metadata_server("token-of-the-platform").await;
-    let known = key_for(&kms, Account::of_metadata_server(&metadata.url).unwrap());
+    let known = key_for(&kms, Account::from_metadata_server(&metadata.url).unwrap());
     let wrapped = known.wrap_key(&data_key(), b"c").await.unwrap();
     assert!(known.unwrap_key(&wrapped, b"c").await.unwrap().same_as(&data_key()));
     assert_eq!(asked.load(Ordering::SeqCst), 1, "a token serves for more than one call");
@@ -108,7 +108,7 @@ async fn the_account_of_the_platform_is_shown_and_its_token_kept() {
 async fn an_account_that_is_not_there_is_said_once() {
     let kms = FakeKms::start().await;
     let nobody = Service::serve(|_| error(404, "NOT_FOUND", "no such account")).await;
-    let key = key_for(&kms, Account::of_metadata_server(&nobody.url).unwrap());
+    let key = key_for(&kms, Account::from_metadata_server(&nobody.url).unwrap());
     let text = key.wrap_key(&data_key(), b"c").await.unwrap_err().to_string();
     assert!(text.contains("GOOGLE_APPLICATION_CREDENTIALS") && text.len() < 300, "{text}");
 }
@@ -118,7 +118,7 @@ async fn no_error_holds_the_token() {
     let kms = FakeKms::start().await;
     kms.require("another-token");
     let (metadata, _) = metadata_server("token-of-the-platform").await;
-    let key = key_for(&kms, Account::of_metadata_server(&metadata.url).unwrap());
+    let key = key_for(&kms, Account::from_metadata_server(&metadata.url).unwrap());
     let text = key.wrap_key(&data_key(), b"c").await.unwrap_err().to_string();
     assert!(text.contains("HTTP 401") && !text.contains("token-of-the-platform"), "{text}");
 }

@@ -30,7 +30,7 @@ impl Database {
         let mut ecosystems: Vec<_> = inventory.packages.iter().map(|it| it.ecosystem).collect();
         ecosystems.dedup();
         for ecosystem in ecosystems {
-            let source = Source::of_packages(ecosystem, inventory.distribution.as_ref());
+            let source = Source::for_packages(ecosystem, inventory.distribution.as_ref());
             if let Some((source, release)) = source
                 && let Some(table) = self.table(source)?
                 // Ignore a distribution's advisories if none covers this release.

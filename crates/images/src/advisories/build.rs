@@ -10,7 +10,7 @@ use super::table::Contents;
 /// The size limit for all advisories, in bytes. Ubuntu's, the largest set, need a tenth of it.
 const LARGEST: usize = 2 << 30;
 /// The number of skipped advisories whose reason is reported.
-const TOLD: usize = 20;
+const MAX_REPORTED: usize = 20;
 
 /// The advisories read so far.
 #[derive(Default)]
@@ -46,7 +46,7 @@ pub(super) struct TooMany;
 impl Skipped {
     fn add(&mut self, name: &str, why: String) {
         self.count += 1;
-        if self.first.len() < TOLD {
+        if self.first.len() < MAX_REPORTED {
             // The name may come from an untrusted archive, and is printed to a terminal.
             let name = name.chars().filter(|it| !it.is_control()).take(200).collect();
             self.first.push((name, why));
@@ -71,14 +71,14 @@ impl Build {
         let mut sources = Vec::new();
         for affected in &advisory.affected {
             let Some(package) = &affected.package else { continue };
-            let Some((source, release)) = Source::of_ecosystem(&package.ecosystem) else {
+            let Some((source, release)) = Source::from_ecosystem(&package.ecosystem) else {
                 continue;
             };
             if !record::is_name(&package.name) {
                 self.skipped.add(&advisory.id, "invalid package name".to_owned());
                 continue;
             }
-            match Record::of(&advisory, affected, &package.name, record::rule(source)) {
+            match Record::from_advisory(&advisory, affected, &package.name, record::rule(source)) {
                 Ok(record) => {
                     self.keep(source, record::name_of_package(&release, &package.name), &record)?;
                 }
@@ -91,7 +91,7 @@ impl Build {
         sources.dedup();
         let modified = advisory.modified.as_deref().and_then(record::seconds);
         for source in sources {
-            let notice = (&advisory.id, Notice::of(&advisory));
+            let notice = (&advisory.id, Notice::from_advisory(&advisory));
             self.keep(source, record::name_of_notice(&advisory.id), &notice)?;
             let found = self.found.entry(source).or_default();
             found.count += 1;

@@ -37,7 +37,7 @@ struct Group {
 }
 
 impl Group {
-    fn of(names: &[String], found: &Match, notice: &Notice) -> Self {
+    fn new(names: &[String], found: &Match, notice: &Notice) -> Self {
         let is_one = notice.vulnerabilities.len() == 1;
         let is_named = names.contains(&found.id);
         Self {
@@ -101,7 +101,7 @@ pub(super) fn findings(package: &Package, matches: &[(&Match, &Notice)]) -> Vec<
     let mut places: HashMap<String, usize> = HashMap::new();
     for (found, notice) in matches {
         for names in &notice.vulnerabilities {
-            let mut group = Group::of(names, found, notice);
+            let mut group = Group::new(names, found, notice);
             // Aliases are transitive: merge all groups that share a name with this one.
             let mut known: Vec<_> =
                 group.names.iter().filter_map(|it| places.get(it)).copied().collect();

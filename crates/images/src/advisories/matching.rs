@@ -49,7 +49,7 @@ impl Database {
         let mut sources: BTreeMap<_, Vec<_>> = BTreeMap::new();
         let mut strangers = BTreeSet::new();
         for package in &inventory.packages {
-            match Source::of_packages(package.ecosystem, distribution) {
+            match Source::for_packages(package.ecosystem, distribution) {
                 Some(place) => sources.entry(place).or_default().push(package),
                 None => _ = strangers.insert(package.ecosystem),
             }
@@ -112,8 +112,8 @@ impl Search<'_> {
         let ids = matches.iter().flat_map(|(_, found)| found).map(|found| found.id.clone());
         let notices = self.notices(ids.collect())?;
         for (package, found) in &matches {
-            let told = found.iter().filter_map(|it| Some((it, notices.get(&it.id)?)));
-            findings.found.extend(group::findings(package, &told.collect::<Vec<_>>()));
+            let with_notices = found.iter().filter_map(|it| Some((it, notices.get(&it.id)?)));
+            findings.found.extend(group::findings(package, &with_notices.collect::<Vec<_>>()));
         }
         Ok(())
     }
@@ -162,8 +162,8 @@ impl Search<'_> {
         }
         let mut notices = BTreeMap::new();
         for (entry, ids) in entries {
-            let told = self.table.lines::<(String, Notice)>(&entry)?;
-            notices.extend(told.into_iter().filter(|(id, _)| ids.contains(id)));
+            let with_notices = self.table.lines::<(String, Notice)>(&entry)?;
+            notices.extend(with_notices.into_iter().filter(|(id, _)| ids.contains(id)));
         }
         let now = self.now.as_second();
         notices.retain(|_, notice| notice.withdrawn.is_none_or(|since| since > now));

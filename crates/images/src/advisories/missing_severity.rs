@@ -27,8 +27,8 @@ pub(super) fn join(database: &Database, findings: &mut [Finding]) -> Result<(), 
         let Some(mut table) = database.table(source)? else { continue };
         for cve in open {
             let id = format!("{name}-{cve}");
-            let told = table.lines::<(String, Notice)>(&record::name_of_notice(&id))?;
-            let notice = told.into_iter().find(|(it, _)| *it == id).map(|(_, notice)| notice);
+            let entries = table.lines::<(String, Notice)>(&record::name_of_notice(&id))?;
+            let notice = entries.into_iter().find(|(it, _)| *it == id).map(|(_, notice)| notice);
             let Some((notice, score)) = notice.and_then(|it| it.score.map(|score| (it, score)))
             else {
                 continue;

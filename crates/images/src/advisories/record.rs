@@ -40,7 +40,7 @@ pub(super) struct Record {
 }
 
 impl Record {
-    pub(super) fn of(
+    pub(super) fn from_advisory(
         advisory: &osv::Advisory,
         affected: &osv::Affected,
         package: &str,
@@ -56,7 +56,7 @@ impl Record {
             true => others(advisory, specific, package, rule).unwrap_or_default(),
             false => String::new(),
         };
-        let word = severity::of_words(&affected.severity, specific.urgency.as_deref(), "");
+        let word = severity::from_labels(&affected.severity, specific.urgency.as_deref(), "");
         Ok(Self {
             id: advisory.id.clone(),
             ranges,
@@ -143,12 +143,12 @@ pub(super) struct Notice {
 }
 
 impl Notice {
-    pub(super) fn of(advisory: &osv::Advisory) -> Self {
+    pub(super) fn from_advisory(advisory: &osv::Advisory) -> Self {
         let affected = advisory.affected.iter().flat_map(|it| &it.severity);
-        let scored = severity::of_vectors(&advisory.severity)
-            .or_else(|| affected.map(std::slice::from_ref).find_map(severity::of_vectors));
+        let scored = severity::from_vectors(&advisory.severity)
+            .or_else(|| affected.map(std::slice::from_ref).find_map(severity::from_vectors));
         let word = advisory.database_specific.severity.as_deref();
-        let worded = || severity::of_words(&advisory.severity, word, &advisory.summary);
+        let worded = || severity::from_labels(&advisory.severity, word, &advisory.summary);
         Self {
             vulnerabilities: vulnerabilities(advisory),
             summary: summary(advisory),
@@ -212,7 +212,7 @@ pub(super) fn name_of_package(release: &str, package: &str) -> String {
 
 /// Returns the name of the entry with an advisory's details. Advisories share entries to limit their number.
 pub(super) fn name_of_notice(id: &str) -> String {
-    let digest = Digest::of(id.as_bytes()).hex();
+    let digest = Digest::compute(id.as_bytes()).hex();
     format!("notices/{}", digest.chars().take(3).collect::<String>())
 }
 

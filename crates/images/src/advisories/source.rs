@@ -80,9 +80,9 @@ impl Source {
     }
 
     /// Returns the sources that cover an image's packages.
-    pub fn of(inventory: &Inventory) -> BTreeSet<Self> {
+    pub fn for_inventory(inventory: &Inventory) -> BTreeSet<Self> {
         let ecosystems: BTreeSet<_> = inventory.packages.iter().map(|it| it.ecosystem).collect();
-        let source = |ecosystem| Self::of_packages(ecosystem, inventory.distribution.as_ref());
+        let source = |ecosystem| Self::for_packages(ecosystem, inventory.distribution.as_ref());
         ecosystems.into_iter().filter_map(source).map(|(source, _)| source).collect()
     }
 
@@ -109,7 +109,7 @@ impl Source {
 
     /// Maps an OSV ecosystem, such as `Debian:12` or `Red Hat:enterprise_linux:9::baseos`, to a source and release.
     /// Returns `None` for unsupported ones, such as those that need a subscription.
-    pub(super) fn of_ecosystem(name: &str) -> Option<(Self, String)> {
+    pub(super) fn from_ecosystem(name: &str) -> Option<(Self, String)> {
         let (first, rest) = name.split_once(':').unwrap_or((name, ""));
         let source =
             Self::ALL.into_iter().find(|it| it.as_str() == first && it.rule().is_some())?;
@@ -121,7 +121,7 @@ impl Source {
     }
 
     /// Returns the source and release for this ecosystem in this distribution, which is named as in `os-release`.
-    pub(super) fn of_packages(
+    pub(super) fn for_packages(
         ecosystem: Ecosystem,
         distribution: Option<&(String, String)>,
     ) -> Option<(Self, String)> {

@@ -43,7 +43,7 @@ fn image(distribution: &str, packages: impl IntoIterator<Item = Package>) -> Inv
 }
 
 /// Returns a database of the Go advisories in the test data.
-fn of_go() -> (TempDir, Database) {
+fn go_database() -> (TempDir, Database) {
     let folder = TempDir::new().unwrap();
     let data = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/advisories/tests/data");
     let imported = import(folder.path(), &data, now()).unwrap();
@@ -52,7 +52,7 @@ fn of_go() -> (TempDir, Database) {
     (folder, database)
 }
 
-fn of(advisories: &[Value]) -> (TempDir, Database) {
+fn database_with(advisories: &[Value]) -> (TempDir, Database) {
     let folder = TempDir::new().unwrap();
     let given = folder.path().join("given");
     fs::create_dir(&given).unwrap();
@@ -99,7 +99,7 @@ fn an_import_replaces_only_an_older_revision_of_an_advisory() {
         let events = json!([{ "introduced": "0" }, { "fixed": fixed }]);
         with(advisory("GO-1", "Go", "example.com/a", &events), "modified", json!(modified))
     };
-    let (directory, database) = of(&[revision("2026-12-20T00:00:00Z", "1.3.0")]);
+    let (directory, database) = database_with(&[revision("2026-12-20T00:00:00Z", "1.3.0")]);
     let inventory = image("", [package(Ecosystem::Go, "example.com/a", "v1.2.0")]);
     for (modified, fixed, expected) in
         [("2026-12-01T00:00:00Z", "1.1.0", "1.3.0"), ("2026-12-22T00:00:00Z", "1.4.0", "1.4.0")]
@@ -113,7 +113,7 @@ fn an_import_replaces_only_an_older_revision_of_an_advisory() {
 
 #[test]
 fn a_go_advisory_matches_the_module_that_it_names() {
-    let (_folder, database) = of_go();
+    let (_folder, database) = go_database();
     let crypto = |version| image("", [package(Ecosystem::Go, "golang.org/x/crypto", version)]);
     let findings = found(&database, &crypto("v0.44.0"));
     assert_eq!(repairs(&findings), [("CVE-2025-47914", Some("0.45.0"))]);
@@ -124,7 +124,7 @@ fn a_go_advisory_matches_the_module_that_it_names() {
 
 #[test]
 fn a_server_is_matched_by_its_release_and_the_fixed_one_is_named() {
-    let (_folder, database) = of_go();
+    let (_folder, database) = go_database();
     let server = |name, version| {
         let findings = found(&database, &image("", [package(Ecosystem::Go, name, version)]));
         findings.into_iter().map(|it| (it.id, it.fixed.unwrap_or_default())).collect::<Vec<_>>()
@@ -152,7 +152,7 @@ fn what_github_says_of_a_server_is_joined_with_what_go_says() {
     let more = advisory("", "Go", name, &commits)["affected"][0].clone();
     github["affected"].as_array_mut().unwrap().push(more);
     let aliases = json!(["CVE-2025-54999"]);
-    let (_folder, database) = of(&[
+    let (_folder, database) = database_with(&[
         with(advisory("GO-1", "Go", name, &go), "aliases", json!(["CVE-2025-54999", "GHSA-1"])),
         with(github, "aliases", aliases),
     ]);
@@ -202,7 +202,7 @@ fn govulncheck_finds_the_same_in_a_program() {
 
 #[test]
 fn what_concerns_other_machines_alone_is_no_finding() {
-    let (_folder, database) = of_go();
+    let (_folder, database) = go_database();
     let go = |version| image("", [package(Ecosystem::Go, "stdlib", version)]);
     assert_eq!(found(&database, &go("1.23.5")), []);
     let findings = database.findings(&go("1.23.5"), Some("ppc64le"), now()).unwrap().found;
@@ -218,7 +218,7 @@ fn packages_of_a_distribution_are_matched_by_their_source_and_release() {
     let cve = |id, ecosystem, name, fixed: &str, cve: &str| {
         with(advisory(id, ecosystem, name, &range(fixed)), "upstream", json!([cve]))
     };
-    let (_folder, database) = of(&[
+    let (_folder, database) = database_with(&[
         cve("DEBIAN-CVE-2026-1", "Debian:12", "openssl", "3.0.18-1", "CVE-2026-1"),
         cve("DEBIAN-CVE-2026-2", "Debian:13", "openssl", "9", "CVE-2026-2"),
         cve("ALPINE-CVE-2026-1", "Alpine:v3.23", "openssl", "3.5.5-r0", "CVE-2026-1"),
@@ -277,7 +277,7 @@ fn advisories_with_a_common_name_are_one_finding() {
         { "type": "CVSS_V3", "score": "CVSS:3.1/AV:N/AC:L/PR:N/UI:N/S:U/C:H/I:H/A:H" },
         { "type": "CVSS_V4", "score": "CVSS:4.0/AV:N/AC:L/AT:N/PR:N/UI:N/VC:H/VI:N/VA:N/SC:N/SI:N/SA:N" },
     ]);
-    let (_folder, database) = of(&[
+    let (_folder, database) = database_with(&[
         with(one, "aliases", json!(["CVE-2026-1", "GHSA-1"])),
         with(with(two, "severity", high), "published", json!("2026-12-01T00:00:00Z")),
         with(
@@ -307,7 +307,7 @@ fn without_a_vector_the_word_of_the_distribution_counts() {
     let ubuntu = with(ubuntu, "severity", json!([{ "type": "Ubuntu", "score": "medium" }]));
     let alma = advisory("ALSA-2026:1", "AlmaLinux:9", "a", &all);
     let github = advisory("GHSA-1", "crates.io", "a", &all);
-    let (_folder, database) = of(&[
+    let (_folder, database) = database_with(&[
         debian,
         ubuntu,
         with(alma, "summary", json!("Important: a security update")),
@@ -331,7 +331,7 @@ fn go_itself_is_judged_by_what_distributions_pass_on() {
     let debian = advisory("DEBIAN-CVE-2026-1", "Debian:13", "golang-1.24", &all);
     let vector = "CVSS:3.1/AV:N/AC:L/PR:N/UI:N/S:U/C:N/I:N/A:H";
     let debian = with(debian, "severity", json!([{ "type": "CVSS_V3", "score": vector }]));
-    let (_folder, database) = of(&[go, debian]);
+    let (_folder, database) = database_with(&[go, debian]);
     let findings = found(&database, &image("", [package(Ecosystem::Go, "stdlib", "go1.26.4")]));
     assert_eq!((findings[0].severity, findings[0].score), (Severity::High, Some(7.5)));
 }
@@ -341,7 +341,7 @@ fn what_is_known_of_its_use_is_added_to_a_finding() {
     let all = json!([{ "introduced": "0" }]);
     let named = |id, cve| with(advisory(id, "Go", "a/b", &all), "aliases", json!([cve]));
     let (folder, database) =
-        of(&[named("GO-1", "CVE-2026-12345"), named("GO-2", "CVE-2026-12346")]);
+        database_with(&[named("GO-1", "CVE-2026-12345"), named("GO-2", "CVE-2026-12346")]);
     let catalogue = json!({
         "catalogVersion": "2026.12.23",
         "dateReleased": "2026-12-23T15:00:00.0000Z",
@@ -372,7 +372,7 @@ fn what_is_known_of_its_use_is_added_to_a_finding() {
 
 #[test]
 fn what_cannot_be_looked_up_is_named() {
-    let (_folder, database) = of_go();
+    let (_folder, database) = go_database();
     let packages = [
         package(Ecosystem::Go, "golang.org/x/crypto", "(devel)"),
         package(Ecosystem::Debian, "libssl3", "3.0.17-1"),
@@ -387,7 +387,7 @@ fn what_cannot_be_looked_up_is_named() {
 
 #[test]
 fn an_export_is_taken_on_another_machine() {
-    let (folder, database) = of_go();
+    let (folder, database) = go_database();
     let file = folder.path().join("advisories.tar");
     let exported = export(folder.path(), &file).unwrap();
     let other = TempDir::new().unwrap();

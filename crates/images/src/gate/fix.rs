@@ -15,7 +15,7 @@ const VAULTYARD: &str = "vaultyard-cli";
 const MOST_CANDIDATES: usize = 3;
 
 /// Returns the first release that fixes all of the server's own fixable refusals, with the refusal that requires it.
-pub fn of_server(verdict: &Verdict) -> Option<(&Refusal, &str)> {
+pub fn server_fix(verdict: &Verdict) -> Option<(&Refusal, &str)> {
     let fixes = verdict.refusals.iter().filter_map(|refusal| {
         let Refusal::Vulnerable { finding, .. } = refusal else { return None };
         is_server(&finding.package).then_some((refusal, finding.fixed.as_deref()?))
@@ -28,7 +28,7 @@ pub fn of_server(verdict: &Verdict) -> Option<(&Refusal, &str)> {
 pub fn least(inventory: &Inventory, verdict: &Verdict) -> Option<Version> {
     verdict.refusals.iter().find(|it| it.is_vulnerability())?;
     let own = inventory.packages.iter().find(|it| is_server(it) || it.name == VAULTYARD)?;
-    let least = of_server(verdict).map_or(own.version.as_str(), |(_, fixed)| fixed);
+    let least = server_fix(verdict).map_or(own.version.as_str(), |(_, fixed)| fixed);
     Version::new(least.split('+').next()?).ok()
 }
 

@@ -77,7 +77,7 @@ pub(crate) fn allowed(id: &str, expires: &str) -> AllowedVulnerability {
 }
 
 pub(crate) fn image() -> Digest {
-    Digest::of(b"image")
+    Digest::compute(b"image")
 }
 
 /// Evaluates an image whose only problems are these findings.

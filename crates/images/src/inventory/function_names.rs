@@ -83,7 +83,7 @@ impl Names {
     /// Returns the set, if a table was found. `path` is the import path of the main package.
     pub(super) fn finish(mut self, path: &str) -> Option<Functions> {
         self.hashes.extend(self.own.iter().map(|symbol| hash(path, symbol)));
-        (!self.hashes.is_empty() && !self.too_many).then(|| Functions::of(self.hashes))
+        (!self.hashes.is_empty() && !self.too_many).then(|| Functions::from_hashes(self.hashes))
     }
 }
 

@@ -23,7 +23,7 @@ pub(super) fn hash(package: &str, symbol: &str) -> u64 {
 /// Elias-Fano encoding: `n` sorted hashes are divided into `n` buckets by their upper bits. The buckets come first,
 /// with a one for each hash and a zero after each bucket, followed by the lower 16 bits of each hash.
 impl Functions {
-    pub(super) fn of(mut hashes: Vec<u64>) -> Self {
+    pub(super) fn from_hashes(mut hashes: Vec<u64>) -> Self {
         hashes.sort_unstable();
         hashes.dedup();
         let count = hashes.len();
@@ -125,7 +125,7 @@ mod tests {
     #[test]
     fn a_set_misses_nothing_and_is_seldom_wrong() {
         let hashes: Vec<u64> = (0..50_000).map(|it| hash("there", &it.to_string())).collect();
-        let set = Functions::of(hashes.clone());
+        let set = Functions::from_hashes(hashes.clone());
         assert!(hashes.iter().all(|it| set.find(*it) == Some(true)));
         let wrong = (0..50_000).filter(|it| set.holds("elsewhere", &it.to_string())).count();
         assert!(wrong < 10, "{wrong}");
@@ -134,7 +134,7 @@ mod tests {
 
     #[test]
     fn a_stored_set_is_taken_whole_or_not_at_all() {
-        let set = Functions::of(["F", "G", "T.M"].map(|it| hash("a", it)).to_vec());
+        let set = Functions::from_hashes(["F", "G", "T.M"].map(|it| hash("a", it)).to_vec());
         let bytes = set.to_bytes();
         assert_eq!(Functions::from_bytes(bytes), Ok(set.clone()));
         for end in 0..bytes.len() {

@@ -10,7 +10,7 @@ const FIRST_RELEASE: &str = "etc/os-release";
 
 impl Inventory {
     /// Merges these layers, base layer first. Omits files that a later layer replaced, deleted or hid.
-    pub fn of(image: Digest, layers: impl IntoIterator<Item = Layer>) -> Self {
+    pub fn from_layers(image: Digest, layers: impl IntoIterator<Item = Layer>) -> Self {
         let layers: Vec<_> = layers.into_iter().collect();
         let mut found = Self { image: Some(image), ..Self::default() };
         let mut distributions = Vec::new();

@@ -16,7 +16,7 @@ use super::window::Window;
 /// The ELF magic bytes.
 pub(super) const MAGIC: &[u8] = b"\x7fELF";
 /// The number of bytes needed to recognize a section.
-const TELLING: usize = 1024;
+const SIGNATURE_LEN: usize = 1024;
 /// The marker that the UPX packer writes after the first headers.
 const PACKED: &[u8] = b"UPX!";
 
@@ -47,22 +47,22 @@ pub(super) fn read<R: Read>(window: &mut Window<R>, size: u64) -> io::Result<Fil
     if head.end > size {
         found.unread.push("damaged binary: its section table is truncated".to_owned());
     }
-    if memmem::find(first.get(..TELLING).unwrap_or(first), PACKED).is_some() {
+    if memmem::find(first.get(..SIGNATURE_LEN).unwrap_or(first), PACKED).is_some() {
         found.unread.push("binaries packed by UPX are not supported".to_owned());
         return Ok(found);
     }
     let mut names = None;
     let mut info: Option<BuildInfo> = None;
     loop {
-        let (at, bytes) = (window.at(), window.look(TELLING)?);
+        let (at, bytes) = (window.at(), window.look(SIGNATURE_LEN)?);
         if bytes.is_empty() {
             break;
         }
         let in_go = names.is_some() || info.is_some();
         let Some((place, part)) = next_part(bytes, at, &head, info.is_some(), in_go) else {
             // A section may start in the last bytes of the window, so keep them unless the file ends here.
-            let last = bytes.len() < TELLING;
-            let seen = if last { bytes.len() } else { bytes.len() + 1 - TELLING };
+            let last = bytes.len() < SIGNATURE_LEN;
+            let seen = if last { bytes.len() } else { bytes.len() + 1 - SIGNATURE_LEN };
             window.consume(seen);
             continue;
         };

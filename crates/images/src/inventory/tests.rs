@@ -40,7 +40,7 @@ fn layer(files: &[(&str, &[u8])]) -> Layer {
 }
 
 fn inventory(layers: impl IntoIterator<Item = Layer>) -> Inventory {
-    Inventory::of(Digest::of(b""), layers)
+    Inventory::from_layers(Digest::compute(b""), layers)
 }
 
 fn names(inventory: &Inventory) -> Vec<&str> {

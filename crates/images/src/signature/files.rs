@@ -54,7 +54,7 @@ struct Hint {
 /// # Errors
 /// [`SignError`] when the key cannot sign.
 pub fn sign_file(key: &SigningKey, content: &[u8]) -> Result<Vec<u8>, SignError> {
-    let digest = Digest::of(content);
+    let digest = Digest::compute(content);
     let signature = key.sign(content).ok_or(SignError::Key(digest))?;
     let message_digest =
         MessageDigest { algorithm: "SHA2_256", digest: STANDARD.encode(digest.as_bytes()) };
@@ -68,7 +68,7 @@ pub fn sign_file(key: &SigningKey, content: &[u8]) -> Result<Vec<u8>, SignError>
 /// # Errors
 /// [`SignError`] when the key cannot sign.
 pub fn sign_statement(key: &SigningKey, statement: &[u8]) -> Result<Vec<u8>, SignError> {
-    let digest = Digest::of(statement);
+    let digest = Digest::compute(statement);
     let signature = key.sign(&signed_bytes(IN_TOTO, statement)).ok_or(SignError::Key(digest))?;
     let content = Content::DsseEnvelope(Envelope {
         payload: STANDARD.encode(statement),

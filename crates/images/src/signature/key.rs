@@ -157,7 +157,7 @@ impl SigningKey {
             Pair::Rsa(pair) => AsDer::<PublicKeyX509Der<'_>>::as_der(pair.public_key()),
             Pair::Ed25519(pair) => AsDer::<PublicKeyX509Der<'_>>::as_der(pair.public_key()),
         };
-        Some(STANDARD.encode(Digest::of(public.ok()?.as_ref()).as_bytes()))
+        Some(STANDARD.encode(Digest::compute(public.ok()?.as_ref()).as_bytes()))
     }
 
     /// Signs these bytes. Returns `None` if signing fails.

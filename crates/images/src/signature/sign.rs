@@ -97,7 +97,7 @@ pub fn sign(
 pub(super) fn descriptor(media_type: &str, bytes: &[u8]) -> Descriptor {
     Descriptor {
         media_type: media_type.to_owned(),
-        digest: Digest::of(bytes),
+        digest: Digest::compute(bytes),
         size: bytes.len() as u64,
         platform: None,
         artifact_type: None,

@@ -71,7 +71,7 @@ fn another_key_another_image_and_another_statement_count_for_nothing() {
     let none = "it does not match any of the given keys".to_owned();
     assert_eq!(reasons(cosign.image, &[ecdsa().1]), vec![none.clone(); 7]);
     assert_eq!(reasons(cosign.image, &[]), vec![none; 7]);
-    let other = reasons(Digest::of(b"another"), &[cosign.key("ecdsa"), cosign.key("rsa")]);
+    let other = reasons(Digest::compute(b"another"), &[cosign.key("ecdsa"), cosign.key("rsa")]);
     assert_eq!(other.iter().filter(|it| *it == "it is for another image").count(), 4);
     // The same key signed a scan of the image, which does not approve it.
     let scan = "it is a statement of the type \"https://example.com/scan\", not a signature";
@@ -87,7 +87,7 @@ fn a_changed_text_counts_for_nothing() {
         for (layer, blob) in manifest.layers.iter_mut().zip(&mut blobs) {
             let text = String::from_utf8(blob.clone()).unwrap();
             *blob = text.replace("081e", "181e").replace("eyJf", "eyJg").into_bytes();
-            layer.digest = Digest::of(blob);
+            layer.digest = Digest::compute(blob);
         }
         let checked = check(cosign.image, &keys, &[(manifest, blobs.clone())]);
         assert_eq!(checked.signed_by, Vec::<PathBuf>::new(), "{at}");
@@ -119,7 +119,7 @@ fn a_signature_of_the_manifest_itself_is_valid() {
     let cosign = cosign();
     let key = || cosign.key("ecdsa");
     assert_eq!(check_bundle(cosign.image, key(), &cosign.message_signature), Ok("ecdsa".into()));
-    assert!(check_bundle(Digest::of(b""), key(), &cosign.message_signature).is_err());
+    assert!(check_bundle(Digest::compute(b""), key(), &cosign.message_signature).is_err());
 }
 
 #[test]
@@ -183,7 +183,7 @@ fn what_is_signed_here_is_valid() {
     let encrypted = SigningKey::read(&Secret::from(cosign.private_key.clone()), &password).unwrap();
     for (private, public) in [(encrypted, cosign.key("ecdsa")), ecdsa(), ed25519(), rsa()] {
         let made = sign(&private, &image(cosign.image), "vault/openbao", now).unwrap();
-        assert_eq!(made.descriptor.digest, Digest::of(&made.manifest));
+        assert_eq!(made.descriptor.digest, Digest::compute(&made.manifest));
         let manifest: Manifest = serde_json::from_slice(&made.manifest).unwrap();
         assert_eq!(manifest.subject, Some(image(cosign.image)));
         let attached = [(manifest, made.blobs)];
@@ -198,7 +198,7 @@ fn what_is_signed_here_is_valid() {
 fn a_signed_file_is_known_by_its_digest() {
     for (private, public) in [ecdsa(), rsa()] {
         let bundle = String::from_utf8(sign_file(&private, b"a package").unwrap()).unwrap();
-        assert_eq!(check_bundle(Digest::of(b"a package"), public, &bundle), Ok("new".into()));
+        assert_eq!(check_bundle(Digest::compute(b"a package"), public, &bundle), Ok("new".into()));
     }
 }
 
@@ -239,6 +239,6 @@ proptest! {
             *old = byte;
         }
         text.truncate(end);
-        prop_assert!(bundle::check(Digest::of(b"another"), &[cosign.key("ecdsa")], &text).is_err());
+        prop_assert!(bundle::check(Digest::compute(b"another"), &[cosign.key("ecdsa")], &text).is_err());
     }
 }

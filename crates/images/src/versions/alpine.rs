@@ -61,7 +61,7 @@ struct Pieces<'a> {
 }
 
 impl<'a> Pieces<'a> {
-    fn of(version: &'a str) -> Self {
+    fn new(version: &'a str) -> Self {
         Self { rest: version, last: None }
     }
 
@@ -137,9 +137,9 @@ impl<'a> Iterator for Pieces<'a> {
 }
 
 pub(super) fn is_version(version: &str) -> bool {
-    Pieces::of(version).all(|it| it.is_some())
+    Pieces::new(version).all(|it| it.is_some())
 }
 
 pub(super) fn order(left: &str, right: &str) -> Ordering {
-    Pieces::of(left).cmp(Pieces::of(right))
+    Pieces::new(left).cmp(Pieces::new(right))
 }

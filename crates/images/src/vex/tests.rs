@@ -152,7 +152,7 @@ fn functions_that_are_not_in_the_program_are_written_down_for_other_scanners() {
     assert_eq!(statements[0].at, at("2026-12-24T12:00:00Z"));
     let cleared = findings.iter().map(|it| find(&statements, &inventory, it).is_some());
     assert_eq!(cleared.collect::<Vec<_>>(), [true, true, false, false, false]);
-    let elsewhere = Inventory { image: Some(Digest::of(b"another")), ..inventory };
+    let elsewhere = Inventory { image: Some(Digest::compute(b"another")), ..inventory };
     assert_eq!(find(&statements, &elsewhere, &findings[0]), None);
     assert_eq!(write(&origin, &findings[2..]), None);
 }

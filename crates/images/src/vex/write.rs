@@ -98,7 +98,7 @@ pub fn write(origin: &Origin<'_>, findings: &[Finding]) -> Option<Vec<u8>> {
     }
     // Derive the id from the content, as go-vex does.
     let said = serde_json::to_vec(&(origin.author, origin.at, &statements)).ok()?;
-    let id = format!("https://openvex.dev/docs/public/vex-{}", Digest::of(&said).hex());
+    let id = format!("https://openvex.dev/docs/public/vex-{}", Digest::compute(&said).hex());
     serde_json::to_vec_pretty(&Document {
         context: CONTEXT,
         id,

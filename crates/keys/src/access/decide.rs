@@ -237,7 +237,7 @@ mod tests {
 
     #[test]
     fn root_is_revoked_only_after_both_ways_in_were_proven() {
-        for proof in [Step::ProveLogins, Step::ProveWayBack] {
+        for proof in [Step::VerifyLogins, Step::VerifyRollbackPath] {
             let mut seen = seen();
             seen.memory.done =
                 Step::ALL.into_iter().filter(|step| *step < Step::RevokeRoot).collect();
@@ -251,8 +251,8 @@ mod tests {
     fn a_process_that_finds_root_gone_and_no_marker_proves_both_ways_in_before_it_marks() {
         let mut seen = AccessFacts { root: Some(Root::Gone), ..seen() };
         let rest = [
-            Step::ProveLogins,
-            Step::ProveWayBack,
+            Step::VerifyLogins,
+            Step::VerifyRollbackPath,
             Step::Sweep,
             Step::AllowServiceAccounts,
             Step::Mark,

@@ -79,8 +79,8 @@ impl Access {
             Step::MountOwn => mount(root, OWN_MOUNT).await,
             Step::WriteProbe => write_probe(root, now).await,
             Step::MountSecret => mount(root, SECRET_MOUNT).await,
-            Step::ProveLogins => prove_logins(leader, self.settings.raft).await,
-            Step::ProveWayBack => self.verify_rollback_path(leader, now).await,
+            Step::VerifyLogins => verify_logins(leader, self.settings.raft).await,
+            Step::VerifyRollbackPath => self.verify_rollback_path(leader, now).await,
             Step::RevokeRoot => self.revoke_root(leader).await,
             Step::Sweep => self.sweep(leader).await,
             Step::RenewRoles => renew_roles(leader, &self.settings.client_authorities).await,
@@ -248,7 +248,7 @@ async fn write_probe(root: Authorised<'_>, now: Timestamp) -> Result<(), Failure
 
 /// Verifies the essential permissions of each identity: Vaultyard reads the probe and the cluster members, and the
 /// administrator lists token accessors for the sweep.
-async fn prove_logins(leader: Leader<'_>, raft: bool) -> Result<(), Failure> {
+async fn verify_logins(leader: Leader<'_>, raft: bool) -> Result<(), Failure> {
     let failed = |identity| move |error| Failure::As { identity, error };
 
     let token = as_identity(leader.vaultyard, Identity::Vaultyard).await?;

@@ -23,7 +23,7 @@ const STEPS: [Step; 8] = [
     Step::WriteRoles,
     Step::MountOwn,
     Step::WriteProbe,
-    Step::ProveLogins,
+    Step::VerifyLogins,
     Step::AllowServiceAccounts,
     Step::Mark,
 ];

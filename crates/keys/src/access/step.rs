@@ -21,9 +21,9 @@ pub enum Step {
     /// Shorten the time until a new server becomes a voter.
     SetAutopilot,
     /// Log in as each identity and verify its essential permissions.
-    ProveLogins,
+    VerifyLogins,
     /// Generate a root token from the stored shares over the Unix socket, use it, and revoke it.
-    ProveWayBack,
+    VerifyRollbackPath,
     /// Revoke the initial root token and verify that it is rejected.
     RevokeRoot,
     /// Look up every accessor, revoke all root tokens, and verify that none remains.
@@ -47,8 +47,8 @@ impl Step {
         Self::MountOwn,
         Self::WriteProbe,
         Self::SetAutopilot,
-        Self::ProveLogins,
-        Self::ProveWayBack,
+        Self::VerifyLogins,
+        Self::VerifyRollbackPath,
         Self::RevokeRoot,
         Self::Sweep,
         Self::RenewRoles,
@@ -67,8 +67,8 @@ impl Step {
             Self::MountOwn => "mount-own",
             Self::WriteProbe => "write-probe",
             Self::SetAutopilot => "set-autopilot",
-            Self::ProveLogins => "prove-logins",
-            Self::ProveWayBack => "prove-way-back",
+            Self::VerifyLogins => "prove-logins",
+            Self::VerifyRollbackPath => "prove-way-back",
             Self::RevokeRoot => "revoke-root",
             Self::Sweep => "sweep",
             Self::RenewRoles => "renew-roles",
@@ -79,7 +79,7 @@ impl Step {
 
     /// Returns whether the step uses the initial root token. Other steps use the new auth methods.
     pub fn needs_root(self) -> bool {
-        let others = [Self::ProveLogins, Self::ProveWayBack, Self::Sweep];
+        let others = [Self::VerifyLogins, Self::VerifyRollbackPath, Self::Sweep];
         !others.contains(&self) && !self.follows_a_mark()
     }
 

@@ -147,7 +147,7 @@ impl LocalEncryption {
 
     /// Returns the key if it is still stored. Data encrypted with a key that exists only in memory would be lost when
     /// the process exits.
-    async fn standing(&self) -> Result<Arc<LoadedKey>, KeyStorageError> {
+    async fn stored_key(&self) -> Result<Arc<LoadedKey>, KeyStorageError> {
         let (held, text) = (self.held(), self.kept.read().await?);
         match text.map(|text| parse(text.expose()).map(|there| there.key_id)) {
             Some(Some(key_id)) if key_id == held.key_id => Ok(held),
@@ -256,7 +256,7 @@ impl KeyEncryption for LocalEncryption {
     }
 
     async fn wrap_key(&self, key: &Secret, context: &[u8]) -> Result<WrappedKey, KeyStorageError> {
-        let held = self.standing().await?;
+        let held = self.stored_key().await?;
         let mut nonce = [0; NONCE_LEN];
         self.random.fill(&mut nonce).map_err(KeyStorageError::Retryable)?;
         let mut sealed = Zeroizing::new(key.expose().to_vec());

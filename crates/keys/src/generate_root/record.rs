@@ -75,7 +75,7 @@ impl RootRecord {
     /// # Errors
     /// An I/O error, or `InvalidData` if the file is corrupt.
     pub fn tokens(&self) -> io::Result<RootTokens> {
-        let Some(bytes) = durable::read_from_standing_folder(&self.path)? else {
+        let Some(bytes) = durable::read_in_existing_dir(&self.path)? else {
             return Ok(RootTokens::default());
         };
         let document = record::read::<Document>(&bytes).map_err(|wrong| {

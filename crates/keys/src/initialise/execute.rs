@@ -44,7 +44,7 @@ impl Unsealer {
             Step::Request(generation) => self.request(generation, now).await,
             Step::KeepAnswerOnVolume => self.keep_answer().await,
             Step::StoreKeys => self.store_keys().await,
-            Step::ProveKeys(generation) => self.prove_keys(generation).await,
+            Step::VerifyKeys(generation) => self.verify_stored_keys(generation).await,
             Step::Release(generation) => self.release(generation, now).await,
             Step::Unseal => self.unseal(now).await,
             Step::ForgetAnswer => Ok(self.ports.volume.remove(Record::Answer).await?),
@@ -95,8 +95,8 @@ impl Unsealer {
         let Some(object) = self.ports.store.read(&name).await? else {
             return Err(self.lost_by_store(&format!("{name} has vanished from the store")));
         };
-        let stands = record::read::<Intent>(&object.bytes).map(|intent| intent.generation);
-        if stands.as_ref() != Ok(generation) {
+        let existing = record::read::<Intent>(&object.bytes).map(|intent| intent.generation);
+        if existing.as_ref() != Ok(generation) {
             return Err(self.lost_by_store(&format!("{name} in the store was replaced")));
         }
         self.ports.volume.write(Record::Intent, &object.bytes).await?;
@@ -135,7 +135,7 @@ impl Unsealer {
         let header = Header::new(cluster, generation.clone(), now, split, software);
         let keys = Keys { header, shares: keys.shares, root_token: keys.root_token };
         self.secrets.answer = Some(HeldAnswer { keys, envelope: None });
-        self.memory.proven = None;
+        self.memory.verified_generation = None;
         self.memory.answer =
             Some(InitAnswer { generation: generation.clone(), kept: None, stored: false });
         Ok(())
@@ -181,7 +181,7 @@ impl Unsealer {
         Ok(envelope.insert(sealed).clone())
     }
 
-    async fn prove_keys(&mut self, generation: &Generation) -> Done {
+    async fn verify_stored_keys(&mut self, generation: &Generation) -> Done {
         let name = ObjectName::Keys(generation.attempt);
         let place = self.ports.store.describe();
         let Some(object) = self.ports.store.read(&name).await? else {
@@ -200,10 +200,10 @@ impl Unsealer {
                 "{name} in {place} does not hold the keys that the server returned"
             )));
         }
-        self.take(KeyRing::of(read));
+        self.take(KeyRing::from_keys(read));
         self.secrets.answer = None;
         self.memory.answer = None;
-        self.memory.proven = Some(generation.clone());
+        self.memory.verified_generation = Some(generation.clone());
         Ok(())
     }
 
@@ -249,7 +249,7 @@ impl Unsealer {
         let Header { generation, rekey, .. } = &keys.header;
         self.memory.unanswered = 0;
         self.memory.refused = None;
-        self.memory.proven = Some(generation.clone());
+        self.memory.verified_generation = Some(generation.clone());
         let (keys, rekey, process) = (generation.clone(), *rekey, self.pid());
         self.memory.given = Some(Given { keys, rekey, at: now, process });
         Ok(())
@@ -267,7 +267,7 @@ impl Unsealer {
                 Ok(status) if !status.sealed => break,
                 Ok(_) => {}
                 Err(CallError::Refused { status: 400, errors })
-                    if given == needed && of_other_keys(&errors) =>
+                    if given == needed && is_key_mismatch(&errors) =>
                 {
                     return Ok(Taken::Refused(errors.join("; ")));
                 }
@@ -299,7 +299,7 @@ impl Unsealer {
     async fn join(&mut self, leader: &str, now: Timestamp) -> Done {
         let joined = self.ports.own.join(leader, &self.subject.authority).await;
         joined.map_err(|error| passing(format!("the server {error}")))?;
-        self.memory.told_to_join = Some(now);
+        self.memory.join_requested_at = Some(now);
         Ok(())
     }
 
@@ -321,7 +321,7 @@ fn after(all: &[Keys], tried: Option<Option<u32>>) -> impl Iterator<Item = &Keys
 
 /// Returns whether the errors mean that the server's data is encrypted with other keys. The status alone is not enough:
 /// the server returns 400 for many errors, and a match can lead to a wipe.
-pub(crate) fn of_other_keys(errors: &[String]) -> bool {
+pub(crate) fn is_key_mismatch(errors: &[String]) -> bool {
     let said = |text: &str| errors.iter().any(|error| error.contains(text));
     said("message authentication failed") || said("invalid key")
 }

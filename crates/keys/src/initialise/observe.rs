@@ -154,7 +154,7 @@ impl Unsealer {
             let text = "its intent record is missing".to_owned();
             return Err(Trouble { passes: false, text });
         };
-        if self.memory.proven.as_ref() == Some(intent) {
+        if self.memory.verified_generation.as_ref() == Some(intent) {
             return Ok(intent.clone());
         }
         let (cluster, attempt) = (&self.subject.cluster, intent.attempt);
@@ -225,8 +225,8 @@ impl Unsealer {
     /// Returns the leader's API address, if another server reports that it is the leader.
     pub(super) async fn observe_leader(&self) -> Option<String> {
         let asked = self.ports.peers.values().map(|server| server.leader());
-        let told = join_all(asked).await.into_iter().filter_map(Result::ok);
-        let mut leaders = told.filter(|seen| seen.is_self);
+        let reported = join_all(asked).await.into_iter().filter_map(Result::ok);
+        let mut leaders = reported.filter(|seen| seen.is_self);
         leaders.next().map(|leader| leader.leader_address)
     }
 
@@ -242,7 +242,11 @@ impl Unsealer {
         let member = members.iter().any(|peer| peer.server == self.subject.server);
         if member && self.memory.member_looked.is_some() {
             // For an unsealed member, nothing else matters.
-            return Ok(Membership { quorum_without: false, keys_proven_elsewhere: false, member });
+            return Ok(Membership {
+                quorum_without: false,
+                keys_verified_elsewhere: false,
+                member,
+            });
         }
         let voters = operator.voters().await.map_err(unknown)?;
         let own = &self.subject.server;
@@ -251,7 +255,7 @@ impl Unsealer {
             others.filter_map(|peer| Some((&peer.server, self.ports.peers.get(&peer.server)?)));
         let servers: Vec<_> = servers.collect();
         let caught_up = caught_up(|| logs_of(&servers)).await;
-        let keys_proven_elsewhere = match self.kind() {
+        let keys_verified_elsewhere = match self.kind() {
             KeyKind::Unseal => {
                 // A store restored from before a rekey has outdated shares that once unsealed every server.
                 let marked = operator.read_own(REKEY_PATH).await.map_err(unknown)?;
@@ -269,7 +273,7 @@ impl Unsealer {
         };
         Ok(Membership {
             quorum_without: caught_up.len() > voters / 2,
-            keys_proven_elsewhere,
+            keys_verified_elsewhere,
             member,
         })
     }

@@ -49,7 +49,7 @@ impl Unsealer {
         self.memory.unanswered = 0;
         self.memory.idle_since = None;
         self.memory.uninitialised_since = None;
-        self.memory.told_to_join = None;
+        self.memory.join_requested_at = None;
         self.memory.outside_since = None;
     }
 }

@@ -130,7 +130,7 @@ pub struct Membership {
     pub quorum_without: bool,
     /// Whether the stored keys have unsealed one of these voters. For recovery keys, whether the cluster's marker shows
     /// that they generated a root token.
-    pub keys_proven_elsewhere: bool,
+    pub keys_verified_elsewhere: bool,
     /// Whether this server is in the raft configuration.
     pub member: bool,
 }
@@ -156,7 +156,7 @@ pub struct Memory {
     /// The keys from the store, decrypted and in memory.
     pub keys: Option<Generation>,
     /// The generation whose stored keys match the init response or have unsealed this server.
-    pub proven: Option<Generation>,
+    pub verified_generation: Option<Generation>,
     /// The shares submitted to the server's current process.
     pub given: Option<Given>,
     /// The rekey of the last submitted shares, until the server unseals. A joining server does not report wrong shares;
@@ -169,7 +169,7 @@ pub struct Memory {
     /// Since when this process knows the keys.
     pub keys_since: Option<Timestamp>,
     /// When the server was last asked to join.
-    pub told_to_join: Option<Timestamp>,
+    pub join_requested_at: Option<Timestamp>,
     /// The number of consecutive unanswered unseal requests.
     pub unanswered: u32,
     /// Since when the server that does not answer has made no progress.

@@ -25,7 +25,7 @@ pub enum Step {
     /// Create the keys in the store.
     StoreKeys,
     /// Read the keys back from the store, decrypt and compare them.
-    ProveKeys(Generation),
+    VerifyKeys(Generation),
     /// Write the record after which the server may hold data and is never wiped.
     Release(Generation),
     /// Submit the shares.
@@ -96,7 +96,7 @@ impl Step {
             Self::Request(_) => "request",
             Self::KeepAnswerOnVolume => "keep-answer-on-volume",
             Self::StoreKeys => "store-keys",
-            Self::ProveKeys(_) => "prove-keys",
+            Self::VerifyKeys(_) => "prove-keys",
             Self::Release(_) => "release",
             Self::Unseal => "unseal",
             Self::ForgetAnswer => "forget-answer",

@@ -67,7 +67,7 @@ impl KeyStore for DirectoryStore {
     }
 
     async fn read(&self, name: &ObjectName) -> Result<Option<Object>, KeyStorageError> {
-        let bytes = self.with(name, durable::read_from_standing_folder).await?;
+        let bytes = self.with(name, durable::read_in_existing_dir).await?;
         Ok(bytes.map(|bytes| Object { bytes, version: 1 }))
     }
 

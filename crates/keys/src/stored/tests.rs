@@ -46,7 +46,7 @@ impl KeyStoreFixture {
     }
 
     /// Stores a copy of the current shares, encrypted with a new backend.
-    async fn keep_anew(&mut self, number: u32) {
+    async fn store_again(&mut self, number: u32) {
         let ring = self.ring().await;
         let Keys { header, shares, root_token } = ring.into_current();
         let split = Split { kind: KeyKind::Unseal, shares: 3, threshold: 2 };
@@ -62,7 +62,7 @@ impl KeyStoreFixture {
         self.keep(&ObjectName::Rekey(number), 1, Some(number)).await;
     }
 
-    async fn prove(&self, number: u32) {
+    async fn mark_verified(&self, number: u32) {
         let generation = self.ring().await.current().header.generation.clone();
         let released = Released::new(generation, Timestamp::UNIX_EPOCH);
         let bytes = record::write(&released).unwrap();
@@ -88,7 +88,7 @@ async fn keys_of_a_rekey_count_once_they_are_proven_and_all_are_kept() {
     assert_eq!(rekeys(&ring), [Some(1), None]);
     let settled = load_settled(&place.cluster, &place.store, &place.encryption).await;
     assert!(matches!(settled, Err(LoadError::Unsettled { .. })));
-    place.prove(1).await;
+    place.mark_verified(1).await;
     let ring = place.ring().await;
     assert_eq!((ring.current().header.rekey, ring.is_unsettled()), (Some(1), false));
     assert_eq!(rekeys(&ring), [Some(1), None]);
@@ -99,11 +99,11 @@ async fn a_rekey_that_came_to_nothing_is_passed_by_the_next() {
     let place = KeyStoreFixture::initialised().await;
     place.rekey(1).await;
     place.rekey(2).await;
-    place.prove(2).await;
+    place.mark_verified(2).await;
     let ring = place.ring().await;
     assert_eq!((ring.current().header.rekey, ring.is_unsettled()), (Some(2), false));
     assert_eq!(rekeys(&ring), [Some(2), Some(1), None]);
-    assert!(ring.of_rekey(None).is_some() && ring.of_rekey(Some(3)).is_none());
+    assert!(ring.keys_for_rekey(None).is_some() && ring.keys_for_rekey(Some(3)).is_none());
 }
 
 #[tokio::test]
@@ -113,7 +113,7 @@ async fn keys_that_count_must_open_and_others_need_not() {
     let ring = place.ring().await;
     assert_eq!(rekeys(&ring), [None]);
     assert!(ring.is_unsettled() && ring.lacks().is_some_and(|why| why.contains("rekey-0001")));
-    place.prove(1).await;
+    place.mark_verified(1).await;
     let broken = load_all(&place.cluster, &place.store, &place.encryption).await;
     let expected = ObjectName::Rekey(1);
     assert!(matches!(broken, Err(LoadError::Open { object, .. }) if object == expected));
@@ -123,7 +123,7 @@ async fn keys_that_count_must_open_and_others_need_not() {
 async fn keys_that_may_open_in_a_moment_are_waited_for() {
     let place = KeyStoreFixture::initialised().await;
     place.rekey(1).await;
-    place.prove(1).await;
+    place.mark_verified(1).await;
     place.encryption.fail(Some(KeyStorageError::Retryable("throttled".to_owned())));
     let late = load_all(&place.cluster, &place.store, &place.encryption).await;
     assert!(late.is_err_and(|error| error.is_retryable()));
@@ -132,7 +132,7 @@ async fn keys_that_may_open_in_a_moment_are_waited_for() {
 #[tokio::test]
 async fn proven_keys_that_are_gone_are_not_taken_for_ones_that_never_were() {
     let place = KeyStoreFixture::initialised().await;
-    place.prove(1).await;
+    place.mark_verified(1).await;
     let lost = load_all(&place.cluster, &place.store, &place.encryption).await;
     let Err(LoadError::Store { error, .. }) = lost else { panic!("they are gone") };
     assert!(!error.is_retryable() && error.to_string().contains("backup"), "{error}");
@@ -142,7 +142,7 @@ async fn proven_keys_that_are_gone_are_not_taken_for_ones_that_never_were() {
 async fn the_rekey_of_an_attempt_that_was_begun_anew_is_none_of_the_next() {
     let place = KeyStoreFixture::initialised().await;
     place.rekey(1).await;
-    place.prove(1).await;
+    place.mark_verified(1).await;
     place.keep(&ObjectName::Keys(2), 2, None).await;
     let ring = place.ring().await;
     assert_eq!((rekeys(&ring), ring.is_unsettled()), (vec![None], false));
@@ -153,8 +153,8 @@ async fn the_rekey_of_an_attempt_that_was_begun_anew_is_none_of_the_next() {
 async fn shares_that_are_kept_once_more_leave_nothing_open() {
     let mut place = KeyStoreFixture::initialised().await;
     place.rekey(1).await;
-    place.prove(1).await;
-    place.keep_anew(2).await;
+    place.mark_verified(1).await;
+    place.store_again(2).await;
     let former = Arc::new(FakeEncryption::default());
     let current = Arc::new(FakeEncryption::called("new"));
     let both = WithFormer { current, former };
@@ -180,6 +180,6 @@ async fn a_look_again_sees_a_rekey() {
     // An abandoned rekey, then a completed one.
     place.rekey(1).await;
     place.rekey(2).await;
-    place.prove(2).await;
+    place.mark_verified(2).await;
     assert_eq!(again().await.ok().unwrap().header.rekey, Some(2));
 }

@@ -41,7 +41,7 @@ impl DirectoryVolume {
 #[async_trait]
 impl Volume for DirectoryVolume {
     async fn read(&self, record: Record) -> Result<Option<Vec<u8>>, KeyStorageError> {
-        self.with(record, durable::read_from_standing_folder).await
+        self.with(record, durable::read_in_existing_dir).await
     }
 
     async fn write(&self, record: Record, bytes: &[u8]) -> Result<(), KeyStorageError> {

@@ -30,7 +30,7 @@ async fn walk(
     servers_die: bool,
     how: Initialising,
 ) -> BTreeSet<String> {
-    let mut world = World::of(kind);
+    let mut world = World::with_key_kind(kind);
     world.cluster.next_initialisation(how);
     let mut reached = BTreeSet::new();
     for point in deaths {

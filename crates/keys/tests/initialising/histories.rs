@@ -92,7 +92,7 @@ pub(crate) async fn store_of_another(point: &str) -> Contents {
 }
 
 async fn play(kind: KeyKind, events: Vec<Event>, process_lives_on: bool) {
-    let mut world = World::of(kind);
+    let mut world = World::with_key_kind(kind);
     let mut process = world.process(Arc::new(Deaths::default()));
     let mut remembered = Contents::nothing();
     let failure =

@@ -137,7 +137,7 @@ impl World {
     }
 
     /// Creates a world with the given kind of keys.
-    pub(crate) fn of(kind: KeyKind) -> Self {
+    pub(crate) fn with_key_kind(kind: KeyKind) -> Self {
         match kind {
             KeyKind::Unseal => Self::new(),
             KeyKind::Recovery => Self::with_seal(),

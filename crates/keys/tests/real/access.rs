@@ -38,11 +38,11 @@ pub(crate) struct Cluster {
 
 impl Cluster {
     async fn start(count: u8) -> Self {
-        Self::of(Servers::start(count)).await
+        Self::from_parts(Servers::start(count)).await
     }
 
     /// These servers, initialised and unsealed.
-    pub(crate) async fn of(servers: Servers) -> Self {
+    pub(crate) async fn from_parts(servers: Servers) -> Self {
         let mut unsealers = servers.unsealers(Arc::new(NoFaults)).await;
         until_all_unsealed(&mut unsealers).await;
         let keys = load(&servers.name, &*servers.store, &*servers.encryption().await).await;

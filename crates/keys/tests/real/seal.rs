@@ -78,7 +78,7 @@ async fn three_servers_that_open_themselves_become_one_cluster_whose_recovery_ke
 async fn recovery_keys_are_the_way_back_in_and_the_first_root_token_is_revoked() {
     let other = Other::start();
     let servers = servers(&other, 1);
-    let cluster = Cluster::of(servers).await;
+    let cluster = Cluster::from_parts(servers).await;
     cluster.establish(&mut cluster.access(Arc::new(NoFaults))).await;
     assert_eq!(cluster.roots().await, 0);
     let made = cluster.generate_root().await;
@@ -109,7 +109,7 @@ async fn an_open_server_whose_answer_was_lost_is_wiped_and_initialised_again() {
 #[tokio::test]
 async fn a_server_that_was_sealed_by_hand_is_given_no_recovery_keys_and_opens_when_started_again() {
     let other = Other::start();
-    let cluster = Cluster::of(servers(&other, 1)).await;
+    let cluster = Cluster::from_parts(servers(&other, 1)).await;
     let mut unsealers = cluster.servers.unsealers(Arc::new(NoFaults)).await;
     until_all_unsealed(&mut unsealers).await;
     cluster.operate(&["operator", "seal"]);

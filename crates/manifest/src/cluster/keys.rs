@@ -92,7 +92,8 @@ pub(crate) fn bucket(
 }
 
 fn store(store: &document::Store, name: &ClusterName) -> Result<Store, Misread> {
-    let bucket = bucket(store.google_storage.as_ref(), store.s3.as_ref(), Prefix::of(name))?;
+    let bucket =
+        bucket(store.google_storage.as_ref(), store.s3.as_ref(), Prefix::for_cluster(name))?;
     if let Some(bucket) = bucket {
         return Ok(bucket);
     }

@@ -6,7 +6,7 @@ use serde_json::Value as Json;
 const MEANT_OTHERWISE: [&str; 9] = ["true", "false", "null", "yes", "no", "on", "off", "y", "n"];
 
 /// Formats the document in block style, with strings quoted.
-pub(super) fn of(document: &Json) -> String {
+pub(super) fn to_yaml(document: &Json) -> String {
     block(document, 0) + "\n"
 }
 
@@ -71,6 +71,6 @@ mod tests {
         });
         let text = "a:\n  b:\n    - 1\n    - c: \"yes\"\n      d:\n        \"on\":\n          - []\n  e: {}\n\
                     \"f.g\": \"a\\u007f\\n\"\n";
-        assert_eq!(of(&document), text);
+        assert_eq!(to_yaml(&document), text);
     }
 }

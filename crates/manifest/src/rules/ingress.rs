@@ -34,9 +34,9 @@ impl Rules<'_, '_> {
             self.broken(Rule::NoCertificates, &[PRE_SHARED], hint);
         }
         match &way {
-            RouteKind::SharedGateway { .. } => self.of_the_gateway(ingress, &tls),
+            RouteKind::SharedGateway { .. } => self.check_gateway(ingress, &tls),
             RouteKind::Ingress { class } | RouteKind::Gateway { class } if way.is_of_google() => {
-                self.of_google(ingress, &way, class.as_str(), &tls);
+                self.check_google_ingress(ingress, &way, class.as_str(), &tls);
             }
             RouteKind::Ingress { class } | RouteKind::Gateway { class } => {
                 self.not_of_google(ingress, class.as_str(), &tls);
@@ -66,7 +66,13 @@ impl Rules<'_, '_> {
         }
     }
 
-    fn of_google(&mut self, ingress: &Ingress, way: &RouteKind, class: &str, tls: &FrontTls) {
+    fn check_google_ingress(
+        &mut self,
+        ingress: &Ingress,
+        way: &RouteKind,
+        class: &str,
+        tls: &FrontTls,
+    ) {
         let class = || class.to_owned();
         if ingress.proxy.proxy_protocol {
             let rule = Rule::NotAtGoogle { field: "proxyProtocol", class: class() };
@@ -120,7 +126,7 @@ impl Rules<'_, '_> {
     }
 
     /// Rejects settings that belong to a Gateway that Vaultyard does not manage.
-    fn of_the_gateway(&mut self, ingress: &Ingress, tls: &FrontTls) {
+    fn check_gateway(&mut self, ingress: &Ingress, tls: &FrontTls) {
         let gce = ingress.gce.as_ref();
         let certificate = matches!(tls, FrontTls::Secret(_) | FrontTls::PreShared(_));
         for (given, path, field) in [

@@ -63,7 +63,7 @@ fn server() -> Json {
             text("at", "When the process terminated."),
             text("reason", "Why the process terminated."),
         ])),
-        list("why", "The server's health issues. Empty if it is healthy.", of_type("string")),
+        list("why", "The server's health issues. Empty if it is healthy.", schema_for_type("string")),
     ])
 }
 
@@ -89,7 +89,7 @@ fn condition() -> Json {
 #[rustfmt::skip]
 fn version_change() -> Json {
     object([
-        list("from", "The previous versions.", of_type("string")),
+        list("from", "The previous versions.", schema_for_type("string")),
         text("towards", "The target version."),
         text("snapshot", "The snapshot taken before the change, as SERVER/NAME."),
         boolean("withoutSnapshot", "True if the user chose to skip the snapshot."),
@@ -134,7 +134,7 @@ fn record() -> Json {
             text("owner", "The owner, according to the ownership record."),
             list("servers", "The answer of each authoritative name server.", object([
                 text("server", "The name server."),
-                list("values", "The values that the name server returned.", of_type("string")),
+                list("values", "The values that the name server returned.", schema_for_type("string")),
                 text("error", "The error, if the query failed."),
             ])),
             text("error", "Why the record is not in the desired state."),
@@ -142,12 +142,12 @@ fn record() -> Json {
     ])
 }
 
-fn of_type(kind: &str) -> Json {
+fn schema_for_type(kind: &str) -> Json {
     json!({"type": kind, "nullable": true})
 }
 
 fn object<const N: usize>(properties: [Property; N]) -> Json {
-    let mut schema = of_type("object");
+    let mut schema = schema_for_type("object");
     schema["x-kubernetes-preserve-unknown-fields"] = true.into();
     if N > 0 {
         schema["properties"] = super::entries(properties).into();
@@ -161,19 +161,19 @@ fn field(name: &'static str, description: &str, mut schema: Json) -> Property {
 }
 
 fn list(name: &'static str, description: &str, items: Json) -> Property {
-    let mut schema = of_type("array");
+    let mut schema = schema_for_type("array");
     schema["items"] = items;
     field(name, description, schema)
 }
 
 fn text(name: &'static str, description: &str) -> Property {
-    field(name, description, of_type("string"))
+    field(name, description, schema_for_type("string"))
 }
 
 fn integer(name: &'static str, description: &str) -> Property {
-    field(name, description, of_type("integer"))
+    field(name, description, schema_for_type("integer"))
 }
 
 fn boolean(name: &'static str, description: &str) -> Property {
-    field(name, description, of_type("boolean"))
+    field(name, description, schema_for_type("boolean"))
 }

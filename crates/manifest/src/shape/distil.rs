@@ -16,7 +16,7 @@ impl Shape {
             default: schema.get("default").filter(|default| !default.is_null()).cloned(),
             default_in_words: text("x-vaultyard-default"),
             why: text("x-vaultyard-why"),
-            stand_in: schema.get("x-vaultyard-stand-in").cloned(),
+            placeholder: schema.get("x-vaultyard-stand-in").cloned(),
             support: support(&schema),
             kind: kind(&schema),
         }

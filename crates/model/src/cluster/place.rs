@@ -159,17 +159,17 @@ fn is_path(text: &str) -> bool {
 
 impl Prefix {
     /// Returns the default prefix for a cluster's keys.
-    pub fn of(cluster: &crate::ClusterName) -> Self {
+    pub fn for_cluster(cluster: &crate::ClusterName) -> Self {
         Self(cluster.as_str().to_owned())
     }
 
     /// Returns the default prefix for snapshots. It is separate, so that permission to delete them need not cover keys.
-    pub fn of_snapshots(cluster: &crate::ClusterName) -> Self {
+    pub fn for_snapshots(cluster: &crate::ClusterName) -> Self {
         Self(format!("{cluster}/snapshots"))
     }
 
     /// Returns the default prefix for a pipeline's releases.
-    pub fn of_releases(pipeline: &crate::ClusterName) -> Self {
+    pub fn for_releases(pipeline: &crate::ClusterName) -> Self {
         Self(format!("{pipeline}/releases"))
     }
 }
@@ -189,7 +189,7 @@ impl Web {
 
     /// Parses the address of an emulator, which holds no secrets. Plain HTTP is allowed for any host, and is the
     /// default scheme.
-    pub fn of_emulator(text: &str) -> Option<Self> {
+    pub fn for_emulator(text: &str) -> Option<Self> {
         if text.contains("://") {
             Self::parse(text)
         } else {
@@ -349,7 +349,7 @@ mod tests {
         ] {
             assert_eq!(Web::new(wrong), None, "{wrong}");
         }
-        let emulator = Web::of_emulator("gcs.test:4443").map(|web| web.to_string());
+        let emulator = Web::for_emulator("gcs.test:4443").map(|web| web.to_string());
         assert_eq!(emulator.as_deref(), Some("http://gcs.test:4443"));
     }
 

@@ -78,7 +78,7 @@ pub trait Rollout: Send + Sync {
     ///
     /// # Errors
     /// [`HostError`] if it cannot be determined.
-    async fn standing(&self) -> Result<RolloutPosition, HostError>;
+    async fn position(&self) -> Result<RolloutPosition, HostError>;
 
     /// Takes the snapshot for this version change.
     ///

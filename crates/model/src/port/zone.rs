@@ -44,7 +44,7 @@ impl RecordName {
     }
 
     /// Converts a host name to a record name.
-    pub fn of(host: &DnsName) -> Self {
+    pub fn from_host(host: &DnsName) -> Self {
         Self(host.as_str().to_owned())
     }
 

@@ -22,7 +22,7 @@ impl Reports {
     }
 
     /// Returns the first report with a problem, or else the latest successful one. `None` if the row has no reports.
-    pub fn of(&self, row: &Row) -> Option<&Report> {
+    pub fn report_for(&self, row: &Row) -> Option<&Report> {
         let all = || self.0.get(row.name).into_iter().flatten().map(|(_, report)| report);
         let lacking = all().find(|report| report.lacks().is_some());
         lacking.or_else(|| all().max_by_key(|report| report.last_success))
@@ -30,7 +30,7 @@ impl Reports {
 
     /// Returns the reconciler's outstanding problem. `None` if it has none or does not run.
     pub fn lacks(&self, row: &Row) -> Option<Waiting> {
-        let report = self.of(row)?;
+        let report = self.report_for(row)?;
         if row.trusted { report.waiting.clone() } else { report.lacks() }
     }
 
@@ -45,8 +45,8 @@ impl Reports {
 
     /// Returns the reconciler lines of `status`.
     pub fn controllers(&self) -> Vec<ControllerStatus> {
-        let told = ALL.iter().filter(|row| row.told != ReportScope::Within);
-        told.filter_map(|row| Some(self.of(row)?.status(row.name))).collect()
+        let report_scope = ALL.iter().filter(|row| row.report_scope != ReportScope::Within);
+        report_scope.filter_map(|row| Some(self.report_for(row)?.status(row.name))).collect()
     }
 
     /// Returns the conditions of all reconcilers that have one.
@@ -55,7 +55,7 @@ impl Reports {
     }
 
     fn condition(&self, row: &Row) -> Option<Condition> {
-        let (shown, report) = (row.condition.as_ref()?, self.of(row)?);
+        let (shown, report) = (row.condition.as_ref()?, self.report_for(row)?);
         let kind = shown.kind;
         Some(match self.lacks(row) {
             Some(waiting) => {

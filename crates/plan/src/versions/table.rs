@@ -109,7 +109,7 @@ pub const PAIRS: [Pair; 2] = [
 
 /// Releases that fix vulnerabilities.
 #[derive(Debug, PartialEq, Eq)]
-pub struct Mended {
+pub struct SecurityFix {
     /// The software.
     pub software: Software,
     /// The first fixed release of each minor version, in ascending order. Earlier minor versions are affected.
@@ -121,33 +121,33 @@ pub struct Mended {
 }
 
 /// The known security fixes, newest first.
-pub const MENDED: [Mended; 5] = [
-    Mended {
+pub const SECURITY_FIXES: [SecurityFix; 5] = [
+    SecurityFix {
         software: Software::OpenBao,
         since: &[release(2, 6, 6), release(2, 7, 3)],
         what: "GHSA-h8fh-pmch-cjww (standbys forward generate-root and rekey without a token), GHSA-fgmw-h9wp-wc7g",
         source: "OpenBao's release notes, v2.6.6 and v2.7.3, of 2026-11-19",
     },
-    Mended {
+    SecurityFix {
         software: Software::OpenBao,
         since: &[release(2, 6, 5), release(2, 7, 2)],
         what: "GHSA-736f-82w7-hj22, GHSA-q824-44ff-f5j5, GHSA-h76r-48x5-36hg",
         source: "OpenBao's release notes, v2.6.5 and v2.7.2, of 2026-10-26",
     },
-    Mended {
+    SecurityFix {
         software: Software::OpenBao,
         since: &[release(2, 6, 4), release(2, 7, 1)],
         what: "GHSA-3237-j65r-m5rp, GHSA-q74w-hv5x-6hxf, GHSA-7m59-mp95-w6ph, GHSA-5v22-543h-wg96, GHSA-gf3j-hm38-jhh5",
         source: "OpenBao's release notes, v2.6.4 and v2.7.1, of 2026-10-01",
     },
-    Mended {
+    SecurityFix {
         software: Software::OpenBao,
         since: &[release(2, 6, 3), release(2, 7, 0)],
         what: "GHSA-fg5x-7whg-6c28, GHSA-j6wc-jpvg-xfxq, GHSA-cg72-x35g-xfp8, GHSA-hr5j-3j78-4vh2, GHSA-mjch-vcw3-hhmf \
                and four others",
         source: "OpenBao's release notes, v2.6.3 and v2.7.0, of 2026-09-23",
     },
-    Mended {
+    SecurityFix {
         software: Software::OpenBao,
         since: &[release(2, 6, 2)],
         what: "GHSA-rh46-vc3j-w2w3, GHSA-g892-p242-8g86",

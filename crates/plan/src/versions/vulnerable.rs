@@ -7,7 +7,7 @@ use jiff::ToSpan;
 use jiff::civil::Date;
 use vaultyard_model::{Software, Version};
 
-use super::table::{AS_OF, MENDED, Mended, Release};
+use super::table::{AS_OF, Release, SECURITY_FIXES, SecurityFix};
 
 /// The number of days for which the table counts as current.
 const FRESH_DAYS: i64 = 180;
@@ -17,30 +17,30 @@ const FRESH_DAYS: i64 = 180;
 pub struct Vulnerable {
     software: Software,
     version: Version,
-    mended: Release,
-    newest: &'static Mended,
+    fixed_in: Release,
+    newest: &'static SecurityFix,
     /// Whether earlier releases fixed further vulnerabilities of this version.
     others: bool,
 }
 
 /// Returns the known vulnerabilities of a version, if any.
 pub fn vulnerable(software: Software, version: &Version) -> Option<Vulnerable> {
-    let of_software = MENDED.iter().filter(|row| row.software == software);
-    let mut rows = of_software.filter_map(|row| Some((row, mended(row, version)?)));
-    let (newest, mended) = rows.next()?;
+    let of_software = SECURITY_FIXES.iter().filter(|row| row.software == software);
+    let mut rows = of_software.filter_map(|row| Some((row, fixed_release(row, version)?)));
+    let (newest, fixed_in) = rows.next()?;
     let others = rows.next().is_some();
-    Some(Vulnerable { software, version: version.clone(), mended, newest, others })
+    Some(Vulnerable { software, version: version.clone(), fixed_in, newest, others })
 }
 
 /// Returns the release that fixes `row` for this version: in the same minor version, or else the next.
-fn mended(row: &Mended, version: &Version) -> Option<Release> {
+fn fixed_release(row: &SecurityFix, version: &Version) -> Option<Release> {
     let has = Release { minor: version.minor(), patch: version.patch() };
     row.since.iter().copied().find(|since| since.minor >= has.minor).filter(|since| has < *since)
 }
 
 impl Display for Vulnerable {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { software, version, mended: Release { minor, patch }, newest, others } = self;
+        let Self { software, version, fixed_in: Release { minor, patch }, newest, others } = self;
         let what = newest.what;
         write!(
             f,
@@ -66,7 +66,7 @@ mod tests {
 
     use super::*;
 
-    fn of(software: Software, version: &str) -> Option<String> {
+    fn warning_for(software: Software, version: &str) -> Option<String> {
         let found = vulnerable(software, &Version::new(version).unwrap())?;
         Some(found.to_string())
     }
@@ -75,10 +75,10 @@ mod tests {
     fn a_version_with_known_vulnerabilities_names_the_release_that_mends_them() {
         let expected = "openbao 2.7.3 is available and fixes vulnerabilities of 2.7.2: GHSA-h8fh-pmch-cjww \
                         (standbys forward generate-root and rekey without a token), GHSA-fgmw-h9wp-wc7g";
-        assert_eq!(of(Software::OpenBao, "2.7.2").unwrap(), expected);
-        for (version, mended) in [("2.7.1", "2.7.3"), ("2.6.5", "2.6.6"), ("2.5.5", "2.6.6")] {
-            let said = of(Software::OpenBao, version).unwrap();
-            assert!(said.starts_with(&format!("openbao {mended} is available")), "{said}");
+        assert_eq!(warning_for(Software::OpenBao, "2.7.2").unwrap(), expected);
+        for (version, fixed_in) in [("2.7.1", "2.7.3"), ("2.6.5", "2.6.6"), ("2.5.5", "2.6.6")] {
+            let said = warning_for(Software::OpenBao, version).unwrap();
+            assert!(said.starts_with(&format!("openbao {fixed_in} is available")), "{said}");
             assert_eq!(
                 said.ends_with("; it also has older vulnerabilities"),
                 version != "2.6.5",
@@ -90,9 +90,9 @@ mod tests {
     #[test]
     fn nothing_is_said_against_a_mended_version_nor_against_one_of_which_nothing_is_known() {
         for version in ["2.7.3", "2.6.6", "2.8.0"] {
-            assert_eq!(of(Software::OpenBao, version), None, "{version}");
+            assert_eq!(warning_for(Software::OpenBao, version), None, "{version}");
         }
-        assert_eq!(of(Software::Vault, "1.21.1"), None);
+        assert_eq!(warning_for(Software::Vault, "1.21.1"), None);
     }
 
     #[test]

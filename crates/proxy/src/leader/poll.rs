@@ -25,14 +25,14 @@ const OURSELVES: HeaderValue = HeaderValue::from_static("127.0.0.1");
 
 /// Polls all servers, each at its own interval. Never returns.
 pub(crate) async fn all(leadership: &Leadership, upstreams: &Upstreams) {
-    let mut standing = upstreams.follow();
+    let mut upstreams_rx = upstreams.follow();
     loop {
-        let now = standing.borrow_and_update().clone();
+        let now = upstreams_rx.borrow_and_update().clone();
         let each = now.iter().enumerate();
         let asked = join_all(each.map(|(server, upstream)| one(leadership, server, upstream)));
         tokio::select! {
             _ = asked => {}
-            Ok(()) = standing.changed() => {}
+            Ok(()) = upstreams_rx.changed() => {}
         }
     }
 }
@@ -42,7 +42,7 @@ async fn one(leadership: &Leadership, server: usize, upstream: &Upstream) {
         let asked = Instant::now();
         let answer = tokio::time::timeout(DEADLINE, ask(upstream)).await.ok().flatten();
         let answer = answer.unwrap_or(HealthAnswer::Nothing);
-        leadership.heard(server, answer, asked);
+        leadership.record_health(server, answer, asked);
         upstream.prune();
         leadership.pause(server).await;
     }

@@ -67,7 +67,8 @@ async fn heads_whose_bodies_do_not_come_are_bounded_in_total() {
         waiting.spawn(sender.send_request(many_fields(silence())));
     }
     until(|| refused(&play) >= asked - FIT).await;
-    let answer = Seen::of(within(5, waiting.join_next()).await.unwrap().unwrap().unwrap()).await;
+    let answer =
+        Seen::from_response(within(5, waiting.join_next()).await.unwrap().unwrap().unwrap()).await;
     assert_eq!((answer.status, &answer.headers["retry-after"]), (503, &"1".parse().unwrap()));
     assert_eq!(answer.text(), r#"{"errors":["too many requests are waiting"]}"#);
     let mut other = client_at(&play, Ipv4Addr::new(127, 0, 0, 2)).await;

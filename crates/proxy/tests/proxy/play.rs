@@ -194,7 +194,7 @@ pub(crate) struct Seen {
 }
 
 impl Seen {
-    pub(crate) async fn of(response: Response<Incoming>) -> Self {
+    pub(crate) async fn from_response(response: Response<Incoming>) -> Self {
         let (parts, body) = response.into_parts();
         let body = body.collect().await.unwrap().to_bytes();
         Self { status: parts.status.as_u16(), headers: parts.headers, body }
@@ -231,7 +231,7 @@ impl Client {
 
     pub(crate) async fn send(&mut self, request: Request<Full<Bytes>>) -> Seen {
         self.sender.ready().await.unwrap();
-        Seen::of(within(20, self.sender.send_request(request)).await.unwrap()).await
+        Seen::from_response(within(20, self.sender.send_request(request)).await.unwrap()).await
     }
 }
 

@@ -93,7 +93,7 @@ async fn http_two_carries_many_requests_on_one_connection() {
             client.ready().await.unwrap();
             let uri = format!("https://{}/v1/a", crate::play::NAME);
             let request = request("PUT", &uri, Bytes::from_static(b"{\"a\":1}"));
-            let seen = Seen::of(client.send_request(request).await.unwrap()).await;
+            let seen = Seen::from_response(client.send_request(request).await.unwrap()).await;
             (seen.status, seen.body.len())
         }
     });
@@ -138,7 +138,7 @@ async fn a_body_that_is_too_large_is_refused_over_http_two_as_well() {
     let uri = format!("https://{}/v1/a", crate::play::NAME);
     let mut asked = request("PUT", &uri, Bytes::from(vec![b'x'; 40 << 20]));
     asked.headers_mut().insert("content-length", (40 << 20).into());
-    let seen = Seen::of(within(20, client.send_request(asked)).await.unwrap()).await;
+    let seen = Seen::from_response(within(20, client.send_request(asked)).await.unwrap()).await;
     assert_eq!(seen.status, 413);
     assert!(seen.text().contains("32 MiB"));
 }
@@ -221,14 +221,14 @@ async fn an_authority_finds_proofs_of_the_account_that_is_known_and_nothing_else
     let mut client = play.client().await;
     let path = "/.well-known/acme-challenge/";
     let passed_on = client.ask("GET", &format!("{path}a-B_9"), "").await.body;
-    play.handle.prove(Some("thumb".to_owned()));
+    play.handle.set_acme_thumbprint(Some("thumb".to_owned()));
     let found = client.ask("GET", &format!("{path}a-B_9"), "").await;
     assert_eq!((found.status, &found.body[..]), (200, &b"a-B_9.thumb"[..]));
     for odd in ["", "a/b", "a%0d", "%3Cb%3E", &"a".repeat(300)] {
         let answer = client.ask("GET", &format!("{path}{odd}"), "").await;
         assert!(!answer.body.ends_with(b"thumb"), "{odd}");
     }
-    play.handle.prove(None);
+    play.handle.set_acme_thumbprint(None);
     assert_eq!(client.ask("GET", &format!("{path}a-B_9"), "").await.body, passed_on);
 }
 

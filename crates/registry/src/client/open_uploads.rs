@@ -14,7 +14,7 @@ pub(super) struct OpenUploads(pub(super) Option<PathBuf>);
 impl OpenUploads {
     /// Returns the file for this repository and blob.
     fn file(&self, place: &str, blob: &Digest) -> Option<PathBuf> {
-        let name = Digest::of(format!("{place}@{blob}").as_bytes()).hex();
+        let name = Digest::compute(format!("{place}@{blob}").as_bytes()).hex();
         Some(self.0.as_ref()?.join(format!("{name}.upload")))
     }
 

@@ -55,7 +55,7 @@ impl Repository {
         let act = format!("upload {}", blob.digest);
         let place = self.place();
         let mut time_limit = Patience::new(self.host.time_limit());
-        let (mut sent, mut furthest, mut is_anew) = (0, 0, false);
+        let (mut sent, mut furthest, mut has_restarted) = (0, 0, false);
         let mut session = match self.uploads.find(&place, &blob.digest).await {
             Some(location) if !self.host.takes_only_whole_blobs() => {
                 self.status(&act, &location).await?
@@ -91,8 +91,8 @@ impl Repository {
                     StatusCode::RANGE_NOT_SATISFIABLE | StatusCode::NOT_FOUND,
                     why,
                 ) => (why, None),
-                Outcome::Refused(..) if now.offset > 0 && !is_anew => {
-                    is_anew = true;
+                Outcome::Refused(..) if now.offset > 0 && !has_restarted => {
+                    has_restarted = true;
                     // Some registries reject a second chunk, despite the specification. A rejection at the end means
                     // that the whole blob was wrong, and an earlier process may have sent part of it.
                     if now.offset < blob.size {

@@ -107,9 +107,9 @@ pub async fn attached(
 }
 
 async fn put(target: &Store, media_type: &str, bytes: Bytes) -> Result<Descriptor, StoreError> {
-    let blob = descriptor(media_type, Digest::of(&bytes), bytes.len() as u64);
+    let blob = descriptor(media_type, Digest::compute(&bytes), bytes.len() as u64);
     if !target.has_blob(&blob).await? {
-        target.put_blob(&mut Feed::of_bytes(bytes, &blob)).await?;
+        target.put_blob(&mut Feed::from_bytes(bytes, &blob)).await?;
     }
     Ok(blob)
 }

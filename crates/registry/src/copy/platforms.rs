@@ -60,7 +60,7 @@ pub(super) async fn choose(
     wanted: &[Platform],
 ) -> Result<(Descriptor, Bytes), CopyError> {
     let Ok(index) = serde_json::from_slice::<Index>(&bytes) else {
-        let platform = of_image(source, &bytes).await?;
+        let platform = image_platform(source, &bytes).await?;
         let there = platform.iter().collect::<Vec<_>>();
         require(source, wanted, &there)?;
         return Ok((Descriptor { platform, ..found }, bytes));
@@ -136,7 +136,7 @@ fn require(source: &Store, wanted: &[Platform], there: &[&Platform]) -> Result<(
 }
 
 /// Reads the platform from an image's config. Artifacts have none.
-async fn of_image(source: &Store, bytes: &[u8]) -> Result<Option<Platform>, CopyError> {
+async fn image_platform(source: &Store, bytes: &[u8]) -> Result<Option<Platform>, CopyError> {
     let Ok(manifest) = serde_json::from_slice::<Manifest>(bytes) else { return Ok(None) };
     if manifest.config.size > LARGEST_CONFIGURATION {
         return Ok(None);
@@ -164,7 +164,7 @@ mod tests {
     }
 
     fn digest(of: &str) -> Digest {
-        Digest::of(of.as_bytes())
+        Digest::compute(of.as_bytes())
     }
 
     #[test]

@@ -42,7 +42,7 @@ impl<'a> Feed<'a> {
     }
 
     /// Reads a blob from memory.
-    pub fn of_bytes(bytes: Bytes, blob: &'a Descriptor) -> Self {
+    pub fn from_bytes(bytes: Bytes, blob: &'a Descriptor) -> Self {
         Self::with(Source::Memory(bytes), blob, Vec::new())
     }
 

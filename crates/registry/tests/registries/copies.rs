@@ -141,9 +141,9 @@ async fn lists_of_referrers_are_read_to_their_last_page() {
     });
     let proxy = proxy.await;
     let store = at(&registries, proxy.address, "a:1").await.store;
-    let found = store.referrers(&Digest::of(b"image")).await.unwrap();
+    let found = store.referrers(&Digest::compute(b"image")).await.unwrap();
     let found: Vec<Digest> = found.iter().map(|it| it.digest).collect();
-    assert_eq!(found, [Digest::of(b"first"), Digest::of(b"second")]);
+    assert_eq!(found, [Digest::compute(b"first"), Digest::compute(b"second")]);
 }
 
 /// Simulates the registry of go-containerregistry (`pkg/registry/manifest.go`).
@@ -166,17 +166,17 @@ async fn a_document_is_found_whatever_type_the_registry_lists() {
     assert_eq!(attached(&store, &image.digest, "a/c").await.unwrap(), []);
 }
 
-type Heard = Mutex<BTreeMap<(Digest, usize), JoinHandle<Option<Digest>>>>;
+type HashTasks = Mutex<BTreeMap<(Digest, usize), JoinHandle<Option<Digest>>>>;
 
 #[derive(Default)]
-struct Hearing(Heard);
+struct Hearing(HashTasks);
 
 impl Listener for Hearing {
     fn layer(&self, image: &Descriptor, at: usize, _: &Descriptor) -> Option<LayerWriter> {
         let (writer, mut reader) = layer_channel();
         let read = std::thread::spawn(move || {
             let mut bytes = Vec::new();
-            reader.read_to_end(&mut bytes).ok().map(|_| Digest::of(&bytes))
+            reader.read_to_end(&mut bytes).ok().map(|_| Digest::compute(&bytes))
         });
         assert!(self.0.lock().unwrap().insert((image.digest, at), read).is_none(), "asked twice");
         Some(writer)
@@ -198,8 +198,8 @@ async fn each_layer_is_heard_once_whether_it_is_sent_or_not() {
         let heard = std::mem::take(&mut *hearing.0.lock().unwrap());
         assert_eq!(heard.len(), 4);
         for ((_, at), heard) in heard {
-            let expected =
-                [noise(9, 100_000), noise(1, 50_000), noise(2, 50_000)].map(|it| Digest::of(&it));
+            let expected = [noise(9, 100_000), noise(1, 50_000), noise(2, 50_000)]
+                .map(|it| Digest::compute(&it));
             let heard = heard.join().unwrap().unwrap();
             assert!(if at == 0 { heard == expected[0] } else { expected[1..].contains(&heard) });
         }

@@ -34,7 +34,7 @@ async fn large(registries: &Registries) -> (Registry, Registry, Image, Digest) {
 async fn a_download_goes_on_where_it_was_cut() {
     let registries = registries();
     let (one, two, _, made) = large(&registries).await;
-    let layer = Digest::of(&noise(7, LARGE)).to_string();
+    let layer = Digest::compute(&noise(7, LARGE)).to_string();
     let cut = first(2);
     let is_layer = move |it: &Seen| it.line.starts_with("GET") && it.line.contains(&layer);
     let proxy = Proxy::start(one.address, move |it| match is_layer(it) && cut() {

@@ -47,14 +47,14 @@ pub(crate) fn noise(seed: u64, length: usize) -> Bytes {
 }
 
 pub(crate) fn descriptor(kind: &str, bytes: &[u8]) -> Value {
-    json!({"mediaType": kind, "digest": Digest::of(bytes), "size": bytes.len()})
+    json!({"mediaType": kind, "digest": Digest::compute(bytes), "size": bytes.len()})
 }
 
 /// Stores a blob and returns its descriptor.
 pub(crate) async fn blob(store: &Store, kind: &str, bytes: Bytes) -> Value {
     let named = descriptor(kind, &bytes);
     let blob: Descriptor = serde_json::from_value(named.clone()).unwrap();
-    store.put_blob(&mut Feed::of_bytes(bytes, &blob)).await.unwrap();
+    store.put_blob(&mut Feed::from_bytes(bytes, &blob)).await.unwrap();
     named
 }
 
@@ -115,7 +115,7 @@ pub(crate) fn skopeo(words: &[&str]) -> Vec<u8> {
 /// Returns a manifest's digest according to skopeo.
 pub(crate) fn digest_by_skopeo(name: &str) -> Digest {
     let words = ["inspect", "--raw", "--tls-verify=false", &format!("docker://{name}")];
-    Digest::of(&skopeo(&words))
+    Digest::compute(&skopeo(&words))
 }
 
 pub(crate) fn oci(folder: &Path, tag: &str) -> String {

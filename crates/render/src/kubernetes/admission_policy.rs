@@ -60,7 +60,7 @@ pub(super) fn admission_policy(cluster: &Cluster, names: &Names, release: &Relea
             ..Default::default()
         },
     };
-    [Object::of(&policy), Object::of(&binding)]
+    [Object::from_resource(&policy), Object::from_resource(&binding)]
 }
 
 /// Returns the API server's defaults for `MatchResources`. The field is compared as a whole, so omitting them would

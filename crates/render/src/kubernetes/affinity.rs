@@ -31,7 +31,7 @@ pub fn zone_each(cluster: &Cluster) -> bool {
 
 /// Requires one server per zone if there are enough zones, or else prefers one per node. Restricts the servers to the
 /// document's zones.
-pub(super) fn of_servers(cluster: &Cluster, names: &Names) -> Affinity {
+pub(super) fn for_servers(cluster: &Cluster, names: &Names) -> Affinity {
     let apart = |topology: &str| PodAffinityTerm {
         label_selector: Some(pods_of(names, Component::Server)),
         topology_key: topology.to_owned(),
@@ -121,14 +121,14 @@ mod tests {
     fn each_server_has_a_zone_of_its_own_while_there_are_zones_enough() {
         let enough = [in_zones(3, &[]), in_zones(3, &["a", "b", "c"]), in_zones(1, &["a"])];
         for cluster in enough {
-            let names = Names::of(&cluster);
-            let anti_affinity = of_servers(&cluster, &names).pod_anti_affinity.unwrap();
+            let names = Names::for_cluster(&cluster);
+            let anti_affinity = for_servers(&cluster, &names).pod_anti_affinity.unwrap();
             assert!(anti_affinity.required_during_scheduling_ignored_during_execution.is_some());
             assert_eq!(spread_of_servers(&cluster, &names), None);
         }
         for cluster in [in_zones(5, &[]), in_zones(3, &["a", "b"])] {
-            let names = Names::of(&cluster);
-            let anti_affinity = of_servers(&cluster, &names).pod_anti_affinity.unwrap();
+            let names = Names::for_cluster(&cluster);
+            let anti_affinity = for_servers(&cluster, &names).pod_anti_affinity.unwrap();
             assert!(anti_affinity.required_during_scheduling_ignored_during_execution.is_none());
             assert!(spread_of_servers(&cluster, &names).is_some());
         }

@@ -12,7 +12,7 @@ use super::pod::DOCUMENT_FILE;
 
 /// The ConfigMap with the document's text.
 pub(super) fn document(names: &Names, text: &str) -> Object {
-    Object::of(&ConfigMap {
+    Object::from_resource(&ConfigMap {
         metadata: metadata(names, Scope::Application, None, names.document()),
         data: Some(BTreeMap::from([(DOCUMENT_FILE.to_owned(), text.to_owned())])),
         ..Default::default()
@@ -24,7 +24,7 @@ pub const TRUST_KEY: &str = "ca.crt";
 
 /// The ConfigMap with the root certificate as PEM.
 pub fn trust(names: &Names, root: &str) -> Object {
-    Object::of(&ConfigMap {
+    Object::from_resource(&ConfigMap {
         metadata: metadata(names, Scope::Application, None, names.trust()),
         data: Some(BTreeMap::from([(TRUST_KEY.to_owned(), root.to_owned())])),
         ..Default::default()

@@ -46,7 +46,7 @@ pub struct Controller {
 impl Controller {
     /// The name of its Deployment, account, Lease and Roles.
     pub fn objects(&self, names: &Names) -> String {
-        names.of_component(self.component)
+        names.component_name(self.component)
     }
 }
 
@@ -54,7 +54,7 @@ impl Controller {
 pub static ALL: [&Controller; 3] = [&CLUSTER, &CERTIFICATES, &IMAGES];
 
 /// Returns the controllers that this cluster needs.
-pub fn of(cluster: &Cluster) -> impl Iterator<Item = &'static Controller> {
+pub fn for_cluster(cluster: &Cluster) -> impl Iterator<Item = &'static Controller> {
     ALL.into_iter().filter(|row| (row.wanted)(cluster))
 }
 

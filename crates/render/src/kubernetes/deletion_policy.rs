@@ -80,5 +80,5 @@ pub(super) fn deletion_policy(names: &Names) -> [Object; 2] {
             ..Default::default()
         },
     };
-    [Object::of(&policy), Object::of(&binding)]
+    [Object::from_resource(&policy), Object::from_resource(&binding)]
 }

@@ -147,7 +147,7 @@ fn leaving_seconds(cluster: &Cluster) -> i64 {
 
 /// Returns the controllers' Deployments, which differ only in their settings.
 pub(super) fn controllers(cluster: &Cluster, names: &Names, release: &Release) -> Vec<Object> {
-    let all = controllers::of(cluster);
+    let all = controllers::for_cluster(cluster);
     all.map(|row| controller(row, cluster, names, release)).collect()
 }
 
@@ -162,7 +162,7 @@ fn controller(row: &Controller, cluster: &Cluster, names: &Names, release: &Rele
         pod::variable("VAULTYARD_CLUSTER", names.cluster()),
         pod::variable("VAULTYARD_NAMESPACE", names.namespace()),
     ]);
-    let labels = names.told_labels().map(|labels| pod::variable(COMMON_LABELS, labels));
+    let labels = names.common_labels_value().map(|labels| pod::variable(COMMON_LABELS, labels));
     container.env.get_or_insert_default().extend(labels);
     container.env.get_or_insert_default().extend((row.variables)(release));
     let name = row.objects(names);
@@ -203,7 +203,7 @@ impl Workload {
             topology_spread_constraints: Some(spread_evenly(names, component)),
             ..placed(cluster, &cluster.kubernetes.services, pod)
         };
-        Object::of(&Deployment {
+        Object::from_resource(&Deployment {
             metadata: metadata(names, scope, Some(component), name),
             spec: Some(DeploymentSpec {
                 replicas: Some(replicas),

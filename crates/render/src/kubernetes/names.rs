@@ -35,21 +35,21 @@ pub struct Names {
 
 impl Names {
     /// The names for this cluster.
-    pub fn of(cluster: &Cluster) -> Self {
+    pub fn for_cluster(cluster: &Cluster) -> Self {
         let common_labels = cluster.kubernetes.labels.clone();
         Self { common_labels, ..Self::new(&cluster.name, &cluster.namespace) }
     }
 
     /// Sets the common labels from the value of [`COMMON_LABELS`].
     #[must_use]
-    pub fn labelled(self, told: &str) -> Self {
-        let labels = told.split(',').filter_map(|label| label.split_once('='));
+    pub fn labelled(self, encoded: &str) -> Self {
+        let labels = encoded.split(',').filter_map(|label| label.split_once('='));
         let labels = labels.map(|(name, value)| (name.to_owned(), value.to_owned()));
         Self { common_labels: labels.collect(), ..self }
     }
 
     /// Returns the value for [`COMMON_LABELS`]. Label names and values cannot contain commas or equals signs.
-    pub(super) fn told_labels(&self) -> Option<String> {
+    pub(super) fn common_labels_value(&self) -> Option<String> {
         let labels = self.common_labels.iter().map(|(name, value)| format!("{name}={value}"));
         let labels: Vec<_> = labels.collect();
         (!labels.is_empty()).then(|| labels.join(","))
@@ -131,18 +131,18 @@ impl Names {
     }
 
     /// The objects of a component in the operations namespace.
-    pub(super) fn of_component(&self, component: Component) -> String {
+    pub(super) fn component_name(&self, component: Component) -> String {
         self.with(component.as_str())
     }
 
     /// The cluster controller's objects, in both namespaces.
     pub fn cluster_controller(&self) -> String {
-        self.of_component(Component::ClusterController)
+        self.component_name(Component::ClusterController)
     }
 
     /// The certificates controller's objects, in both namespaces.
     pub fn certificates_controller(&self) -> String {
-        self.of_component(Component::CertificatesController)
+        self.component_name(Component::CertificatesController)
     }
 
     /// The Role of the unsealers.
@@ -338,7 +338,7 @@ mod tests {
         let mut cluster = sample::cluster(9);
         cluster.name = ClusterName::new(&"v".repeat(ClusterName::LONGEST)).unwrap();
         cluster.namespace = Namespace::new(&"n".repeat(Namespace::LONGEST)).unwrap();
-        let names = Names::of(&cluster);
+        let names = Names::for_cluster(&cluster);
         assert!(DnsName::new(&names.server_host(8)).is_ok());
         assert!(DnsName::new(&names.service_host()).is_ok());
         // A StatefulSet's name plus its revision hash is a label value of at most 63 characters.
@@ -353,7 +353,7 @@ mod tests {
 
     #[test]
     fn no_secret_has_the_name_of_another() {
-        let names = Names::of(&sample::cluster(3));
+        let names = Names::for_cluster(&sample::cluster(3));
         let mut all = names.key_secrets();
         all.extend([names.server_certificates(), names.identities(), names.proxy_certificate()]);
         all.extend([names.key_files(), names.public_certificate()]);
@@ -362,7 +362,7 @@ mod tests {
 
     #[test]
     fn attempts_have_four_digits() {
-        let names = Names::of(&sample::cluster(3));
+        let names = Names::for_cluster(&sample::cluster(3));
         assert_eq!(names.intent(1), "vault-intent-0001");
         assert_eq!(names.keys(32), "vault-keys-0032");
         assert_eq!(names.server_host(2), "vault-2.vault-servers.vault.svc");

@@ -20,5 +20,5 @@ fn namespace(names: &Names, name: &str) -> Object {
         |mode: &str| (format!("pod-security.kubernetes.io/{mode}"), "restricted".to_owned());
     let levels = BTreeMap::from(["enforce", "audit", "warn"].map(level));
     metadata.labels.get_or_insert_default().extend(levels);
-    Object::of(&Namespace { metadata, ..Default::default() })
+    Object::from_resource(&Namespace { metadata, ..Default::default() })
 }

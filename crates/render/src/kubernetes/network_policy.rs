@@ -32,7 +32,7 @@ use super::release::Release;
 pub(super) const NAMESPACE: &str = "kubernetes.io/metadata.name";
 
 /// The policies of the application namespace.
-pub(super) fn of_the_application(cluster: &Cluster, names: &Names, ports: &Ports) -> Vec<Object> {
+pub(super) fn application_policies(cluster: &Cluster, names: &Names, ports: &Ports) -> Vec<Object> {
     vec![
         deny(names, Scope::Application),
         servers(cluster, names, ports),
@@ -41,15 +41,19 @@ pub(super) fn of_the_application(cluster: &Cluster, names: &Names, ports: &Ports
 }
 
 /// The policies of the operations namespace.
-pub(super) fn of_operations(cluster: &Cluster, names: &Names, release: &Release) -> Vec<Object> {
-    let controllers = controllers::of(cluster);
+pub(super) fn operations_policies(
+    cluster: &Cluster,
+    names: &Names,
+    release: &Release,
+) -> Vec<Object> {
+    let controllers = controllers::for_cluster(cluster);
     let controllers = controllers.map(|row| controller(cluster, names, release, row));
     [deny(names, Scope::Operations)].into_iter().chain(controllers).collect()
 }
 
 /// Denies all ingress and egress of this cluster's pods. Other pods in the namespace are unaffected.
 fn deny(names: &Names, scope: Scope) -> Object {
-    Object::of(&NetworkPolicy {
+    Object::from_resource(&NetworkPolicy {
         metadata: metadata(names, scope, None, names.deny()),
         spec: Some(NetworkPolicySpec {
             pod_selector: Some(pods_of_all(names)),
@@ -66,8 +70,10 @@ fn servers(cluster: &Cluster, names: &Names, ports: &Ports) -> Object {
     let proxy = peer(names, Component::Proxy, Scope::Application, Scope::Application);
     let controller =
         |row: &Controller| peer(names, row.component, Scope::Operations, Scope::Application);
-    let controllers =
-        controllers::of(cluster).filter(|row| row.speaks_to_servers).map(controller).collect();
+    let controllers = controllers::for_cluster(cluster)
+        .filter(|row| row.speaks_to_servers)
+        .map(controller)
+        .collect();
     let (to_api_server, open) = api_server::server_clients(cluster, ports);
     policy(
         names,
@@ -87,7 +93,7 @@ fn servers(cluster: &Cluster, names: &Names, ports: &Ports) -> Object {
                 .into_iter()
                 .chain(to_api_server)
                 .chain(keys::server_clients(cluster, &open))
-                .chain(registries::of_plugins(cluster, &open))
+                .chain(registries::plugin_egress(cluster, &open))
                 .chain(egress::server_clients(cluster))
                 .collect(),
         },
@@ -145,7 +151,7 @@ struct Policy {
 
 fn policy(names: &Names, policy: Policy) -> Object {
     let Policy { component, scope, name, ingress, egress } = policy;
-    Object::of(&NetworkPolicy {
+    Object::from_resource(&NetworkPolicy {
         metadata: metadata(names, scope, Some(component), name),
         spec: Some(NetworkPolicySpec {
             pod_selector: Some(pods_of(names, component)),

@@ -23,7 +23,7 @@ pub struct Object {
 }
 
 impl Object {
-    pub(super) fn of<T>(typed: &T) -> Self
+    pub(super) fn from_resource<T>(typed: &T) -> Self
     where
         T: Resource + Metadata<Ty = ObjectMeta> + Serialize,
     {

@@ -72,13 +72,13 @@ pub(super) fn objects(cluster: &Cluster, names: &Names) -> Vec<Object> {
 
 /// Returns whether this is one of the document's optional objects.
 pub fn includes(cluster: &Cluster, object: &Object) -> bool {
-    objects(cluster, &Names::of(cluster)).iter().any(|optional| optional.is(object))
+    objects(cluster, &Names::for_cluster(cluster)).iter().any(|optional| optional.is(object))
 }
 
 /// Returns the optional objects that the document does not request, by kind and name only. Any that exist with our
 /// labels are left over from an earlier document, and may still expose the cluster.
 pub fn unwanted(cluster: &Cluster) -> Vec<Object> {
-    let names = Names::of(cluster);
+    let names = Names::for_cluster(cluster);
     let bare = |resource: &Resource, name: String| resource.object(&names, name, json!({}));
     let named_alike = RESOURCES.iter().filter(|resource| **resource != dashboard::RESOURCE);
     let mut all: Vec<Object> =

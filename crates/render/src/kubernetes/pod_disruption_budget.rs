@@ -12,7 +12,7 @@ use super::object::Object;
 
 /// Keeps a quorum of servers available. A single server has no budget, because a drain would wait forever. For the same
 /// reason only one of two servers must stay, which occurs during scaling.
-pub(super) fn of_servers(cluster: &Cluster, names: &Names) -> Option<Object> {
+pub(super) fn for_servers(cluster: &Cluster, names: &Names) -> Option<Object> {
     let name = names.stateful_set().to_owned();
     let least = match cluster.servers.replicas.count() {
         0 | 1 => return None,
@@ -23,13 +23,13 @@ pub(super) fn of_servers(cluster: &Cluster, names: &Names) -> Option<Object> {
 }
 
 /// Keeps one proxy available, if there are several.
-pub(super) fn of_proxies(cluster: &Cluster, names: &Names) -> Option<Object> {
+pub(super) fn for_proxies(cluster: &Cluster, names: &Names) -> Option<Object> {
     (deployment::proxies(cluster) > 1).then(|| budget(names, Component::Proxy, names.proxy(), 1))
 }
 
 /// An unready pod may always be evicted, because it often needs another node.
 fn budget(names: &Names, component: Component, name: String, least: i32) -> Object {
-    Object::of(&PodDisruptionBudget {
+    Object::from_resource(&PodDisruptionBudget {
         metadata: metadata(names, Scope::Application, Some(component), name),
         spec: Some(PodDisruptionBudgetSpec {
             min_available: Some(IntOrString::Int(least)),

@@ -87,14 +87,15 @@ mod tests {
 
     #[test]
     fn what_the_controller_is_told_it_reads() {
-        let told = [
+        let encoded = [
             (API_SERVER_PORTS, "8443,16443"),
             (DNS_PORTS, "5353"),
             (API_SERVER_ADDRESSES, "10.96.0.1:443,[fd00::1]:6443"),
         ]
         .map(|(name, text)| (name, text.to_owned()));
-        let ports = Ports::read(|name| told.iter().find(|it| it.0 == name).map(|it| it.1.clone()));
-        assert_eq!(Vec::from_iter(ports.variables()), told);
+        let ports =
+            Ports::read(|name| encoded.iter().find(|it| it.0 == name).map(|it| it.1.clone()));
+        assert_eq!(Vec::from_iter(ports.variables()), encoded);
         assert_eq!(Ports::read(|_| Some("16443,8443".to_owned())).api_server, ports.api_server);
         assert_eq!(Ports::default().variables().count(), 0);
         assert_eq!(Ports::read(|_| None), Ports::default());
@@ -103,7 +104,7 @@ mod tests {
     #[test]
     fn the_usual_ports_need_not_be_told() {
         let seen = Ports { api_server: [6443, 16443].into(), dns: [53].into(), ..Ports::default() };
-        let told = Vec::from_iter(Ports::default().and(seen).variables());
-        assert_eq!(told, [(API_SERVER_PORTS, "16443".to_owned())]);
+        let encoded = Vec::from_iter(Ports::default().and(seen).variables());
+        assert_eq!(encoded, [(API_SERVER_PORTS, "16443".to_owned())]);
     }
 }

@@ -42,7 +42,7 @@ pub(super) fn roles(cluster: &Cluster, names: &Names) -> Vec<Object> {
     let mut all: Vec<Object> = [
         review_of_tokens(names),
         looks_at_nodes(names),
-        unsealer.role(names, application, names.unsealer(), of_unsealers(names)),
+        unsealer.role(names, application, names.unsealer(), unsealer_rules(names)),
         unsealer.role(names, operations, names.token_reviewer(), reviewer),
     ]
     .into_iter()
@@ -51,7 +51,7 @@ pub(super) fn roles(cluster: &Cluster, names: &Names) -> Vec<Object> {
     if !cluster.dns.sources.is_empty() {
         all.extend(reads_sources(cluster, names));
     }
-    for controller in controllers::of(cluster) {
+    for controller in controllers::for_cluster(cluster) {
         let (component, name) = (controller.component, controller.objects(names));
         let account = Account { component, name: name.clone(), namespace: names.operations() };
         let mut own = vec![rule("coordination.k8s.io", "leases", [name.clone()], KEEP)];
@@ -69,7 +69,7 @@ pub(super) fn tokens_of(account: String) -> PolicyRule {
 }
 
 /// Unsealers may create and read keys. The Secrets are immutable, and only the probe may be deleted.
-fn of_unsealers(names: &Names) -> Vec<PolicyRule> {
+fn unsealer_rules(names: &Names) -> Vec<PolicyRule> {
     vec![
         rule("", "secrets", names.key_secrets(), CREATE),
         rule("", "secrets", [names.keys_probe()], ["delete"]),
@@ -130,7 +130,7 @@ fn everywhere(names: &Names, name: String, rules: Vec<PolicyRule>, account: Stri
         role_ref: role_ref("ClusterRole", name),
         subjects: Some(vec![subject(account, names.operations())]),
     };
-    [Object::of(&role), Object::of(&binding)]
+    [Object::from_resource(&role), Object::from_resource(&binding)]
 }
 
 pub(super) fn rule(
@@ -183,6 +183,6 @@ impl Account<'_> {
             role_ref: role_ref("Role", name),
             subjects: Some(vec![subject(self.name.clone(), self.namespace)]),
         };
-        [Object::of(&role), Object::of(&binding)]
+        [Object::from_resource(&role), Object::from_resource(&binding)]
     }
 }

@@ -50,7 +50,7 @@ pub fn server_configuration(
     believed: &[Network],
     paths: &Paths,
 ) -> String {
-    let names = Names::of(cluster);
+    let names = Names::for_cluster(cluster);
     let own = server.ordinal();
     let url = |ordinal, port| format!("https://{}:{port}", names.server_host(ordinal));
     let endpoints = Endpoints {
@@ -100,7 +100,7 @@ pub fn throw_away(
     api: SocketAddr,
     raft: SocketAddr,
 ) -> String {
-    let names = Names::of(cluster);
+    let names = Names::for_cluster(cluster);
     let url = |here: SocketAddr, port| match of {
         Some(server) => format!("https://{}:{port}", names.server_host(server.ordinal())),
         None => format!("https://{here}"),

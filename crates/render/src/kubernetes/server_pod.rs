@@ -52,7 +52,7 @@ pub const SERVER: &str = "server";
 /// The sidecar.
 pub const UNSEALER: &str = "unsealer";
 /// The container that runs temporary servers.
-pub const PROVER: &str = "prover";
+pub const RESTORE_TESTER: &str = "prover";
 
 /// The unsealer's `postStart` hook, which writes the server's files. No other container starts until it has finished.
 pub const PREPARE: [&str; 3] = ["vaultyard", "controller", "prepare"];
@@ -73,9 +73,9 @@ pub(super) fn server_pod(cluster: &Cluster, names: &Names, release: &Release) ->
         share_process_namespace: Some(true),
         termination_grace_period_seconds: Some(GRACE_SECONDS),
         init_containers: Some(vec![unsealer(cluster, release)]),
-        containers: vec![server(cluster, release), prover(cluster, release)],
+        containers: vec![server(cluster, release), restore_tester_container(cluster, release)],
         volumes: Some(volumes(cluster, names)),
-        affinity: Some(affinity::of_servers(cluster, names)),
+        affinity: Some(affinity::for_servers(cluster, names)),
         topology_spread_constraints: affinity::spread_of_servers(cluster, names),
         ..pod::hardened(names.stateful_set())
     }
@@ -119,7 +119,7 @@ pub fn entries<'a>(
     }
     let secret = match &cluster.keys.files_secret {
         Some(name) => name.to_string(),
-        None => Names::of(cluster).key_files(),
+        None => Names::for_cluster(cluster).key_files(),
     };
     (!entries.is_empty()).then_some(KeyFiles { secret, entries })
 }
@@ -225,12 +225,12 @@ fn unsealer(cluster: &Cluster, release: &Release) -> Container {
 /// The container that runs temporary servers from the server's binary. It has the server's mounts and none of the
 /// unsealer's, because that binary may have been tampered with. It requests no resources for the short-lived temporary
 /// server, but has a server's memory limit.
-fn prover(cluster: &Cluster, release: &Release) -> Container {
+fn restore_tester_container(cluster: &Cluster, release: &Release) -> Container {
     let limit_mib = pod::LIMIT_MIB + (cluster.servers.resources.limits.memory >> 20);
     Container {
         resources: Some(pod::small(limit_mib)),
         volume_mounts: Some(folders_of_servers(cluster)),
-        ..pod::controller(PROVER, PROVER, &release.vaultyard)
+        ..pod::controller(RESTORE_TESTER, RESTORE_TESTER, &release.vaultyard)
     }
 }
 

@@ -15,7 +15,7 @@ use super::{optional, pod};
 /// The headless Service, which only Vaultyard's components use. It publishes unready pods, because sealed servers must
 /// find each other to be unsealed.
 pub(super) fn servers(names: &Names) -> Object {
-    Object::of(&Service {
+    Object::from_resource(&Service {
         metadata: metadata(names, Scope::Application, Some(Component::Server), names.servers()),
         spec: Some(ServiceSpec {
             cluster_ip: Some("None".to_owned()),
@@ -42,7 +42,7 @@ pub(super) fn proxy(cluster: &Cluster, names: &Names) -> Object {
         app_protocol: optional::application_protocol(cluster),
         ..port("https", 443, pod::API)
     };
-    Object::of(&Service {
+    Object::from_resource(&Service {
         metadata: ObjectMeta {
             annotations: (!annotations.is_empty()).then_some(annotations),
             ..metadata(names, Scope::Application, Some(Component::Proxy), names.service())

@@ -12,7 +12,7 @@ use super::object::Object;
 /// All accounts of the cluster.
 pub(super) fn service_accounts(cluster: &Cluster, names: &Names) -> Vec<Object> {
     let account = |scope, component, name: String| {
-        Object::of(&ServiceAccount {
+        Object::from_resource(&ServiceAccount {
             metadata: metadata(names, scope, component, name),
             automount_service_account_token: Some(false),
             ..Default::default()
@@ -24,7 +24,7 @@ pub(super) fn service_accounts(cluster: &Cluster, names: &Names) -> Vec<Object> 
         servers(cluster, names),
         account(Scope::Application, Some(Component::Proxy), names.proxy()),
     ];
-    all.extend(controllers::of(cluster).map(controller));
+    all.extend(controllers::for_cluster(cluster).map(controller));
     // No pod runs as these. Their tokens are requested on demand.
     let others = [names.administrator(), names.token_reviewer(), names.node_reader()];
     all.extend(others.map(|name| account(Scope::Operations, None, name)));
@@ -39,7 +39,7 @@ fn servers(cluster: &Cluster, names: &Names) -> Object {
     if !annotations.is_empty() {
         metadata.annotations = Some(annotations.clone());
     }
-    Object::of(&ServiceAccount {
+    Object::from_resource(&ServiceAccount {
         metadata,
         automount_service_account_token: Some(false),
         ..Default::default()

@@ -22,7 +22,7 @@ use super::object::Object;
 use super::placement::placed;
 use super::release::Release;
 use super::server_configuration::configuration_hash;
-use super::server_pod::{DATA, PROVER, SERVER, UNSEALER, server_pod};
+use super::server_pod::{DATA, RESTORE_TESTER, SERVER, UNSEALER, server_pod};
 
 /// The pod annotation that changes when the configuration requires a restart.
 pub const CONFIGURATION_HASH: &str = "vaultyard.dev/configuration-hash";
@@ -52,7 +52,7 @@ pub(super) fn stateful_set(
     let keep = || Some("Retain".to_owned());
     let pod = server_pod(cluster, names, release);
     let component = Some(Component::Server);
-    Object::of(&StatefulSet {
+    Object::from_resource(&StatefulSet {
         metadata: metadata(names, Scope::Application, component, names.stateful_set()),
         spec: Some(StatefulSetSpec {
             service_name: Some(names.servers()),
@@ -91,7 +91,7 @@ fn annotations(cluster: &Cluster) -> BTreeMap<String, String> {
     let mut all = BTreeMap::from([(CONFIGURATION_HASH.to_owned(), configuration_hash(cluster))]);
     let without = match cluster.asked_seal() {
         Some(Seal::Awskms(_)) => (!cluster.keeps_at_aws()).then(|| UNSEALER.to_owned()),
-        _ => cluster.keeps_at_aws().then(|| format!("{PROVER},{SERVER}")),
+        _ => cluster.keeps_at_aws().then(|| format!("{RESTORE_TESTER},{SERVER}")),
     };
     all.extend(without.map(|without| (WITHOUT_AWS_ROLE.to_owned(), without)));
     let plugins: Vec<_> = cluster.servers.plugins.iter().map(Plugin::file).collect();

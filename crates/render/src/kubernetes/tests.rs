@@ -105,10 +105,10 @@ fn every_object_and_every_pod_has_the_labels_that_all_must_have() {
         }
     }
     // The Secrets that the controllers write need the labels too.
-    let names = Names::of(&cluster);
-    let told =
-        Names::new(&cluster.name, &cluster.namespace).labelled(&names.told_labels().unwrap());
-    assert_eq!(told, names);
+    let names = Names::for_cluster(&cluster);
+    let encoded = Names::new(&cluster.name, &cluster.namespace)
+        .labelled(&names.common_labels_value().unwrap());
+    assert_eq!(encoded, names);
 }
 
 /// Returns the name and pod spec of every workload.
@@ -274,7 +274,7 @@ fn the_cluster_controller_may_write_exactly_what_it_keeps() {
             .collect();
         let lease = "vault-cluster-controller".to_owned();
         kept.insert(("vault-operations".to_owned(), "leases".to_owned(), lease));
-        let names = Names::of(&cluster);
+        let names = Names::for_cluster(&cluster);
         let mut beside = |resource: &str, objects: Vec<String>| {
             let of = |name| ("vault".to_owned(), resource.to_owned(), name);
             kept.extend(objects.into_iter().map(of));
@@ -437,7 +437,7 @@ fn the_files_of_the_servers_own_seal_are_theirs_alone() {
         mounts.any(|mount| mount["name"] == server_pod::SEAL_FILES)
     };
     let seeing: Vec<_> = containers(pod).filter(sees).map(|it| &it["name"]).collect();
-    assert_eq!(seeing, [server_pod::SERVER, server_pod::PROVER]);
+    assert_eq!(seeing, [server_pod::SERVER, server_pod::RESTORE_TESTER]);
     let server = cluster.name.server(0);
     let text = server_configuration::server_configuration(
         &cluster,
@@ -482,7 +482,7 @@ fn the_prover_sees_what_the_server_sees() {
         let mounts: Vec<_> = mounts.filter(|it| it["subPath"] != server_pod::REVIEWER).collect();
         (json!(mounts), container["env"].to_string().contains("secretKeyRef"))
     };
-    assert_eq!(seen(server_pod::PROVER), seen(server_pod::SERVER));
+    assert_eq!(seen(server_pod::RESTORE_TESTER), seen(server_pod::SERVER));
 }
 
 #[test]

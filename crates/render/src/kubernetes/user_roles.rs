@@ -32,7 +32,7 @@ fn role(of: &str, rules: &[(&str, &[&str])]) -> Object {
         (MANAGED_BY.to_owned(), VAULTYARD.to_owned()),
         (format!("rbac.authorization.k8s.io/aggregate-to-{of}"), "true".to_owned()),
     ];
-    Object::of(&ClusterRole {
+    Object::from_resource(&ClusterRole {
         metadata: ObjectMeta {
             name: Some(format!("vaultyard-{of}")),
             labels: Some(labels.into()),

@@ -8,7 +8,7 @@ use super::needs::{DATA_ROLE, Folder, KEEPS, Key, Needs, PROBES, Reach, SNAPSHOT
 
 /// Renders a script of `gcloud` commands that creates the missing resources.
 pub fn gcloud(cluster: &Cluster) -> String {
-    let needs = Needs::of(cluster);
+    let needs = Needs::for_cluster(cluster);
     if needs.is_empty() {
         return format!("# The cluster {} needs nothing at Google beforehand.\n", needs.cluster);
     }

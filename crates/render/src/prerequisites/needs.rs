@@ -100,8 +100,8 @@ impl Key {
 
 impl Needs {
     /// Collects the prerequisites of a document.
-    pub(super) fn of(cluster: &Cluster) -> Self {
-        let names = Names::of(cluster);
+    pub(super) fn for_cluster(cluster: &Cluster) -> Self {
+        let names = Names::for_cluster(cluster);
         let front = cluster.ingress.front.as_ref();
         let google = front.and_then(|front| front.google.as_ref());
         let reach = front.map_or(Reach::Global, |front| reach(&front.way));

@@ -8,7 +8,7 @@ use super::needs::{DATA_ROLE, KEEPS, Key, Needs, PROBES, Reach, SNAPSHOTS};
 
 /// Renders resources of the `google` provider, as a standalone module.
 pub fn terraform(cluster: &Cluster) -> String {
-    let needs = Needs::of(cluster);
+    let needs = Needs::for_cluster(cluster);
     if needs.is_empty() {
         return format!("# The cluster {} needs nothing at Google beforehand.\n", needs.cluster);
     }

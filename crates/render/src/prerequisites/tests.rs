@@ -42,7 +42,7 @@ fn keys_at_google(mut cluster: Cluster) -> Cluster {
 fn snapshots_at_google(mut cluster: Cluster, bucket: &str) -> Cluster {
     cluster.snapshots.store = Store::GoogleStorage {
         bucket: Bucket::new(bucket).unwrap(),
-        prefix: Prefix::of_snapshots(&cluster.name),
+        prefix: Prefix::for_snapshots(&cluster.name),
     };
     cluster
 }

@@ -11,13 +11,13 @@ use vaultyard_model::cluster::{
 /// is disabled (OpenBao, "Seal migration").
 pub(super) fn stanza(seal: &Seal, given_up: bool) -> Json {
     let entries = match seal {
-        Seal::Transit(transit) => of_transit(transit),
-        Seal::Gcpckms(google) => of_google(google),
-        Seal::Awskms(aws) => of_aws(aws),
-        Seal::Azurekeyvault(azure) => of_azure(azure),
-        Seal::Pkcs11(module) => of_module(module),
-        Seal::Kmip(kmip) => of_kmip(kmip),
-        Seal::Static(keys) => of_static(keys),
+        Seal::Transit(transit) => transit_entries(transit),
+        Seal::Gcpckms(google) => google_entries(google),
+        Seal::Awskms(aws) => aws_entries(aws),
+        Seal::Azurekeyvault(azure) => azure_entries(azure),
+        Seal::Pkcs11(module) => pkcs11_entries(module),
+        Seal::Kmip(kmip) => kmip_entries(kmip),
+        Seal::Static(keys) => static_entries(keys),
     };
     let disabled = given_up.then(|| ("disabled", Some("true".to_owned())));
     let present =
@@ -35,7 +35,7 @@ fn in_file(path: &Path) -> String {
     format!("file://{}", path.display())
 }
 
-fn of_transit(transit: &TransitSeal) -> Entries {
+fn transit_entries(transit: &TransitSeal) -> Entries {
     let TransitSeal { address, mount_path, key_name, token_file, .. } = transit;
     let ca = transit.tls_ca_cert.as_ref();
     vec![
@@ -49,7 +49,7 @@ fn of_transit(transit: &TransitSeal) -> Entries {
     ]
 }
 
-fn of_google(google: &GoogleSeal) -> Entries {
+fn google_entries(google: &GoogleSeal) -> Entries {
     let GoogleSeal { project, region, key_ring, crypto_key, credentials } = google;
     vec![
         ("project", Some(project.to_string())),
@@ -60,7 +60,7 @@ fn of_google(google: &GoogleSeal) -> Entries {
     ]
 }
 
-fn of_aws(aws: &AwsSeal) -> Entries {
+fn aws_entries(aws: &AwsSeal) -> Entries {
     let AwsSeal { region, kms_key_id, endpoint } = aws;
     vec![
         ("region", Some(region.to_string())),
@@ -69,7 +69,7 @@ fn of_aws(aws: &AwsSeal) -> Entries {
     ]
 }
 
-fn of_azure(azure: &AzureSeal) -> Entries {
+fn azure_entries(azure: &AzureSeal) -> Entries {
     let AzureSeal { tenant_id, vault_name, key_name } = azure;
     vec![
         ("tenant_id", Some(tenant_id.to_string())),
@@ -78,7 +78,7 @@ fn of_azure(azure: &AzureSeal) -> Entries {
     ]
 }
 
-fn of_module(module: &Pkcs11Seal) -> Entries {
+fn pkcs11_entries(module: &Pkcs11Seal) -> Entries {
     vec![
         ("lib", Some(module.library.display().to_string())),
         ("token_label", Some(module.token_label.to_string())),
@@ -88,7 +88,7 @@ fn of_module(module: &Pkcs11Seal) -> Entries {
     ]
 }
 
-fn of_kmip(kmip: &KmipSeal) -> Entries {
+fn kmip_entries(kmip: &KmipSeal) -> Entries {
     vec![
         ("endpoint", Some(kmip.endpoint.0.to_string())),
         ("kms_key_id", Some(kmip.kms_key_id.to_string())),
@@ -100,7 +100,7 @@ fn of_kmip(kmip: &KmipSeal) -> Entries {
     ]
 }
 
-fn of_static(StaticSeal { current, previous }: &StaticSeal) -> Entries {
+fn static_entries(StaticSeal { current, previous }: &StaticSeal) -> Entries {
     vec![
         ("current_key_id", Some(current.id.to_string())),
         ("current_key", Some(in_file(&current.file))),

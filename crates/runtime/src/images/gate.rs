@@ -40,7 +40,7 @@ impl Inventories {
     ///
     /// # Errors
     /// Fails if the image cannot be read.
-    pub async fn of(&mut self, image: &Image) -> Result<Listed, Failure> {
+    pub async fn inventory_for(&mut self, image: &Image) -> Result<Listed, Failure> {
         let digest = match &image.version {
             Some(Version::Digest(digest) | Version::Tag(_, Some(digest))) => *digest,
             _ => image.resolve().await.map_err(failed)?.0.digest,
@@ -135,7 +135,7 @@ impl<'a> Gate<'a> {
                     self.progress.waiting(format!("checking the image {}:{tag}", store.place()));
                     let image =
                         Image { store: store.clone(), version: Some(Version::Tag(tag, None)) };
-                    let Ok(other) = inventories.of(&image).await else { continue };
+                    let Ok(other) = inventories.inventory_for(&image).await else { continue };
                     if self.judge(&other, store, store).await.is_ok_and(|it| it.is_allowed()) {
                         let image = format!("{}@{}", store.place(), other.digest);
                         return Some(Fixed { version, image });

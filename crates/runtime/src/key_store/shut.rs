@@ -14,7 +14,7 @@ pub(super) struct Shut {
 }
 
 impl Shut {
-    pub(super) fn of(store: &Store, failure: &Failure) -> Self {
+    pub(super) fn from_failure(store: &Store, failure: &Failure) -> Self {
         Self { place: format!("bucket {store}"), why: failure.in_full() }
     }
 

@@ -129,7 +129,7 @@ impl AccessReconciler {
             true => self.damage.check(server_clients, &self.ports.settings, true, now).await,
             false => None,
         };
-        if let Some(Reason::Failed { step: Step::ProveLogins | Step::Sweep, .. }) = &round.held {
+        if let Some(Reason::Failed { step: Step::VerifyLogins | Step::Sweep, .. }) = &round.held {
             // Both the root token and the logins were rejected, so reload the keys.
             self.access = None;
         }

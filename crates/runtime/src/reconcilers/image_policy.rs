@@ -57,7 +57,7 @@ struct Judged {
     of: Basis,
     /// When the verdict can change even if its inputs do not.
     again: Option<Timestamp>,
-    told: Result<String, Waiting>,
+    status_text: Result<String, Waiting>,
 }
 
 impl ImagePolicyReconciler {
@@ -99,15 +99,15 @@ impl ImagePolicyReconciler {
             .await
             .map_err(|it| messages::unknown(it.to_string()))?;
         self.listed = listed;
-        let (again, told) = match verdicts {
+        let (again, status_text) = match verdicts {
             // Permissions can change without changing the stamp.
             Err(why) => (Some(now), Err(messages::unknown(why))),
             Ok(verdicts) => {
                 let again = verdicts.iter().filter_map(|(_, verdict)| verdict.again).min();
-                (again, messages::told(software, &verdicts, self.folder.as_deref()))
+                (again, messages::status_message(software, &verdicts, self.folder.as_deref()))
             }
         };
-        self.judged = Some(Judged { of, again, told });
+        self.judged = Some(Judged { of, again, status_text });
         Ok(())
     }
 }
@@ -187,17 +187,17 @@ fn advisories(folder: &Path) -> Vec<PathBuf> {
 impl Reconciler for ImagePolicyReconciler {
     async fn reconcile(&mut self, now: Timestamp) -> ReconcileOutcome {
         let looked = self.look(now).await;
-        let told = looked.and_then(|()| match &self.judged {
-            Some(Judged { told: Err(waiting), .. }) => Err(waiting.clone()),
+        let status_text = looked.and_then(|()| match &self.judged {
+            Some(Judged { status_text: Err(waiting), .. }) => Err(waiting.clone()),
             _ => Ok(()),
         });
-        let next = if self.judged.is_none() && told.is_err() { SOON } else { IDLE_INTERVAL };
-        ReconcileOutcome { did: None, waiting: told.err(), next }
+        let next = if self.judged.is_none() && status_text.is_err() { SOON } else { IDLE_INTERVAL };
+        ReconcileOutcome { did: None, waiting: status_text.err(), next }
     }
 
     fn found(&self) -> Option<String> {
         match &self.judged {
-            Some(judged) => judged.told.as_ref().ok().cloned(),
+            Some(judged) => judged.status_text.as_ref().ok().cloned(),
             None => Some("the document no longer has an image policy".to_owned()),
         }
     }

@@ -164,9 +164,9 @@ mod tests {
         see.send_replace(Some(led_by(0)));
         assert_eq!(reconciler.reconcile(at(2)).await.waiting, None, "another looks");
         see.send_replace(Some(led_by(1)));
-        let told = reconciler.reconcile(at(3)).await.waiting.unwrap();
-        assert!(told.reason.contains("holds no keys"), "{}", told.reason);
-        assert!(told.reason.contains("restart nothing"), "{}", told.reason);
+        let reported = reconciler.reconcile(at(3)).await.waiting.unwrap();
+        assert!(reported.reason.contains("holds no keys"), "{}", reported.reason);
+        assert!(reported.reason.contains("restart nothing"), "{}", reported.reason);
         assert!(!reconciler.is_due(at(7)) && reconciler.is_due(at(8)), "looked at again soon");
     }
 }

@@ -27,7 +27,7 @@ const BUSY: Duration = Duration::from_secs(5);
 const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The maximum number of records to report, failing ones first.
-const MOST_TOLD: usize = 200;
+const MAX_REPORTED: usize = 200;
 /// The number of concurrent record queries.
 const AT_ONCE: usize = 16;
 
@@ -65,7 +65,7 @@ pub struct Names {
     /// The precondition for publishing the host name.
     pub after: After,
     /// Publishes the state of each record.
-    pub told: watch::Sender<Vec<Record>>,
+    pub records_tx: watch::Sender<Vec<Record>>,
     /// The results of the previous round.
     pub before: Before,
 }
@@ -105,8 +105,8 @@ impl Reconciler for Names {
         let next =
             if waiting.is_some() || rows.iter().any(is_wrong) { BUSY } else { IDLE_INTERVAL };
         rows.sort_by_key(|row| (row.name != self.host.as_str(), !is_wrong(row)));
-        rows.truncate(MOST_TOLD);
-        self.told.send_if_modified(|last| {
+        rows.truncate(MAX_REPORTED);
+        self.records_tx.send_if_modified(|last| {
             let news = *last != rows;
             *last = rows;
             news
@@ -333,7 +333,7 @@ mod tests {
 
     fn wanted(name: &str) -> Wanted {
         Wanted {
-            name: RecordName::of(&DnsName::new(name).unwrap()),
+            name: RecordName::from_host(&DnsName::new(name).unwrap()),
             kind: RecordKind::A,
             ttl: None,
             values: BTreeSet::from(["192.0.2.1".to_owned()]),
@@ -359,14 +359,14 @@ mod tests {
             naming: Naming::default(),
             approved: watch::channel(None).1,
             after: After::NOTHING,
-            told: watch::channel(Vec::new()).0,
+            records_tx: watch::channel(Vec::new()).0,
             before: Before::default(),
         };
         assert_eq!(names.reconcile(Timestamp::UNIX_EPOCH).await.did, Some("changed"));
         desired.send_replace(Desired { records: vec![host], ..Desired::default() });
         assert_eq!(names.reconcile(Timestamp::UNIX_EPOCH).await.waiting, None);
-        let told = names.told.borrow().clone();
-        let kept = told.iter().find(|row| row.name == other.name.as_str()).unwrap();
-        assert!(kept.published.as_ref().unwrap().error.is_some(), "{told:?}");
+        let records_tx = names.records_tx.borrow().clone();
+        let kept = records_tx.iter().find(|row| row.name == other.name.as_str()).unwrap();
+        assert!(kept.published.as_ref().unwrap().error.is_some(), "{records_tx:?}");
     }
 }

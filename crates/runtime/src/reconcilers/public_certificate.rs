@@ -154,14 +154,14 @@ struct Lacking {
 }
 
 impl Lacking {
-    fn of(reason: String, next: Duration) -> Self {
+    fn with_reason(reason: String, next: Duration) -> Self {
         Self { reason, stuck: false, next }
     }
 }
 
 impl PublicCertificate {
     async fn keep(&mut self, now: Timestamp) -> Result<Option<&'static str>, Lacking> {
-        let cannot = |why: String| Lacking::of(why, HELD);
+        let cannot = |why: String| Lacking::with_reason(why, HELD);
         let kept = self.store.certificate().await.map_err(cannot)?;
         let kept = kept.and_then(|issued| {
             let certificate = Certificate::from_pem(issued.chain.as_bytes()).ok()?;
@@ -172,7 +172,7 @@ impl PublicCertificate {
             // An order can take minutes.
             if self.after.lacks().is_none() && !std::mem::replace(&mut self.found.announced, true) {
                 let reason = format!("ordering the certificate from {}", self.directory);
-                return Err(Lacking::of(reason, Duration::ZERO));
+                return Err(Lacking::with_reason(reason, Duration::ZERO));
             }
             return self.order(None, now).await.map(|()| Some("ordered"));
         };
@@ -215,7 +215,7 @@ impl PublicCertificate {
             "the new certificate was never served, so the previous one was restored: {why}"
         );
         tracing::warn!("{reason}");
-        let failed = |why: String| Lacking::of(why, HELD);
+        let failed = |why: String| Lacking::with_reason(why, HELD);
         let until = now + NEXT_TRY;
         let noted = Record::unseen(self.store.as_ref(), &self.names, (now, until), reason.clone());
         noted.await.map_err(|error| failed(error.why))?;
@@ -249,11 +249,11 @@ impl PublicCertificate {
 
     async fn order(&mut self, replaces: Option<&str>, now: Timestamp) -> Result<(), Lacking> {
         if let Some(waiting) = self.after.lacks() {
-            return Err(Lacking::of(waiting.reason, BUSY));
+            return Err(Lacking::with_reason(waiting.reason, BUSY));
         }
         let failed = |error: vaultyard_certificates::acme::AcmeError| Lacking {
             stuck: error.of == Failed::Refused,
-            ..Lacking::of(error.why, BUSY)
+            ..Lacking::with_reason(error.why, BUSY)
         };
         let record = Record::load(self.store.as_ref()).await.map_err(failed)?;
         if let Some(held) = hold(&record, &self.directory, &self.names, now) {
@@ -262,16 +262,19 @@ impl PublicCertificate {
             let reason = format!("{}{last}; the next attempt is at {}", held.why, held.until);
             return Err(Lacking {
                 stuck: record.is_refused(),
-                ..Lacking::of(reason, left.min(HELD))
+                ..Lacking::with_reason(reason, left.min(HELD))
             });
         }
-        let wish = CertificateOrder { names: &self.names, replaces };
+        let new_order = CertificateOrder { names: &self.names, replaces };
         let way = (self.challenge, self.challenges.as_ref());
-        let obtained = self.acme.obtain(wish, way, self.store.as_ref(), now).await;
+        let obtained = self.acme.obtain(new_order, way, self.store.as_ref(), now).await;
         let issued = obtained.map_err(failed)?;
         let certificate = Certificate::from_pem(issued.chain.as_bytes())
-            .map_err(|error| Lacking::of(format!("the new certificate {error}"), HELD))?;
-        self.store.keep_certificate(&issued).await.map_err(|why| Lacking::of(why, HELD))?;
+            .map_err(|error| Lacking::with_reason(format!("the new certificate {error}"), HELD))?;
+        self.store
+            .keep_certificate(&issued)
+            .await
+            .map_err(|why| Lacking::with_reason(why, HELD))?;
         tracing::info!(
             serial = certificate.serial,
             issuer = certificate.issuer,
@@ -282,7 +285,7 @@ impl PublicCertificate {
 
     async fn show(&mut self, issued: &Issued, certificate: &Certificate) -> Result<(), Lacking> {
         let shown = self.store.shown(issued, certificate).await;
-        shown.map_err(|why| Lacking::of(why, BUSY))?;
+        shown.map_err(|why| Lacking::with_reason(why, BUSY))?;
         self.found.served =
             Some(format!("{}, valid until {}", certificate.issuer, certificate.not_after));
         Ok(())

@@ -31,7 +31,7 @@ pub trait Configuration: Send + Sync {
     ///
     /// # Errors
     /// [`HostError`]; the server is then signalled again.
-    async fn note_told(&self, configuration: String) -> Result<(), HostError>;
+    async fn record_reload(&self, configuration: String) -> Result<(), HostError>;
 }
 
 /// The reconciler for a server's reloadable configuration.
@@ -57,7 +57,7 @@ impl ConfigurationReconciler {
     async fn advance(&self) -> Result<Option<&'static str>, HostError> {
         let Some(text) = self.configuration.write().await? else { return Ok(None) };
         self.host.reload().await?;
-        self.configuration.note_told(text).await?;
+        self.configuration.record_reload(text).await?;
         info!(server = %self.server, "reloading the server's configuration");
         Ok(Some("reload"))
     }
@@ -100,7 +100,7 @@ mod tests {
             Ok((texts.0 != texts.1).then(|| texts.0.clone()))
         }
 
-        async fn note_told(&self, configuration: String) -> Result<(), HostError> {
+        async fn record_reload(&self, configuration: String) -> Result<(), HostError> {
             self.0.lock().unwrap().1 = configuration;
             Ok(())
         }

@@ -13,7 +13,7 @@ use vaultyard_keys::record::Generation;
 use vaultyard_model::cluster::Snapshots;
 use vaultyard_model::port::reconciler::{ReconcileOutcome, Reconciler, Waiting};
 use vaultyard_snapshots::folder::Name;
-use vaultyard_snapshots::schedule::{is_due, last_proven, of_generation};
+use vaultyard_snapshots::schedule::{filter_by_generation, is_due, last_verified};
 
 use super::snapshot_schedule::Taking;
 use super::{Ports, never};
@@ -102,15 +102,16 @@ impl RestoreTestReconciler {
             None => self.taking.generation().await?,
         };
         let ours = self.ours.insert(ours);
-        let all = of_generation(self.taking.repository().list().await.map_err(failed)?, ours);
-        let proven = last_proven(&all, now);
-        self.found = proven.map(|(name, at)| {
+        let all =
+            filter_by_generation(self.taking.repository().list().await.map_err(failed)?, ours);
+        let last_test = last_verified(&all, now);
+        self.found = last_test.map(|(name, at)| {
             format!("snapshot {name} was restored at {at}, and its data was read")
         });
         // A manual test may have succeeded since the failure.
-        self.failed.take_if(|(failed, _)| proven.is_some_and(|(_, at)| at > *failed));
+        self.failed.take_if(|(failed, _)| last_test.is_some_and(|(_, at)| at > *failed));
         let tried = self.failed.as_ref().map(|(at, _)| *at);
-        let due = is_due(proven.map(|(_, at)| at), interval, now)
+        let due = is_due(last_test.map(|(_, at)| at), interval, now)
             && is_due(tried, TRY_AGAIN.min(interval / PART), now);
         if let Some(newest) = all.last().filter(|_| due) {
             let name = newest.name.clone();
@@ -123,7 +124,7 @@ impl RestoreTestReconciler {
     fn begin(&self, name: Name) -> UnderWay {
         let (stop, stopped) = watch::channel(false);
         let (restoring, of) = (self.restoring.clone(), name.clone());
-        let restore = async move { restoring.restore(&of, Stops::told(stopped)).await };
+        let restore = async move { restoring.restore(&of, Stops::from_channel(stopped)).await };
         UnderWay { name, done: tokio::spawn(restore), _stop: stop }
     }
 

@@ -12,7 +12,7 @@ use vaultyard_model::port::host::Host;
 use vaultyard_model::status::CertificateStatus;
 
 /// The delay before signalling a server again. It normally loads its certificate within milliseconds.
-const TELL_AGAIN: Duration = Duration::from_secs(2);
+const RESIGNAL_INTERVAL: Duration = Duration::from_secs(2);
 /// How long a handshake may take.
 const DEADLINE: Duration = Duration::from_secs(2);
 
@@ -55,7 +55,7 @@ pub async fn look(
 #[derive(Default)]
 pub struct Loading {
     /// When the server was last signalled, while the reload is pending.
-    told: Option<Instant>,
+    signalled_at: Option<Instant>,
 }
 
 impl Loading {
@@ -63,13 +63,16 @@ impl Loading {
     pub async fn go_on(&mut self, shown: Shown, host: &dyn Host) -> Result<(), String> {
         match shown {
             Shown::Fresh(_) => {
-                self.told = None;
+                self.signalled_at = None;
                 Ok(())
             }
             Shown::Nobody(why) => Err(why),
             Shown::Stale(_, why) => {
-                if self.told.is_none_or(|told| told.elapsed() >= TELL_AGAIN) {
-                    self.told = Some(Instant::now());
+                if self
+                    .signalled_at
+                    .is_none_or(|signalled_at| signalled_at.elapsed() >= RESIGNAL_INTERVAL)
+                {
+                    self.signalled_at = Some(Instant::now());
                     host.reload().await.map_err(|error| error.to_string())?;
                 }
                 Err(why)

@@ -34,7 +34,7 @@ pub struct TemporaryServer<'a> {
 
 impl TemporaryServer<'_> {
     /// Restores the snapshot, logs in, and returns the number of secrets engines.
-    pub async fn prove(
+    pub async fn test_restore(
         &self,
         keys: &[&Keys],
         unlocked: Unlocked<BufReader<File>>,

@@ -126,7 +126,7 @@ impl Restore {
                 && change::refuse(declared, former).iter().all(Violation::is_refused_upgrade)
         };
         match former.filter(fits) {
-            Some(former) => Ok((Edit::of_declared(file, &declared.text), former)),
+            Some(former) => Ok((Edit::from_declared(file, &declared.text), former)),
             None => edit::with_version(file, declared.text.clone(), &self.to, target),
         }
     }

@@ -69,11 +69,14 @@ async fn what_was_taken_goes_elsewhere_and_comes_back() {
     assert!(world.repository.keep(&second).await.unwrap());
     let at = |second| Timestamp::from_second(second).unwrap();
     for moment in [300, 500, 400] {
-        world.repository.note_proven(&first, at(moment)).await.unwrap();
+        world.repository.record_verified(&first, at(moment)).await.unwrap();
     }
     let [one, other] = &world.repository.list().await.unwrap()[..] else { panic!("two are kept") };
-    assert_eq!((&one.name, one.bytes, one.proven), (&first, bytes.len() as u64, Some(at(500))));
-    assert_eq!((&other.name, other.proven), (&second, None));
+    assert_eq!(
+        (&one.name, one.bytes, one.verified_at),
+        (&first, bytes.len() as u64, Some(at(500)))
+    );
+    assert_eq!((&other.name, other.verified_at), (&second, None));
     assert_eq!(other.header.as_ref().unwrap().taken, at(200));
     let reads = world.elsewhere.reads();
     assert_eq!(world.repository.list().await.unwrap().len(), 2);
@@ -119,7 +122,7 @@ async fn one_that_cannot_be_read_hides_no_other() {
 async fn what_lies_in_the_folder_is_shown_read_and_removed_too() {
     let world = World::new();
     let (name, bytes) = world.taken(100, b"from before").await;
-    world.repository.note_proven(&name, Timestamp::from_second(150).unwrap()).await.unwrap();
+    world.repository.record_verified(&name, Timestamp::from_second(150).unwrap()).await.unwrap();
     let (both, _) = world.taken(200, b"cut off after it had arrived").await;
     world
         .elsewhere
@@ -130,7 +133,7 @@ async fn what_lies_in_the_folder_is_shown_read_and_removed_too() {
     let named: Vec<_> = all.iter().map(|kept| (&kept.name, kept.header.is_ok())).collect();
     let broken = Name::parse("20261129T225620Z").unwrap();
     assert_eq!(named, [(&name, true), (&both, true), (&broken, false)]);
-    assert_eq!(all[0].proven, Timestamp::from_second(150).ok());
+    assert_eq!(all[0].verified_at, Timestamp::from_second(150).ok());
     assert_eq!(world.read(&name).await, Some(bytes));
     for name in [&name, &both, &broken] {
         world.repository.remove(name).await.unwrap();

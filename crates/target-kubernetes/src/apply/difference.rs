@@ -33,7 +33,7 @@ pub(super) fn between(before: &Value, after: &Value) -> Vec<Difference> {
 }
 
 /// Returns the fields of `declared` that differ in `before`: the minimum that an apply changes, ignoring defaults.
-pub(super) fn of_declared(before: &Value, declared: &Value) -> Vec<Difference> {
+pub(super) fn declared_differences(before: &Value, declared: &Value) -> Vec<Difference> {
     let mut all = between(before, declared);
     all.retain(|difference| !difference.after.is_null());
     all
@@ -107,7 +107,7 @@ mod tests {
     #[test]
     fn what_is_not_declared_is_no_difference() {
         let before = json!({"spec": {"replicas": 3, "default": 1}});
-        let all = of_declared(&before, &json!({"spec": {"replicas": 5}}));
+        let all = declared_differences(&before, &json!({"spec": {"replicas": 5}}));
         let paths: Vec<_> = all.iter().map(|difference| difference.path.as_str()).collect();
         assert_eq!(paths, [".spec.replicas"]);
     }

@@ -36,12 +36,12 @@ pub enum Pulse {
 /// # Errors
 /// [`ApiError`].
 pub async fn pulse(api: &Api, lease: &Reference, now: Timestamp) -> Result<Pulse, ApiError> {
-    let first = Sign::of(api.get(lease).await?.as_ref());
+    let first = Sign::from_lease(api.get(lease).await?.as_ref());
     if first.is_fresh(now) {
         return Ok(Pulse::Beats);
     }
     tokio::time::sleep(TIMEOUT).await;
-    Ok(Sign::of(api.get(lease).await?.as_ref()).judge(&first))
+    Ok(Sign::from_lease(api.get(lease).await?.as_ref()).judge(&first))
 }
 
 /// Returns the time of the last renewal, by the holder's clock.
@@ -68,7 +68,7 @@ struct Sign {
 }
 
 impl Sign {
-    fn of(lease: Option<&Value>) -> Self {
+    fn from_lease(lease: Option<&Value>) -> Self {
         lease.map_or_else(Self::default, |lease| Self {
             record: Record::read(lease),
             at: last_sign(lease),
@@ -99,7 +99,7 @@ mod tests {
     const AT: &str = "2026-11-29T04:00:00.000000Z";
 
     fn sign(holder: &str, version: &str) -> Sign {
-        Sign::of(Some(&json!({
+        Sign::from_lease(Some(&json!({
             "metadata": {"resourceVersion": version},
             "spec": {"holderIdentity": holder, "renewTime": AT},
         })))
@@ -115,7 +115,7 @@ mod tests {
         assert!(sign("a", "1").is_fresh(after(-3600)));
         assert!(!sign("a", "1").is_fresh(after(30)));
         assert!(!sign("", "1").is_fresh(after(1)), "released and not acquired again");
-        assert!(!Sign::of(None).is_fresh(after(1)));
+        assert!(!Sign::from_lease(None).is_fresh(after(1)));
     }
 
     #[test]
@@ -124,7 +124,10 @@ mod tests {
         assert_eq!(sign("a", "1").judge(&sign("a", "1")), Pulse::Still { since });
         assert_eq!(sign("", "2").judge(&sign("a", "1")), Pulse::Still { since });
         assert_eq!(sign("a", "2").judge(&sign("a", "1")), Pulse::Beats);
-        assert_eq!(sign("b", "2").judge(&Sign::of(None)), Pulse::Beats);
-        assert_eq!(Sign::of(None).judge(&Sign::of(None)), Pulse::Still { since: None });
+        assert_eq!(sign("b", "2").judge(&Sign::from_lease(None)), Pulse::Beats);
+        assert_eq!(
+            Sign::from_lease(None).judge(&Sign::from_lease(None)),
+            Pulse::Still { since: None }
+        );
     }
 }

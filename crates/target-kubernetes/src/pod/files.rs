@@ -82,7 +82,7 @@ pub fn prepare(paths: &Paths, server: &ServerName, configuration: &str) -> Resul
     let file = paths.configuration();
     durable::replace(&file, configuration.as_bytes(), durable::PRIVATE).map_err(at(&file))?;
     // A server that starts with this configuration needs no reload.
-    note_told(paths)
+    record_reload(paths)
 }
 
 /// Removes the raft data before a rollback to `snapshot`. The volume records that, so a pod that
@@ -109,24 +109,24 @@ pub fn discard_once(paths: &Paths, snapshot: &[u8]) -> Result<(), FilesError> {
 /// # Errors
 /// [`FilesError::Unusable`]; the call can be repeated.
 pub fn reconfigure(paths: &Paths, configuration: &str) -> Result<bool, FilesError> {
-    let (file, told) = (paths.configuration(), paths.told());
+    let (file, loaded) = (paths.configuration(), paths.loaded_configuration());
     let text = |path: &Path| {
         let read = durable::read(path).map_err(at(path))?;
         Ok(read.map(|bytes| String::from_utf8_lossy(&bytes).into_owned()))
     };
-    let waits = text(&told)?;
-    let Some(last) = waits.clone().map_or_else(|| text(&file), |told| Ok(Some(told)))? else {
+    let waits = text(&loaded)?;
+    let Some(last) = waits.clone().map_or_else(|| text(&file), |loaded| Ok(Some(loaded)))? else {
         return Ok(false);
     };
-    let anew = reported_again(&last, configuration);
+    let updated = reported_again(&last, configuration);
     if waits.is_none() {
-        if anew.is_none() {
+        if updated.is_none() {
             return Ok(false);
         }
         // Record the pending reload first, in case this process dies.
-        durable::replace(&told, last.as_bytes(), durable::PRIVATE).map_err(at(&told))?;
+        durable::replace(&loaded, last.as_bytes(), durable::PRIVATE).map_err(at(&loaded))?;
     }
-    let wanted = anew.unwrap_or(last);
+    let wanted = updated.unwrap_or(last);
     durable::keep(&file, wanted.as_bytes(), durable::PRIVATE).map_err(at(&file))?;
     Ok(true)
 }
@@ -135,9 +135,11 @@ pub fn reconfigure(paths: &Paths, configuration: &str) -> Result<bool, FilesErro
 ///
 /// # Errors
 /// [`FilesError::Unusable`]; the server is then reloaded again.
-pub fn note_told(paths: &Paths) -> Result<(), FilesError> {
-    match std::fs::remove_file(paths.told()) {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => Err(at(&paths.told())(error)),
+pub fn record_reload(paths: &Paths) -> Result<(), FilesError> {
+    match std::fs::remove_file(paths.loaded_configuration()) {
+        Err(error) if error.kind() != io::ErrorKind::NotFound => {
+            Err(at(&paths.loaded_configuration())(error))
+        }
         _ => Ok(()),
     }
 }
@@ -252,14 +254,14 @@ mod tests {
             assert!(reconfigure(&paths, &debug).unwrap());
             assert_eq!(read(paths.configuration()), debug);
         }
-        note_told(&paths).unwrap();
-        note_told(&paths).unwrap();
+        record_reload(&paths).unwrap();
+        record_reload(&paths).unwrap();
         assert!(!reconfigure(&paths, &debug).unwrap());
         // Changed and changed back before the reload was recorded. The server may have reloaded in between.
         assert!(reconfigure(&paths, &trace).unwrap());
         assert!(reconfigure(&paths, &debug).unwrap());
         assert_eq!(read(paths.configuration()), debug);
-        note_told(&paths).unwrap();
+        record_reload(&paths).unwrap();
         // Settings that need a restart wait for a new pod. The others are still applied.
         assert!(!reconfigure(&paths, &configuration("debug", "48h")).unwrap());
         assert_eq!(read(paths.configuration()), debug);

@@ -80,15 +80,15 @@ pub(super) fn marker(paths: &Paths) -> String {
 impl Looker {
     /// Repeatedly finds the process and waits for it to exit.
     pub async fn run(self) {
-        let mut told = None;
+        let mut last_logged = None;
         loop {
             let found = match Process::find(&self.marker) {
                 Ok(found) => found,
                 Err(error) => {
                     let text = error.to_string();
-                    if told.as_ref() != Some(&text) {
+                    if last_logged.as_ref() != Some(&text) {
                         warn!(server = %self.server, "cannot find the server process: {text}");
-                        told = Some(text);
+                        last_logged = Some(text);
                     }
                     None
                 }
@@ -121,14 +121,14 @@ impl PodHost {
 
     /// Rotates the audit file forever, so that it does not fill the volume and stop the server from serving.
     pub async fn rotate_audit(self) {
-        let mut told = None;
+        let mut last_logged = None;
         loop {
             sleep(AUDIT_CHECK).await;
             let failed = self.set_audit_aside(growing::AUDIT).await.err();
-            if let Some(error) = failed.as_ref().filter(|_| failed != told) {
+            if let Some(error) = failed.as_ref().filter(|_| failed != last_logged) {
                 warn!(server = %self.server, "{error}");
             }
-            told = failed;
+            last_logged = failed;
         }
     }
 

@@ -105,7 +105,7 @@ impl Paths {
     }
 
     /// The configuration that the server last loaded, present while a reload is pending.
-    pub(crate) fn told(&self) -> PathBuf {
+    pub(crate) fn loaded_configuration(&self) -> PathBuf {
         self.run().join("server.told.json")
     }
 

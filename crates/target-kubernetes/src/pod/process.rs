@@ -72,12 +72,12 @@ impl Process {
 /// Waits in a thread for the pidfd to become readable, which happens at exit. Tokio cannot register a foreign
 /// descriptor without unsafe code.
 fn watch_end(descriptor: Arc<OwnedFd>) -> io::Result<watch::Receiver<bool>> {
-    let (tell, ended) = watch::channel(false);
+    let (exit_tx, ended) = watch::channel(false);
     std::thread::Builder::new().name("server-end".to_owned()).spawn(move || {
         let mut wanted = [PollFd::new(&descriptor, PollFlags::IN)];
         // The descriptor is owned and open, so only a signal can interrupt this.
         retry_on_intr(|| poll(&mut wanted, None)).ok();
-        tell.send_replace(true);
+        exit_tx.send_replace(true);
     })?;
     Ok(ended)
 }

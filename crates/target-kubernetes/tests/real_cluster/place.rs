@@ -62,7 +62,7 @@ impl TestNamespaces {
         let id: String = id.iter().map(|byte| char::from(b'a' + byte % 26)).collect();
         let mut cluster = vaultyard_testkit::sample::cluster(3);
         cluster.namespace = Namespace::new(&format!("test-{id}")).unwrap();
-        let place = Self { api, names: Names::of(&cluster), cluster };
+        let place = Self { api, names: Names::for_cluster(&cluster), cluster };
         for namespace in [place.names.namespace(), place.names.operations()] {
             let object = Reference::find("v1", "Namespace", None, namespace).unwrap();
             place.put(&object, json!({})).await;

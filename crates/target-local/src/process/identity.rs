@@ -25,7 +25,7 @@ impl Identity {
     ///
     /// # Errors
     /// Fails on a file system error, or with `NotFound` if there is no such process.
-    pub fn of(pid: u32) -> io::Result<Self> {
+    pub fn for_pid(pid: u32) -> io::Result<Self> {
         let stat = std::fs::read_to_string(format!("/proc/{pid}/stat"))?;
         let start = living_start(&stat).ok_or(io::ErrorKind::NotFound)?;
         let boot = std::fs::read_to_string("/proc/sys/kernel/random/boot_id")?.trim().to_owned();
@@ -34,7 +34,7 @@ impl Identity {
 
     /// Waits for the process to exit. It is not a child, so this polls.
     pub(super) async fn ended(&self) {
-        while Self::of(self.pid).is_ok_and(|now| now == *self) {
+        while Self::for_pid(self.pid).is_ok_and(|now| now == *self) {
             tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
@@ -45,7 +45,7 @@ impl Identity {
             let at = std::fs::canonicalize(format!("/proc/{}/cwd", self.pid))?;
             Ok::<_, io::Error>(at == std::fs::canonicalize(folder)?)
         };
-        Self::of(self.pid).is_ok_and(|now| now == *self) && same().unwrap_or(false)
+        Self::for_pid(self.pid).is_ok_and(|now| now == *self) && same().unwrap_or(false)
     }
 }
 
@@ -76,7 +76,7 @@ mod tests {
 
     #[test]
     fn a_process_is_itself_in_its_own_folder_only() {
-        let own = Identity::of(std::process::id()).unwrap();
+        let own = Identity::for_pid(std::process::id()).unwrap();
         let folder = std::path::absolute(".").unwrap();
         assert!(own.runs_in(&folder));
         assert!(!own.runs_in(Path::new("/")));

@@ -45,13 +45,13 @@ fn raw(pid: u32) -> Option<Pid> {
 
 impl Inherited {
     /// Adopts a child and waits for it on a thread: tokio waits only for children that it spawned.
-    pub(super) fn of(pid: u32) -> io::Result<Self> {
+    pub(super) fn from_pid(pid: u32) -> io::Result<Self> {
         let pid = raw(pid).ok_or(io::ErrorKind::NotFound)?;
         let handle = pidfd_open(pid, PidfdFlags::empty())?;
-        let (tell, ended) = watch::channel(None);
+        let (exit_tx, ended) = watch::channel(None);
         std::thread::Builder::new().name("server-end".to_owned()).spawn(move || {
             let status = retry_on_intr(|| waitid(WaitId::Pid(pid), WaitIdOptions::EXITED));
-            tell.send_replace(status.ok().flatten().as_ref().map(exit_status));
+            exit_tx.send_replace(status.ok().flatten().as_ref().map(exit_status));
         })?;
         Ok(Self { handle, ended })
     }
@@ -91,7 +91,7 @@ mod tests {
         {
             let child = Command::new("sh").args(["-c", script]).spawn().unwrap();
             assert!(is_child(child.id()));
-            let status = Inherited::of(child.id()).unwrap().wait().await.unwrap();
+            let status = Inherited::from_pid(child.id()).unwrap().wait().await.unwrap();
             assert_eq!((status.code(), status.signal()), expected);
             assert!(!is_child(child.id()), "it is laid to rest");
         }

@@ -74,7 +74,7 @@ fn started(with: impl Fn(&[&[u8]]) -> bool) -> io::Result<Vec<Identity>> {
         let Ok(command) = std::fs::read(format!("/proc/{pid}/cmdline")) else { continue };
         let arguments: Vec<&[u8]> = command.split(|byte| *byte == 0).collect();
         if with(&arguments) {
-            all.extend(Identity::of(pid).ok());
+            all.extend(Identity::for_pid(pid).ok());
         }
     }
     Ok(all)

@@ -42,7 +42,7 @@ impl Spawner {
     pub fn start() -> io::Result<Self> {
         let (requests, received) = mpsc::channel();
         thread::Builder::new().name("spawner".to_owned()).spawn(move || serve(&received))?;
-        Ok(Self::of(requests))
+        Ok(Self::from_sender(requests))
     }
 
     /// Runs `work` on another thread while the calling thread spawns for it. Only children of the main thread survive
@@ -52,7 +52,7 @@ impl Spawner {
     /// As [`start`](Self::start).
     pub fn here<T: Send>(work: impl FnOnce(Self) -> T + Send) -> io::Result<T> {
         let (requests, received) = mpsc::channel();
-        let spawner = Self::of(requests.clone());
+        let spawner = Self::from_sender(requests.clone());
         thread::scope(|scope| {
             let work = move || {
                 let _end = End(requests);
@@ -65,7 +65,7 @@ impl Spawner {
         })
     }
 
-    fn of(requests: mpsc::Sender<Request>) -> Self {
+    fn from_sender(requests: mpsc::Sender<Request>) -> Self {
         Self { requests, isolated: None, environment: Arc::default(), outlived: false }
     }
 

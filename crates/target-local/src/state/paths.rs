@@ -68,7 +68,7 @@ impl Paths {
     }
 
     /// The current number of servers.
-    pub fn standing(&self) -> PathBuf {
+    pub fn replicas_file(&self) -> PathBuf {
         self.at("standing.json")
     }
 

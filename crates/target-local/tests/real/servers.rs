@@ -177,18 +177,18 @@ async fn a_running_server_is_to_be_told_what_it_takes_over_until_it_was() {
     assert_eq!(launcher.reconfigure(&server).await.unwrap(), None);
 
     declare("log_level", "trace");
-    assert!(launcher.standing().unwrap().1.is_empty(), "none is to be replaced");
+    assert!(launcher.rollout_state().unwrap().1.is_empty(), "none is to be replaced");
     for _ in 0..2 {
         let text = launcher.reconfigure(&server).await.unwrap().unwrap();
         let written = std::fs::read_to_string(yard.server_folder().configuration()).unwrap();
         assert!(text == written && text.contains("trace"), "{written}");
     }
     let text = launcher.reconfigure(&server).await.unwrap().unwrap();
-    launcher.note_told(&server, text).unwrap();
+    launcher.record_reload(&server, text).unwrap();
     assert_eq!(launcher.reconfigure(&server).await.unwrap(), None);
 
     declare("max_lease_ttl", "24h");
-    assert_eq!(launcher.standing().unwrap().1.len(), 1);
+    assert_eq!(launcher.rollout_state().unwrap().1.len(), 1);
     // The log level reverts now; settings that need a restart wait for one.
     let text = launcher.reconfigure(&server).await.unwrap().unwrap();
     assert!(text.contains(r#""log_level": "info""#) && !text.contains("max_lease_ttl"), "{text}");
@@ -277,7 +277,7 @@ async fn a_server_that_outlived_its_supervisor_is_found_and_ended() {
         .unwrap();
     until("the server listens", || yard.listens()).await;
     let identity =
-        vaultyard_target_local::process::identity::Identity::of(orphan.id().unwrap()).unwrap();
+        vaultyard_target_local::process::identity::Identity::for_pid(orphan.id().unwrap()).unwrap();
     // Killed before the record was written, or after.
     assert_eq!(leftovers(&yard.paths).unwrap().len(), 1);
     std::fs::write(folder.process(), serde_json::to_vec(&identity).unwrap()).unwrap();

@@ -25,7 +25,7 @@ pub(super) fn header(picture: &Picture<'_>, width: u16) -> Vec<Line<'static>> {
             ("no response".to_owned(), style.bad(), reason)
         }
         (None, Some(status)) => {
-            (status.phase.to_string(), of_phase(status.phase, *style), status.reason.clone())
+            (status.phase.to_string(), phase_style(status.phase, *style), status.reason.clone())
         }
         (None, None) => ("connecting".to_owned(), style.warn(), String::new()),
     };
@@ -45,7 +45,7 @@ pub(super) fn header(picture: &Picture<'_>, width: u16) -> Vec<Line<'static>> {
     lines
 }
 
-fn of_phase(phase: Phase, style: Style) -> ratatui::style::Style {
+fn phase_style(phase: Phase, style: Style) -> ratatui::style::Style {
     match phase {
         Phase::Ready => style.good(),
         Phase::Degraded | Phase::Failed => style.bad(),
@@ -79,9 +79,9 @@ pub(super) fn way(status: &Status, columns: u16, style: Style) -> Line<'static> 
 /// Renders the conditions, except `Ready`, which the phase covers.
 pub(super) fn notes(status: &Status, width: u16, style: Style) -> Vec<Line<'static>> {
     let columns = usize::from(width).saturating_sub(2);
-    let told = status.conditions.iter().filter(|condition| condition.kind != "Ready");
+    let shown = status.conditions.iter().filter(|condition| condition.kind != "Ready");
     let most = if width >= WIDE { 2 } else { 1 };
-    told.flat_map(|condition| note(condition, columns, most, style)).collect()
+    shown.flat_map(|condition| note(condition, columns, most, style)).collect()
 }
 
 fn note(condition: &Condition, columns: usize, most: usize, style: Style) -> Vec<Line<'static>> {
@@ -110,7 +110,7 @@ pub(super) fn controllers(
     let mut lines = Vec::new();
     for controller in &status.controllers {
         let succeeded = Span::styled(last_success(controller, now), Modifier::DIM);
-        lines.push(apart(of_controller(controller, style), succeeded, columns));
+        lines.push(apart(controller_span(controller, style), succeeded, columns));
         lines.extend(error(controller, columns, style));
     }
     lines
@@ -128,7 +128,7 @@ pub(super) fn controllers_together(
         status.controllers.iter().partition(|controller| controller.ready);
     let mut lines: Vec<Line<'static>> = vec![Line::default()];
     for controller in ready {
-        let mut cell = vec![of_controller(controller, style)];
+        let mut cell = vec![controller_span(controller, style)];
         if let Some(at) = succeeded(controller) {
             cell.push(Span::styled(format!(" {}", age(at, now)), Modifier::DIM));
         }
@@ -144,13 +144,13 @@ pub(super) fn controllers_together(
     }
     lines.retain(|line| !line.spans.is_empty());
     for controller in failing {
-        lines.push(Line::from(of_controller(controller, style)));
+        lines.push(Line::from(controller_span(controller, style)));
         lines.extend(error(controller, columns, style));
     }
     lines
 }
 
-fn of_controller(controller: &Controller, style: Style) -> Span<'static> {
+fn controller_span(controller: &Controller, style: Style) -> Span<'static> {
     let (mark, look) = if controller.ready { ("✓", style.good()) } else { ("✗", style.bad()) };
     Span::styled(format!("{mark} {}", controller.name), look)
 }

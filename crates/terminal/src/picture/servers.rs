@@ -52,10 +52,10 @@ impl Card {
         }
     }
 
-    fn lines(self, told: &ServerView<'_>, columns: usize) -> Vec<Line<'static>> {
+    fn lines(self, view: &ServerView<'_>, columns: usize) -> Vec<Line<'static>> {
         match self {
-            Self::Roomy => told.six_lines(columns),
-            Self::Tight => told.three_lines(columns),
+            Self::Roomy => view.six_lines(columns),
+            Self::Tight => view.three_lines(columns),
         }
     }
 }
@@ -71,11 +71,11 @@ impl<'a> Servers<'a> {
     ) -> Self {
         let leader = status.servers.iter().find(|server| leads(server));
         let leader_applied = leader.and_then(|leader| leader.applied_index);
-        let told =
+        let view =
             status.servers.iter().map(|server| ServerView { server, leader_applied, now, style });
-        let told: Vec<ServerView<'_>> = told.collect();
+        let view: Vec<ServerView<'_>> = view.collect();
         for card in [Card::Roomy, Card::Tight] {
-            let zones = by_zone(&told);
+            let zones = by_zone(&view);
             let fits = width / CARD_WIDTH >= height_of(zones.len());
             let cards = Self::Cards { zones, card };
             if fits && cards.height() <= room {
@@ -83,8 +83,8 @@ impl<'a> Servers<'a> {
             }
         }
         let reasons = [2, 1, 0];
-        let mut lists = reasons.map(|reasons| Self::List(list(&told, width, reasons))).into_iter();
-        lists.find(|list| list.height() <= room).unwrap_or_else(|| Self::List(barest(&told)))
+        let mut lists = reasons.map(|reasons| Self::List(list(&view, width, reasons))).into_iter();
+        lists.find(|list| list.height() <= room).unwrap_or_else(|| Self::List(barest(&view)))
     }
 
     /// Returns the height in rows.
@@ -118,20 +118,20 @@ impl Zone<'_> {
         let mut rows = Rows { left: area };
         let title = format!("zone {}", self.name);
         rows.take(vec![Line::styled(title, Modifier::BOLD).centered()], buffer);
-        for told in &self.servers {
-            let leads = leads(told.server);
+        for view in &self.servers {
+            let leads = leads(view.server);
             let (border, style) = match leads {
-                true => (BorderType::Double, told.style.good()),
+                true => (BorderType::Double, view.style.good()),
                 false => (BorderType::Rounded, ratatui::style::Style::new()),
             };
-            let mut name = told.name();
+            let mut name = view.name();
             name.content = format!(" {} ", name.content.trim()).into();
             let block = Block::bordered().border_type(border).border_style(style).title_top(name);
             let area = rows.cut(card.height());
             let inner = block.inner(area);
             block.render(area, buffer);
             let inner = Rect { x: inner.x + 1, width: inner.width.saturating_sub(2), ..inner };
-            let lines = card.lines(told, usize::from(inner.width));
+            let lines = card.lines(view, usize::from(inner.width));
             Paragraph::new(lines).render(inner, buffer);
         }
     }
@@ -140,11 +140,11 @@ impl Zone<'_> {
 /// Groups the servers by zone, in order of first appearance.
 fn by_zone<'a>(all: &[ServerView<'a>]) -> Vec<Zone<'a>> {
     let mut zones: Vec<Zone<'a>> = Vec::new();
-    for told in all {
-        let name = told.server.zone.as_deref().unwrap_or("unknown");
+    for view in all {
+        let name = view.server.zone.as_deref().unwrap_or("unknown");
         match zones.iter_mut().find(|zone| zone.name == name) {
-            Some(zone) => zone.servers.push(*told),
-            None => zones.push(Zone { name, servers: vec![*told] }),
+            Some(zone) => zone.servers.push(*view),
+            None => zones.push(Zone { name, servers: vec![*view] }),
         }
     }
     zones
@@ -155,18 +155,18 @@ fn list(all: &[ServerView<'_>], width: u16, reasons: usize) -> Vec<Line<'static>
     let wide = width >= LIST_WIDTH;
     let columns = usize::from(width);
     let mut rows = if wide { vec![ServerView::headings()] } else { Vec::new() };
-    rows.extend(all.iter().map(|told| if wide { told.row() } else { told.short_row() }));
+    rows.extend(all.iter().map(|view| if wide { view.row() } else { view.short_row() }));
     let mut rows = aligned(rows).into_iter();
     let mut lines = Vec::new();
     if wide {
         lines.extend(rows.next());
     }
-    for (told, row) in all.iter().zip(rows) {
+    for (view, row) in all.iter().zip(rows) {
         lines.push(row);
         if !wide {
-            lines.push(told.detail(columns));
+            lines.push(view.detail(columns));
         }
-        for mut reason in told.why(columns.saturating_sub(2), reasons) {
+        for mut reason in view.why(columns.saturating_sub(2), reasons) {
             reason.spans.insert(0, "  ".into());
             lines.push(reason);
         }

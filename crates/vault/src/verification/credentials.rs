@@ -52,7 +52,7 @@ type Read<'a> = &'a (dyn Fn(&Path) -> Result<Secret, String> + Send + Sync);
 
 impl Credentials {
     /// Reads the files.
-    pub(super) fn of(login: &CheckLogin, read: Read<'_>) -> Result<Self, Reason> {
+    pub(super) fn from_login(login: &CheckLogin, read: Read<'_>) -> Result<Self, Reason> {
         match login {
             CheckLogin::Token { file } => {
                 let token = text(file, read)?;
@@ -144,7 +144,7 @@ mod tests {
     fn what_cannot_be_a_token_is_not_sent() {
         let read = |_: &Path| Ok(Secret::from("two words".to_owned()));
         let login = CheckLogin::Token { file: "/f".into() };
-        let refused = Credentials::of(&login, &read).err();
+        let refused = Credentials::from_login(&login, &read).err();
         assert_eq!(
             refused,
             Some(Reason::Credentials("/f: does not contain a valid token".to_owned()))

@@ -30,7 +30,8 @@ pub(super) async fn log_in<'a>(
     with: Means<'_>,
     limit: Limit,
 ) -> Result<LoggedIn<'a>, Reason> {
-    let credentials = login.map(|login| Credentials::of(login, with.read_secret)).transpose()?;
+    let credentials =
+        login.map(|login| Credentials::from_login(login, with.read_secret)).transpose()?;
     let (token, ask, identity) = match credentials {
         None => (None, None, None),
         Some(Credentials::Token(token)) => (Some(token), None, None),
@@ -52,7 +53,7 @@ pub(super) async fn log_in<'a>(
 
 impl LoggedIn<'_> {
     /// Verifies that the cluster accepts the token, unless a login has just issued it.
-    pub(super) async fn prove(&self) -> Result<(), Reason> {
+    pub(super) async fn verify_token(&self) -> Result<(), Reason> {
         if self.own {
             return Ok(());
         }

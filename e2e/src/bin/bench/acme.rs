@@ -16,8 +16,9 @@ const MANY: u32 = 30;
 
 pub(crate) fn run(effort: Effort) -> Report {
     let authority = Authority::start(IpAddr::V4(Ipv4Addr::LOCALHOST));
-    let one: Samples = (0..effort.of(10, 1)).flat_map(|_| ordered(&authority, 1)).collect();
-    let many: Samples = (0..effort.of(5, 1)).map(|_| last(&ordered(&authority, MANY))).collect();
+    let one: Samples = (0..effort.choose(10, 1)).flat_map(|_| ordered(&authority, 1)).collect();
+    let many: Samples =
+        (0..effort.choose(5, 1)).map(|_| last(&ordered(&authority, MANY))).collect();
     let row = |what: &str, ours: &Samples, theirs: f64, goal: f64| {
         let said = format!("{:.2} s, max {:.2} s", ours.median(), ours.max());
         let row = Row::new(what, said, format!("{theirs:.0} s")).ratio(ours.median() / theirs);
@@ -49,5 +50,5 @@ fn ordered(authority: &Authority, count: u32) -> Vec<f64> {
     let mut acme = Command::new(std::env::var_os("VAULTYARD_BENCH_ACME").unwrap());
     acme.arg(&pebble.directory).arg(pebble.authority_file()).arg(bind.address.to_string());
     acme.arg(bind.key_file()).args(["example.test", &count.to_string()]);
-    Said::of(&mut acme).done().lines().map(|line| line.parse().unwrap()).collect()
+    Said::from_command(&mut acme).done().lines().map(|line| line.parse().unwrap()).collect()
 }

@@ -24,7 +24,7 @@ struct Times {
 
 pub(crate) fn run(effort: Effort) -> Report {
     // The election during `sys/init` takes one to two seconds at random, so a stable median needs many runs.
-    let (rounds, whole_rounds) = (effort.of(31, 1), effort.of(5, 1));
+    let (rounds, whole_rounds) = (effort.choose(31, 1), effort.choose(5, 1));
     let (mut ours, mut floor) = (Times::default(), Times::default());
     for round in 0..rounds {
         let whole = round < whole_rounds;

@@ -36,7 +36,7 @@ pub(crate) struct Outcome {
 }
 
 pub(crate) fn run(effort: Effort) -> Report {
-    let rounds = effort.of(3, 1);
+    let rounds = effort.choose(3, 1);
     let ours: Vec<_> = (0..rounds).map(|_| one(true)).collect();
     let theirs: Vec<_> = (0..rounds).map(|_| one(false)).collect();
     let alive = |all: &[(Outcome, bool)]| all.iter().filter(|(_, alive)| *alive).count();

@@ -36,7 +36,7 @@ const ENTRIES: u64 = 10_000;
 pub(crate) fn run(effort: Effort) -> Report {
     let (mut ours, mut floor, mut failures, mut sent) =
         (Samples::default(), Samples::default(), 0, 0);
-    for _ in 0..effort.of(3, 1) {
+    for _ in 0..effort.choose(3, 1) {
         let (took, bad, all) = changed_by(DELIVER);
         ours.push(took);
         (failures, sent) = (failures + bad, sent + all);

@@ -70,12 +70,13 @@ pub(crate) fn run(effort: Effort) -> Report {
          are in front of the same servers and receive the load in turn. A stopped server is restarted and unsealed \
          immediately. Typical HAProxy: `inter 5s`, as guides recommend. Tuned HAProxy: `inter 1s`, `maxconn 40`, \
          `retry-on conn-failure empty-response 500 503`.",
-        effort.of(5, 1),
-        effort.of(3, 1)
+        effort.choose(5, 1),
+        effort.choose(3, 1)
     )];
     for (event, name) in EVENTS {
         let outcomes = SIDES.map(|side| {
-            let times = if side == Side::Vaultyard { effort.of(5, 1) } else { effort.of(3, 1) };
+            let times =
+                if side == Side::Vaultyard { effort.choose(5, 1) } else { effort.choose(3, 1) };
             (0..times).map(|round| scene.play(event, side, round)).collect::<Vec<_>>()
         });
         let [ours, tuned, guide] = &outcomes;

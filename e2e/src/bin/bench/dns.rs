@@ -46,12 +46,12 @@ pub(crate) fn run(effort: Effort) -> Report {
 
     let mut ours = Side::new(cluster.up().id(), SocketAddr::from((first, PORT)));
     let mut theirs = Side::new(bind.id(), bind_address);
-    for round in 0..effort.of(7, 1) {
+    for round in 0..effort.choose(7, 1) {
         let mut pair = [&mut ours, &mut theirs];
         if round % 2 == 1 {
             pair.reverse();
         }
-        pair.into_iter().for_each(|side| side.measure(&folder, effort.of(5, 1)));
+        pair.into_iter().for_each(|side| side.measure(&folder, effort.choose(5, 1)));
     }
     report(&ours, &theirs)
 }

@@ -49,11 +49,11 @@ pub(crate) fn run(effort: Effort) -> Report {
     let made = format!("oci:{}", bench.path("image").display());
     bench.finished(&mut skopeo(&made, &bench.source));
 
-    let rounds = effort.of(5, 1);
+    let rounds = effort.choose(5, 1);
     let copy = bench.in_turns(rounds, [Bench::mirror, Bench::copy_by_skopeo]);
     let list = bench.in_turns(rounds, [Bench::mirror_and_list, Bench::copy_and_syft]);
     let again = [Signal::INT, Signal::KILL].map(|signal| {
-        let all: Vec<_> = (0..effort.of(3, 1)).map(|_| bench.cut(signal, size)).collect();
+        let all: Vec<_> = (0..effort.choose(3, 1)).map(|_| bench.cut(signal, size)).collect();
         [0, 1].map(|side| all.iter().map(|it| it[side]).collect::<Samples>())
     });
     report(size, &copy, &list, &again)

@@ -53,7 +53,7 @@ enum Effort {
 
 impl Effort {
     /// Selects the amount for this effort.
-    fn of<T>(self, whole: T, quick: T) -> T {
+    fn choose<T>(self, whole: T, quick: T) -> T {
         match self {
             Self::Whole => whole,
             Self::Quick => quick,
@@ -74,9 +74,9 @@ const BENCHES: [Bench; 27] = [
     Bench { name: "disruption", run: disruption::run },
     Bench { name: "dead-lock", run: dead_lock::run },
     Bench { name: "rollout", run: rollout::run },
-    Bench { name: "versions", run: versions::of_three },
-    Bench { name: "versions-of-five", run: versions::of_five },
-    Bench { name: "versions-of-vault", run: versions::of_vault },
+    Bench { name: "versions", run: versions::three_servers },
+    Bench { name: "versions-of-five", run: versions::five_servers },
+    Bench { name: "versions-of-vault", run: versions::vault_servers },
     Bench { name: "delivery", run: delivery::run },
     Bench { name: "snapshots", run: snapshots::run },
     Bench { name: "planner", run: planner::run },
@@ -92,9 +92,9 @@ const BENCHES: [Bench; 27] = [
     Bench { name: "kubernetes-certificates", run: kubernetes::certificates::run },
     Bench { name: "kubernetes-names", run: kubernetes::names::run },
     Bench { name: "kubernetes-idle", run: kubernetes::idle::run },
-    Bench { name: "kubernetes-versions", run: kubernetes::versions::of_three },
-    Bench { name: "kubernetes-versions-of-five", run: kubernetes::versions::of_five },
-    Bench { name: "kubernetes-versions-of-vault", run: kubernetes::versions::of_vault },
+    Bench { name: "kubernetes-versions", run: kubernetes::versions::three_servers },
+    Bench { name: "kubernetes-versions-of-five", run: kubernetes::versions::five_servers },
+    Bench { name: "kubernetes-versions-of-vault", run: kubernetes::versions::vault_servers },
 ];
 
 impl Bench {

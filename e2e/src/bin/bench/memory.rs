@@ -17,9 +17,9 @@ const GOAL: f64 = 25.0;
 pub(crate) fn run(effort: Effort) -> Report {
     let mut cluster = Cluster::new();
     let id = cluster.up().id();
-    std::thread::sleep(Duration::from_secs(effort.of(60, 5)));
+    std::thread::sleep(Duration::from_secs(effort.choose(60, 5)));
     let idle = process::memory(id);
-    let cost_idle = cost_of_idling(id, Duration::from_secs(effort.of(30, 5)));
+    let cost_idle = cost_of_idling(id, Duration::from_secs(effort.choose(30, 5)));
 
     let access = cluster.access();
     let highest = {
@@ -28,7 +28,7 @@ pub(crate) fn run(effort: Effort) -> Report {
         println!("{outcome:?}");
         watch.stop()
     };
-    std::thread::sleep(Duration::from_secs(effort.of(30, 2)));
+    std::thread::sleep(Duration::from_secs(effort.choose(30, 2)));
     let afterwards = process::memory(id);
 
     let say = |it: Memory| format!("{:.1} MiB, {:.1} anonymous", it.resident, it.anonymous);

@@ -22,7 +22,7 @@ pub(crate) fn run(effort: Effort) -> Report {
     let version = Version::new("2.7.2").unwrap();
     let servers = seen.servers.keys().cloned().collect();
     let mut samples = Samples::default();
-    for round in 0..effort.of(200, 5) {
+    for round in 0..effort.choose(200, 5) {
         // Cover each step of a rollout, from all servers outdated to none.
         let left = SERVERS - u8::try_from(round % usize::from(SERVERS)).unwrap();
         let stale: BTreeMap<ServerName, Stale> = seen

@@ -47,12 +47,12 @@ pub(crate) fn run(effort: Effort) -> Report {
         for connections in [16, 32] {
             let mut ours = Side::new(ours.id(), our_address);
             let mut theirs = Side::new(theirs.id(), their_address);
-            for round in 0..effort.of(10, 1) {
+            for round in 0..effort.choose(10, 1) {
                 let mut pair = [&mut ours, &mut theirs];
                 if round % 2 == 1 {
                     pair.reverse();
                 }
-                let lasts = Duration::from_secs(effort.of(3, 2));
+                let lasts = Duration::from_secs(effort.choose(3, 2));
                 for side in pair {
                     side.measure(&bare, Plan { connections, lasts });
                 }
@@ -74,8 +74,8 @@ pub(crate) fn run(effort: Effort) -> Report {
              run on one thread, use TLS on both sides, forward only to the leader and allow 40 requests in flight. \
              Vaultyard's proxy runs standalone, configured as in `vaultyard up`. `wrk` generates the load on one \
              thread. Responses other than 200: {failed:.0}.",
-            effort.of(10, 1),
-            effort.of(3, 2),
+            effort.choose(10, 1),
+            effort.choose(3, 2),
         )],
     }
 }

@@ -20,7 +20,7 @@ pub(crate) fn run(effort: Effort) -> Report {
     let definition: Value = serde_saphyr::from_str(&vaultyard_manifest::crd()).unwrap();
     let mut samples = Samples::default();
     let mut length = 0;
-    for _ in 0..effort.of(20, 3) {
+    for _ in 0..effort.choose(20, 3) {
         let began = Instant::now();
         length = documents.iter().map(|text| rendered(text, &release, &definition).len()).sum();
         samples.push(began.elapsed().as_secs_f64());

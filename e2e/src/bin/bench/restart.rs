@@ -15,7 +15,7 @@ use crate::{Effort, runtime};
 const POLL: Duration = Duration::from_secs(5);
 
 pub(crate) fn run(effort: Effort) -> Report {
-    let rounds = effort.of(20, 4);
+    let rounds = effort.choose(20, 4);
     let (ours, from_kill) = with_vaultyard(rounds);
     let (floor, polled) = without(rounds);
     let ratio = ours.median() / floor.median();

@@ -36,7 +36,7 @@ const TIMEOUT: Duration = Duration::from_secs(40);
 const SETTLED: Duration = Duration::from_secs(5);
 
 pub(crate) fn run(effort: Effort) -> Report {
-    let rounds = effort.of(5, 1);
+    let rounds = effort.choose(5, 1);
     let ours = with_vaultyard(rounds);
     let ordinals = behind_haproxy(Order::Ordinals, rounds);
     let leader_last = behind_haproxy(Order::LeaderLast, rounds);
@@ -98,7 +98,7 @@ pub(crate) fn run(effort: Effort) -> Report {
 fn with_vaultyard(rounds: u32) -> Vec<Outcome> {
     let home = Home::new();
     let file = declared(&home, LONGEST_LEASES[0]);
-    let cluster = Cluster::of(home, &["-f", &file]);
+    let cluster = Cluster::from_parts(home, &["-f", &file]);
     journal::provide(&cluster.access());
     runtime().block_on(write_hello(&mut Client::new(&cluster.access())));
     let round = |number: u32| {

@@ -16,7 +16,7 @@ use crate::{Effort, runtime};
 const WRITERS: u32 = 16;
 
 pub(crate) fn run(effort: Effort) -> Report {
-    let (secrets, runs) = (effort.of(10_000, 100), effort.of(5, 1));
+    let (secrets, runs) = (effort.choose(10_000, 100), effort.choose(5, 1));
     let cluster = Cluster::new();
     journal::provide(&cluster.access());
     runtime().block_on(write(&cluster.access(), secrets));

@@ -45,15 +45,15 @@ pub(crate) struct Change {
     kept: Kept,
 }
 
-pub(crate) fn of_three(effort: Effort) -> Report {
+pub(crate) fn three_servers(effort: Effort) -> Report {
     run(effort, &WAYS, "3 servers", |way| run_of(way, 3))
 }
 
-pub(crate) fn of_five(effort: Effort) -> Report {
+pub(crate) fn five_servers(effort: Effort) -> Report {
     run(effort, &WAYS, "5 servers", |way| run_of(way, 5))
 }
 
-pub(crate) fn of_vault(effort: Effort) -> Report {
+pub(crate) fn vault_servers(effort: Effort) -> Report {
     run(effort, &OF_VAULT, "3 servers", |way| run_of(way, 3))
 }
 
@@ -64,7 +64,7 @@ pub(crate) fn run(
     servers: &str,
     changes: impl Fn(&Way) -> Vec<Change>,
 ) -> Report {
-    let (runs, mut rows, mut notes) = (effort.of(10, 1), Vec::new(), Vec::new());
+    let (runs, mut rows, mut notes) = (effort.choose(10, 1), Vec::new(), Vec::new());
     for way in server_clients {
         let changes: Vec<Change> = (0..runs).flat_map(|_| changes(way)).collect();
         let (kept, outcomes): (Vec<_>, Vec<_>) =
@@ -107,7 +107,7 @@ fn run_of(way: &Way, servers: u8) -> Vec<Change> {
         Software::Vault => ["1.21.0", "1.21.1"].iter().for_each(|it| home.has_vault(it)),
     }
     let file = declared(&home, way.software, way.from, servers);
-    let cluster = Cluster::of(home, &["-f", &file]);
+    let cluster = Cluster::from_parts(home, &["-f", &file]);
     under_load(&cluster.access(), way, |version| {
         let file = declared(cluster.home(), way.software, version, servers);
         cluster.home().run(&["apply", "-f", &file, "--yes"])

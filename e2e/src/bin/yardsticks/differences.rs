@@ -34,7 +34,7 @@ pub(crate) struct Difference {
     pub(crate) advisory: Option<String>,
 }
 
-pub(crate) fn of_packages(
+pub(crate) fn package_differences(
     peer: Peer,
     ours: &BTreeSet<Package>,
     theirs: &BTreeSet<Package>,
@@ -46,7 +46,11 @@ pub(crate) fn of_packages(
     ours.symmetric_difference(theirs).map(difference).collect()
 }
 
-pub(crate) fn of_findings(peer: Peer, ours: &Findings, theirs: &Findings) -> Vec<Difference> {
+pub(crate) fn finding_differences(
+    peer: Peer,
+    ours: &Findings,
+    theirs: &Findings,
+) -> Vec<Difference> {
     let mut differences = Vec::new();
     for finding in ours.keys().chain(theirs.keys()).collect::<BTreeSet<_>>() {
         let kind = match (ours.get(finding), theirs.get(finding)) {

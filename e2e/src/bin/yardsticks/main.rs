@@ -50,10 +50,11 @@ fn main() -> ExitCode {
 
 fn compare(folder: &Path, image: &str) -> Vec<Difference> {
     let named = format!("oci:{image}");
-    let ask =
-        |command| answers::of(images::vaultyard(folder, &[command, &named, "--output", "json"]));
-    let [syft, grype, trivy] =
-        [images::syft, images::grype, images::trivy].map(|it| answers::of(it(folder, image)));
+    let ask = |command| {
+        answers::json_output(images::vaultyard(folder, &[command, &named, "--output", "json"]))
+    };
+    let [syft, grype, trivy] = [images::syft, images::grype, images::trivy]
+        .map(|it| answers::json_output(it(folder, image)));
     let mut all = Vec::new();
 
     let ours = answers::our_packages(&ask("list"));
@@ -62,7 +63,7 @@ fn compare(folder: &Path, image: &str) -> Vec<Difference> {
         let both = ours.intersection(&theirs).count();
         println!("{image}: {} packages, {peer:?} {}, both {both}", ours.len(), theirs.len());
         assert!(both > 0, "nothing was compared");
-        all.extend(differences::of_packages(peer, &ours, &theirs));
+        all.extend(differences::package_differences(peer, &ours, &theirs));
     }
 
     let scan = ask("scan");
@@ -75,7 +76,7 @@ fn compare(folder: &Path, image: &str) -> Vec<Difference> {
         let both = ours.keys().filter(|it| theirs.contains_key(it)).count();
         println!("{image}: {} findings, {peer:?} {}, both {both}", ours.len(), theirs.len());
         assert!(both > 0 || image == samples::RPM, "nothing was compared");
-        all.extend(differences::of_findings(peer, &ours, &theirs));
+        all.extend(differences::finding_differences(peer, &ours, &theirs));
     }
     let third_parties = answers::third_parties_of_trivy(&trivy);
     for it in all.iter_mut().filter(|it| it.peer == Peer::Trivy && it.kind == Kind::OnlyOurs) {
@@ -105,7 +106,7 @@ fn with_govulncheck(folder: &Path, scan: &Value) -> Vec<Difference> {
             theirs.len()
         );
         assert!(both > 0, "nothing was compared");
-        all.extend(differences::of_findings(peer, &ours, &theirs));
+        all.extend(differences::finding_differences(peer, &ours, &theirs));
     }
     all
 }

@@ -43,7 +43,7 @@ pub(crate) fn make(folder: &Path) {
     }
     debian(&folder.join(DEBIAN), &mut advisories);
     alpine(&folder.join(ALPINE), &mut advisories);
-    sample::of_files(
+    sample::write_with_files(
         &folder.join(RPM),
         &[
             ("etc/os-release", b"ID=almalinux\nVERSION_ID=9.4\n"),
@@ -52,7 +52,7 @@ pub(crate) fn make(folder: &Path) {
         ],
     );
     let programs = GO_PROGRAMS.map(|(path, name)| (path, fs::read(part(name)).unwrap()));
-    sample::of_files(
+    sample::write_with_files(
         &folder.join(PROGRAMS),
         &programs.each_ref().map(|(path, it)| (*path, &it[..])),
     );
@@ -92,7 +92,7 @@ fn alpine(image: &Path, advisories: &mut Advisories) {
     advisories.add("Alpine:v3.20", "musl", Some("1.1.14-r11"));
     advisories.add("Alpine:v3.20", "openssl", Some("1.0.2i-r0"));
     advisories.add("Alpine:v3.19", "pax-utils", Some("2.0-r0"));
-    sample::of_files(
+    sample::write_with_files(
         image,
         &[
             ("etc/os-release", b"ID=alpine\nVERSION_ID=3.20.1\n"),

@@ -58,7 +58,7 @@ impl Route {
     /// # Panics
     /// If the Ingress has more than one rule, path or certificate.
     #[track_caller]
-    pub(super) fn of(ingress: &Value) -> Self {
+    pub(super) fn from_ingress(ingress: &Value) -> Self {
         let spec = &ingress["spec"];
         let (rules, rule) = (&spec["rules"], &spec["rules"][0]);
         let (paths, path) = (&rule["http"]["paths"], &rule["http"]["paths"][0]);

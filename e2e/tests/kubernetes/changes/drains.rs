@@ -132,7 +132,7 @@ pub(crate) fn a_leader_whose_place_is_taken(machines: &Machines<'static>, cluste
             },
         });
         let words = ["delete", "pod/goes-first", "priorityclass/goes-first", "-n", "default"];
-        let undo = Undo::of(machines, &[&words[..], &["--ignore-not-found"]].concat());
+        let undo = Undo::new(machines, &[&words[..], &["--ignore-not-found"]].concat());
         for (name, object) in [("class.json", &class), ("pod.json", &pod)] {
             let file = cluster.write(name, &object.to_string());
             let _ = cluster.kubectl_in("default", &["create", "-f", &file]);

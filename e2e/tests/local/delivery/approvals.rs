@@ -2,7 +2,7 @@
 
 use vaultyard_e2e::write_approvers;
 
-use super::{deliver, production_alone, standing, written};
+use super::{deliver, delivery_state, production_alone, written};
 
 #[test]
 fn an_approval_that_would_not_count_is_refused_and_not_kept() {
@@ -12,7 +12,7 @@ fn an_approval_that_would_not_count_is_refused_and_not_kept() {
     write_approvers(&["ann", "bob"], |name, text| home.write(name, text));
     let _ = home.shell("sed -n 's/^bob@example.com //p' approvers > bob.pub").done();
     let before = deliver(&home);
-    let (release, _) = standing(&before);
+    let (release, _) = delivery_state(&before);
     for (release, key, code, why) in [
         (release.as_str(), "ann", 5, "the author of a release cannot approve it"),
         (&release, "stranger", 5, "a key that is not in the approvers file"),
@@ -23,6 +23,6 @@ fn an_approval_that_would_not_count_is_refused_and_not_kept() {
         assert!(said.code == Some(code) && said.stderr.contains(why), "{said:#?}");
     }
     let after = deliver(&home);
-    assert_eq!((after.code, standing(&after).0), (Some(5), release));
+    assert_eq!((after.code, delivery_state(&after).0), (Some(5), release));
     assert!(!after.stdout.contains("does not count"), "{after:#?}");
 }

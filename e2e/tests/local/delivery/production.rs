@@ -5,7 +5,7 @@ use std::net::Ipv4Addr;
 use serde_json::{Value, json};
 use vaultyard_e2e::{Home, Outside};
 
-use super::{PIPELINE, REFUSED, approve, declare, deliver, in_production, standing, written};
+use super::{PIPELINE, REFUSED, approve, declare, deliver, delivery_state, in_production, written};
 use crate::seal::Other;
 
 const SET_UP: &str = r#"
@@ -68,7 +68,7 @@ fn delivered(overlay: &str) -> Home {
         PIPELINE.replace("  - {name: acceptance}\n", "").replace(", after: [acceptance]", "");
     let _ = home.write("pipeline.yaml", &pipeline);
     let _ = home.write("production.yaml", overlay);
-    approve(&home, &standing(&deliver(&home)).0);
+    approve(&home, &delivery_state(&deliver(&home)).0);
     let _ = deliver(&home).done();
     home
 }
@@ -82,7 +82,7 @@ fn with_auto_unseal_its_copy_reaches_the_seal_and_nothing_else() {
     let password = home.folder().join("password").display().to_string();
     let _ = home.write("checks.yaml", &checks(&password, "127.0.0.1", &outside));
     let waits = deliver(&home);
-    assert_eq!((waits.code, standing(&waits).1), (Some(5), vec![true, false]), "{waits:#?}");
+    assert_eq!((waits.code, delivery_state(&waits).1), (Some(5), vec![true, false]), "{waits:#?}");
     assert_eq!(outside.was_reached(), waits.stderr.contains("requires Linux 6.7"), "{waits:#?}");
 }
 
@@ -112,7 +112,7 @@ fn its_copy_reaches_nothing_elsewhere_and_people_change_it_only_when_that_is_app
     let password = home.folder().join("password").display().to_string();
     let _ = home.write("checks.yaml", &checks(&password, address, &outside));
     let waits = deliver(&home);
-    assert_eq!((waits.code, standing(&waits).1), (Some(5), vec![true, false]), "{waits:#?}");
+    assert_eq!((waits.code, delivery_state(&waits).1), (Some(5), vec![true, false]), "{waits:#?}");
     assert!(waits.stderr.contains("checks passed while rehearsal changed"), "{waits:#?}");
     assert!(waits.stderr.contains("4 of 6 reads in the audit log"), "{waits:#?}");
     // An older kernel cannot block local connections, and the output reports that.
@@ -122,7 +122,7 @@ fn its_copy_reaches_nothing_elsewhere_and_people_change_it_only_when_that_is_app
     assert_eq!(plan["vulnerabilities"]["fixed"], json!(["CVE-2026-99999 (unknown)"]), "{plan:#}");
     assert!(plan["steps"].as_str().unwrap().contains("the cluster is restarted"), "{plan:#}");
     assert_eq!(plan["verdicts"], json!([{"of": "openbao 2.7.2", "vulnerabilities": {}}]));
-    approve(&home, &standing(&waits).0);
+    approve(&home, &delivery_state(&waits).0);
 
     // An advisory that arrives after the approval still blocks the release, and does not change its identity.
     advise(&home, "2.7.3");

@@ -4,7 +4,7 @@ use std::net::Ipv4Addr;
 
 use vaultyard_e2e::{Google, write_approvers};
 
-use super::{REFUSED, approve, declare, deliver, production_alone, standing, written};
+use super::{REFUSED, approve, declare, deliver, delivery_state, production_alone, written};
 
 #[test]
 fn another_machine_approves_and_a_release_without_a_safe_way_back_stops() {
@@ -19,7 +19,7 @@ fn another_machine_approves_and_a_release_without_a_safe_way_back_stops() {
     let _ = home.write("pipeline.yaml", &pipeline);
     let elsewhere = |words: &str| home.shell(&format!("vaultyard --state elsewhere {words}"));
     declare(&home, "2.6.2", REFUSED);
-    let (first, _) = standing(&deliver(&home));
+    let (first, _) = delivery_state(&deliver(&home));
     let _ = elsewhere(&format!("approve {first} --key bob --reason seen")).done();
     let _ = deliver(&home).done();
 
@@ -32,7 +32,7 @@ fn another_machine_approves_and_a_release_without_a_safe_way_back_stops() {
     declare(&home, "2.7.2", "404");
     let waits = deliver(&home);
     assert!(waits.stdout.contains(r#""rollbackClass": "restore""#), "{waits:#?}");
-    approve(&home, &standing(&waits).0);
+    approve(&home, &delivery_state(&waits).0);
     let stopped = deliver(&home);
     assert_eq!(stopped.code, Some(1), "{stopped:#?}");
     for told in ["production is stopped: 2.7.2 cannot be downgraded to 2.6.2", "snapshot restore"] {
@@ -68,7 +68,7 @@ fn an_approval_that_is_killed_and_given_again_counts_once() {
                 waits.code == Some(5) && waits.stdout.contains(&format!("{missing} of 2 missing")),
                 "{waits:#?}"
             );
-            standing(&waits).0
+            delivery_state(&waits).0
         };
         let line = format!("exec vaultyard approve {} --reason seen --key", waits_for(2));
         for (when, missing) in ["before", "after"].into_iter().zip(missing) {

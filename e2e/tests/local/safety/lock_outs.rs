@@ -36,7 +36,7 @@ fn a_ca_is_verified_before_use_can_be_aborted_and_leaves_no_key_behind() {
 
     company_ca(&home, "");
     let first_key = fs::read_to_string(home.folder().join("ca.key")).unwrap();
-    let cluster = Cluster::of(home, &[]);
+    let cluster = Cluster::from_parts(home, &[]);
     let (home, pki) = (cluster.home(), cluster.home().state().join("pki/ca"));
     let rotate = |words: &[&str]| home.run(&[&["certificates", "rotate-ca"], words].concat());
     let before = contents(&pki);
@@ -80,7 +80,7 @@ fn a_certificate_that_is_not_valid_yet_does_not_replace_the_valid_one() {
     let files = format!("certificate: {0}/tls.crt, key: {0}/tls.key", home.folder().display());
     let public = format!("certificates: {{public: {{existing: {{files: {{{files}}}}}}}}}");
     declare_one(&home, &format!("{public}, dns: {{zone: example.test}}"));
-    let mut cluster = Cluster::of(home, &[]);
+    let mut cluster = Cluster::from_parts(home, &[]);
     cluster.wait_for("served", |_, status| status.holds("PublicCertificate") == Some(true));
 
     issue(cluster.home(), 2119);
@@ -96,7 +96,7 @@ fn a_certificate_that_is_not_valid_yet_does_not_replace_the_valid_one() {
 
 #[test]
 fn servers_keep_serving_without_vaultyards_login_until_it_is_repaired() {
-    let mut cluster = Cluster::of_one();
+    let mut cluster = Cluster::single_server();
     let token = as_administrator(cluster.home(), "bao token create -orphan -field=token").done();
     for (damage, missing) in [
         ("policy delete vaultyard", "the policy vaultyard"),
@@ -126,7 +126,7 @@ fn a_release_with_fewer_approvers_than_required_is_refused() {
     let home = written();
     production_alone(&home, 2, "");
     write_approvers(&["bob", "cy"], |name, text| home.write(name, text));
-    let (release, _) = crate::delivery::standing(&deliver(&home));
+    let (release, _) = crate::delivery::delivery_state(&deliver(&home));
     for key in ["bob", "cy"] {
         let _ = home.run(&["approve", &release, "--key", key, "--reason", "seen"]).done();
     }

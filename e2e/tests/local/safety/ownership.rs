@@ -15,7 +15,7 @@ fn a_second_cluster_neither_uses_nor_deletes_the_stores_of_the_first() {
     let keys = format!("keys: {{store: {{directory: {{path: {}}}}}}}", shared.display());
     let snapshots = format!("snapshots: {{store: {}}}", google.snapshots());
     declare_one(&first, &format!("{keys}, {snapshots}"));
-    let owner = Cluster::of(first, &[]);
+    let owner = Cluster::from_parts(first, &[]);
     let _ = owner.home().run(&["snapshot", "take"]).done();
     let before = contents(&shared);
 
@@ -53,7 +53,7 @@ fn clusters_with_the_same_name_keep_their_records_in_one_zone() {
         let home = Home::new();
         let provider = bind.provider();
         declare_one(&home, &format!("dns: {{zone: {zone}, policy: sync, provider: {provider}}}"));
-        let mut cluster = Cluster::of(home, &[]);
+        let mut cluster = Cluster::from_parts(home, &[]);
         cluster.wait_for("published", |_, status| status.holds("NamesPublished") == Some(true));
         cluster
     };
@@ -88,7 +88,7 @@ fn an_imported_advisory_is_added_to_the_others() {
     };
     import("CVE-2026-99998", "github.com/openbao/openbao");
     import("CVE-2026-99999", "example.com/other");
-    Cluster::of(home, &[]).wait_for("refused", |_, status| {
+    Cluster::from_parts(home, &[]).wait_for("refused", |_, status| {
         status.conditions.iter().any(|it| it.message.contains("CVE-2026-99998"))
     });
 }

@@ -4,7 +4,7 @@ use vaultyard_e2e::{Cluster, Home, Status};
 
 use super::{as_administrator, assert_refused};
 use crate::delivery::{
-    REFUSED, approve, declare, deliver, in_production, production_alone, standing, written,
+    REFUSED, approve, declare, deliver, delivery_state, in_production, production_alone, written,
 };
 use crate::rollout::{cluster_of, versions};
 
@@ -59,7 +59,7 @@ fn a_protected_environment_returns_to_the_old_minor_during_maintenance() {
     production_alone(&home, 1, "verification: checks.yaml");
     let delivered = |version, expected| {
         declare(&home, version, expected);
-        approve(&home, &standing(&deliver(&home)).0);
+        approve(&home, &delivery_state(&deliver(&home)).0);
         deliver(&home)
     };
     let _ = delivered("2.6.2", REFUSED).done();

@@ -27,7 +27,7 @@ fn restores(cluster: &mut Cluster, run: impl FnOnce(&Cluster, &[&str]) -> Said) 
 fn a_slow_server_is_not_killed_while_it_restores() {
     // With several threads the server still answers health checks, as it does at full speed.
     let home = Home::new().with_environment(vec![("GOMAXPROCS".to_owned(), "4".to_owned())]);
-    let mut cluster = Cluster::of_one_in(home);
+    let mut cluster = Cluster::single_server_in(home);
     let _ = as_administrator(cluster.home(), &journal::bulk_script(100)).done();
     restores(&mut cluster, |cluster, words| {
         let processes = cluster.home().processes();
@@ -86,7 +86,7 @@ fn deliver_fails_with_the_error_of_a_server_that_exits_at_start() {
 /// challenge behind, and the next unseal waits for that join forever (`JoinRaftCluster` and
 /// `unsealWithRaft` in OpenBao 2.6). The loop runs every 2 s, so a pause of the leader provokes it.
 fn cluster_with_a_stale_join() -> Option<Cluster> {
-    let cluster = Cluster::of_one();
+    let cluster = Cluster::single_server();
     let (home, processes) = (cluster.home(), cluster.home().processes());
     let leader = processes.server("vault-0").unwrap();
     let log = processes.folder_of("vault-0").with_file_name("vault-1").join("server.log");

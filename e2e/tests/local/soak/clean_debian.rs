@@ -21,7 +21,7 @@ fn try_out(ending: &str, install: &str, remove: &str) {
     assert!(Path::new(DEBIAN).is_dir(), "no clean Debian: run `cargo xtask test --packages`");
     let folder = tempfile::tempdir().unwrap();
     let root = folder.path().join("debian");
-    let _ = Said::of(Command::new("cp").arg("-a").arg(DEBIAN).arg(&root)).done();
+    let _ = Said::from_command(Command::new("cp").arg("-a").arg(DEBIAN).arg(&root)).done();
     let package = package(ending);
     std::fs::copy(&package, root.join("tmp").join(package.file_name().unwrap())).unwrap();
     let tried = format!("{}\nvaultyard destroy --yes vault\n", lines_of_the_readme());
@@ -38,7 +38,8 @@ fn try_out(ending: &str, install: &str, remove: &str) {
     apart.args(["--net", "--pid", "--fork"]).arg(format!("--mount-proc={}/proc", root.display()));
     apart.args(["sh", "-e", "-c", r#"ip link set lo up; exec chroot "$0" sh -e -c "$1""#]);
     apart.arg(&root).arg(script).env_clear().env("PATH", "/usr/sbin:/usr/bin:/sbin:/bin");
-    let said = Said::of(apart.env("PIP_NO_INDEX", "1").env("PIP_FIND_LINKS", "/wheels")).done();
+    let said =
+        Said::from_command(apart.env("PIP_NO_INDEX", "1").env("PIP_FIND_LINKS", "/wheels")).done();
     assert!(said.lines().any(|line| line.split_whitespace().eq(["name", "world"])), "{said}");
 }
 

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use vaultyard_e2e::Home;
 
-use crate::delivery::{REFUSED, approve, declare, deliver, in_production, standing, written};
+use crate::delivery::{REFUSED, approve, declare, deliver, delivery_state, in_production, written};
 
 /// Kills `deliver` before and after each event, so that each run gets one step further.
 #[track_caller]
@@ -24,7 +24,7 @@ fn applied(home: &Home, environment: &str) -> usize {
 #[test]
 fn nothing_is_applied_twice_and_no_copy_stays() {
     let home = written();
-    approve(&home, &standing(&deliver(&home)).0);
+    approve(&home, &delivery_state(&deliver(&home)).0);
     let _ = deliver(&home).done();
 
     let steps = ["accepted", "began", "applied", "verified"];
@@ -34,7 +34,7 @@ fn nothing_is_applied_twice_and_no_copy_stays() {
     // Kill it while the copy is created, by a child process that outlives it.
     let _ = home.shell("vaultyard deliver --author ann@example.com & until test -e state/rehearsal/recovery || ! kill -0 $!; do sleep 0.05; done; kill -9 $!").done();
     dies_at(&home, "rehearsal", &["rehearsed", "destroyed"]);
-    approve(&home, &standing(&deliver(&home)).0);
+    approve(&home, &delivery_state(&deliver(&home)).0);
     dies_at(&home, "production", &steps);
     let _ = deliver(&home).done();
     assert_eq!(["acceptance", "production"].map(|it| applied(&home, it)), [2, 2]);
@@ -57,7 +57,7 @@ fn three_isolated_servers_are_upgraded_and_a_release_that_breaks_a_read_stops_th
         let _ = home.write("production.yaml", &json!({"spec": {"servers": servers}}).to_string());
     };
     overlay(true);
-    approve(&home, &standing(&deliver(&home)).0);
+    approve(&home, &delivery_state(&deliver(&home)).0);
     let _ = deliver(&home).done();
     let _ = in_production(
         &home,
@@ -66,13 +66,17 @@ fn three_isolated_servers_are_upgraded_and_a_release_that_breaks_a_read_stops_th
 
     declare(&home, "2.7.2", REFUSED);
     let waits = deliver(&home);
-    assert_eq!((waits.code, standing(&waits).1), (Some(5), vec![true, true, false]), "{waits:#?}");
+    assert_eq!(
+        (waits.code, delivery_state(&waits).1),
+        (Some(5), vec![true, true, false]),
+        "{waits:#?}"
+    );
     assert!(waits.stderr.contains("1 of 1 reads"), "{waits:#?}");
 
     overlay(false);
     let failed = deliver(&home);
     assert_eq!(
-        (failed.code, standing(&failed).1),
+        (failed.code, delivery_state(&failed).1),
         (Some(1), vec![true, false, false]),
         "{failed:#?}"
     );

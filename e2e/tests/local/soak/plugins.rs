@@ -12,7 +12,7 @@ use crate::plugins::{FILE, backend, declare};
 fn the_next_start_finishes_it_or_rolls_it_back() {
     let (home, radius) = (Home::new(), Radius::start(Ipv4Addr::LOCALHOST.into()));
     declare(&home, "replicas: 1", &[&backend("auth", "radius", "v1.0.0", "")], "");
-    let mut cluster = Cluster::of(home, &FILE);
+    let mut cluster = Cluster::from_parts(home, &FILE);
     let access = cluster.access();
     radius.mount(&access);
     for [point, version, fails, answers] in KILLED {

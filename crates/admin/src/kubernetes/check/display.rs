@@ -16,7 +16,7 @@ const NAMES: usize = 3;
 
 /// Formats one line per check, followed by the non-blocking findings. The caller reports the blocking ones.
 pub fn summary(plan: &Wanted<'_>, facts: &Facts, found: &[Finding]) -> String {
-    let names = Names::of(plan.cluster);
+    let names = Names::for_cluster(plan.cluster);
     let mut text = String::new();
     let mut line = |heading: &str, says: String| {
         // Writing to a `String` cannot fail.
@@ -38,15 +38,15 @@ pub fn summary(plan: &Wanted<'_>, facts: &Facts, found: &[Finding]) -> String {
         },
     );
     line("namespaces", format!("{} and {}", names.namespace(), names.operations()));
-    let count = |standing: &ObjectOwnership| {
-        facts.standing.iter().filter(|seen| seen.standing == *standing).count()
+    let count = |ownership: &ObjectOwnership| {
+        facts.existing.iter().filter(|seen| seen.ownership == *ownership).count()
     };
     line(
         "objects",
         format!(
             "{} of {} exist and belong to this cluster",
             count(&ObjectOwnership::Ours),
-            facts.standing.len()
+            facts.existing.len()
         ),
     );
     line(

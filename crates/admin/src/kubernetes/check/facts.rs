@@ -20,7 +20,7 @@ pub struct Facts {
     /// The permissions that `up` needs and lacks.
     pub missing: Vec<Act>,
     /// Every object that `up` or the cluster controller writes, in their order.
-    pub standing: Vec<ExistingObject>,
+    pub existing: Vec<ExistingObject>,
     /// Conflicts with other field managers in objects that we own.
     pub held: Vec<ApplyError>,
     /// The versions in the CRD; empty if it is not installed, and `None` without permission to read it.
@@ -32,7 +32,7 @@ pub struct Facts {
     /// The state of the Secret with the files for the key encryption.
     pub key_files: KeyFilesSeen,
     /// Whether the servers already exist, and so already have nodes and volumes.
-    pub servers_stand: bool,
+    pub servers_exist: bool,
     /// The changes in the document that cannot be applied to the existing cluster.
     pub unfollowed: Vec<Violation>,
     /// Whether existing volumes need to be expanded.
@@ -57,7 +57,7 @@ pub struct ExistingObject {
     /// The object.
     pub reference: Reference,
     /// The state of the existing object.
-    pub standing: ObjectOwnership,
+    pub ownership: ObjectOwnership,
 }
 
 /// The existence and ownership of an object.
@@ -99,7 +99,7 @@ pub struct Class {
 
 impl ObjectOwnership {
     /// Classifies an object from the API server. `owner` defines which objects are ours.
-    pub fn of(object: Option<&Value>, owner: Owner<'_>) -> Self {
+    pub fn from_object(object: Option<&Value>, owner: Owner<'_>) -> Self {
         let Some(object) = object else { return Self::Absent };
         if object["metadata"]["deletionTimestamp"].is_string() {
             return Self::Ending;
@@ -201,10 +201,16 @@ mod tests {
     #[test]
     fn what_ends_is_told_from_what_stands() {
         let ours = json!({"metadata": {"labels": {"app.kubernetes.io/managed-by": "vaultyard"}}});
-        assert_eq!(ObjectOwnership::of(Some(&ours), Owner::Vaultyard), ObjectOwnership::Ours);
+        assert_eq!(
+            ObjectOwnership::from_object(Some(&ours), Owner::Vaultyard),
+            ObjectOwnership::Ours
+        );
         let mut ending = ours;
         ending["metadata"]["deletionTimestamp"] = "2026-11-28T12:00:00Z".into();
-        assert_eq!(ObjectOwnership::of(Some(&ending), Owner::Vaultyard), ObjectOwnership::Ending);
-        assert_eq!(ObjectOwnership::of(None, Owner::Vaultyard), ObjectOwnership::Absent);
+        assert_eq!(
+            ObjectOwnership::from_object(Some(&ending), Owner::Vaultyard),
+            ObjectOwnership::Ending
+        );
+        assert_eq!(ObjectOwnership::from_object(None, Owner::Vaultyard), ObjectOwnership::Absent);
     }
 }

@@ -11,16 +11,16 @@ use super::facts::{Class, Facts, KeyFilesSeen, Node, ObjectOwnership};
 use super::finding::{Finding, Missing, Placement};
 
 /// Returns all findings, in the order in which a user should fix them.
-pub fn of(plan: &Wanted<'_>, facts: &Facts) -> Vec<Finding> {
+pub fn evaluate(plan: &Wanted<'_>, facts: &Facts) -> Vec<Finding> {
     let mut all = Vec::new();
     if !facts.missing.is_empty() {
         all.push(Finding::Rights(facts.missing.clone()));
     }
     all.extend(definition(facts));
-    all.extend(standing(facts));
+    all.extend(existing(facts));
     all.extend(facts.held.iter().cloned().map(Finding::Held));
     all.extend(facts.unfollowed.iter().cloned().map(Finding::Unfollowed));
-    let since = if facts.servers_stand { Placement::Done } else { Placement::Open };
+    let since = if facts.servers_exist { Placement::Done } else { Placement::Open };
     if let Some(nodes) = &facts.nodes {
         all.extend(places(plan, nodes, since));
     }
@@ -92,11 +92,11 @@ fn definition(facts: &Facts) -> Option<Finding> {
     others.then(|| Finding::OtherVersions { theirs, ours: version().to_owned() })
 }
 
-fn standing(facts: &Facts) -> impl Iterator<Item = Finding> {
-    facts.standing.iter().filter_map(|seen| {
+fn existing(facts: &Facts) -> impl Iterator<Item = Finding> {
+    facts.existing.iter().filter_map(|seen| {
         let object = seen.reference.to_string();
         let kind = seen.reference.kind();
-        match &seen.standing {
+        match &seen.ownership {
             ObjectOwnership::Foreign(whose) => {
                 Some(Finding::Foreign { object, whose: whose.clone() })
             }
@@ -166,13 +166,13 @@ mod tests {
         let node = |zone: &str| Node { name: format!("node-{zone}"), zone: Some(zone.to_owned()) };
         Facts {
             missing: Vec::new(),
-            standing: Vec::new(),
+            existing: Vec::new(),
             held: Vec::new(),
             versions: Some(vec![version().to_owned()]),
             nodes: Some(["a", "b", "c"].map(node).into()),
             classes: Some(vec![Class { name: "fast".to_owned(), is_default: true, grows: false }]),
             key_files: KeyFilesSeen::NotNeeded,
-            servers_stand: false,
+            servers_exist: false,
             unfollowed: Vec::new(),
             grown: false,
         }
@@ -184,7 +184,7 @@ mod tests {
 
     fn found_in(spec: &str, facts: &Facts) -> Vec<Finding> {
         let cluster = &cluster(spec);
-        of(&Wanted { cluster, installation: &[], workload: &[], adopt: false }, facts)
+        evaluate(&Wanted { cluster, installation: &[], workload: &[], adopt: false }, facts)
     }
 
     fn cluster(spec: &str) -> Cluster {
@@ -206,8 +206,8 @@ mod tests {
         all[0].to_string()
     }
 
-    fn seen(kind: Kind, standing: ObjectOwnership) -> ExistingObject {
-        ExistingObject { reference: Reference::within(kind, "vault", "vault"), standing }
+    fn seen(kind: Kind, ownership: ObjectOwnership) -> ExistingObject {
+        ExistingObject { reference: Reference::within(kind, "vault", "vault"), ownership }
     }
 
     #[test]
@@ -221,7 +221,7 @@ mod tests {
     fn what_may_not_be_looked_at_is_not_held_against_it() {
         let hidden = vec![seen(NAMESPACE, ObjectOwnership::Hidden)];
         let facts =
-            Facts { nodes: None, classes: None, versions: None, standing: hidden, ..facts() };
+            Facts { nodes: None, classes: None, versions: None, existing: hidden, ..facts() };
         assert_eq!(found("", &facts), []);
     }
 
@@ -304,7 +304,7 @@ mod tests {
         let mut facts = facts();
         facts.nodes.as_mut().unwrap().truncate(2);
         facts.classes = Some(Vec::new());
-        facts.servers_stand = true;
+        facts.servers_exist = true;
         for servers in ["", "storage: {raft: {storageClassName: slow}}"] {
             let all = found(servers, &facts);
             assert_eq!(all.len(), 2);
@@ -314,7 +314,7 @@ mod tests {
 
     #[test]
     fn volumes_that_are_to_grow_must_be_able_to() {
-        let mut facts = Facts { grown: true, servers_stand: true, ..facts() };
+        let mut facts = Facts { grown: true, servers_exist: true, ..facts() };
         let said = sentence("", &facts);
         assert!(said.starts_with("cannot expand volumes of the StorageClass fast;"), "{said}");
         facts.classes.as_mut().unwrap()[0].grows = true;
@@ -355,10 +355,10 @@ mod tests {
 
     #[test]
     fn objects_of_others_and_those_that_end_are_named() {
-        let standing = |standing| Facts { standing: vec![seen(NAMESPACE, standing)], ..facts() };
-        let said = sentence("", &standing(ObjectOwnership::Foreign("Helm".to_owned())));
+        let existing = |existing| Facts { existing: vec![seen(NAMESPACE, existing)], ..facts() };
+        let said = sentence("", &existing(ObjectOwnership::Foreign("Helm".to_owned())));
         assert!(said.starts_with("the Namespace vault already exists and belongs to Helm"));
-        let said = sentence("", &standing(ObjectOwnership::Ending));
+        let said = sentence("", &existing(ObjectOwnership::Ending));
         assert!(said.starts_with("the Namespace vault is being deleted"));
     }
 
@@ -374,9 +374,9 @@ mod tests {
     fn a_kind_that_nobody_installed_is_named_unless_it_is_ours() {
         let gateway = Kind::find("gateway.networking.k8s.io/v1", "Gateway").unwrap();
         let mut facts = facts();
-        facts.standing = vec![seen(VAULT_CLUSTER, ObjectOwnership::NoSuchKind)];
+        facts.existing = vec![seen(VAULT_CLUSTER, ObjectOwnership::NoSuchKind)];
         assert_eq!(found("", &facts), []);
-        facts.standing = vec![seen(gateway, ObjectOwnership::NoSuchKind)];
+        facts.existing = vec![seen(gateway, ObjectOwnership::NoSuchKind)];
         assert!(sentence("", &facts).contains("the kind gateway.networking.k8s.io/v1 Gateway"));
     }
 

@@ -26,10 +26,10 @@ pub const AT_ONCE: usize = 16;
 /// Collects the inputs of the preflight checks.
 pub async fn facts(api: &Api, plan: &Wanted<'_>) -> Result<Facts, Failure> {
     let Wanted { cluster, installation, workload, adopt } = *plan;
-    let mut standing = self::standing(api, cluster, installation, adopt).await?;
-    let missing = missing(api, &standing, plan).await?;
-    let held = held(api, &standing, plan).await;
-    standing.extend(self::standing(api, cluster, workload, adopt).await?);
+    let mut existing = self::existing(api, cluster, installation, adopt).await?;
+    let missing = missing(api, &existing, plan).await?;
+    let held = held(api, &existing, plan).await;
+    existing.extend(self::existing(api, cluster, workload, adopt).await?);
     let definition =
         Reference::find("apiextensions.k8s.io/v1", "CustomResourceDefinition", None, DEFINITION);
     let definition = look(api, &definition.map_err(failed)?).await?;
@@ -40,23 +40,23 @@ pub async fn facts(api: &Api, plan: &Wanted<'_>) -> Result<Facts, Failure> {
     let nodes = list(api, NODE).await?;
     let classes = list(api, STORAGE_CLASS).await?;
     let key_files = key_files(api, cluster).await?;
-    let servers_stand = standing.iter().any(|seen| {
-        seen.reference.kind().kind == "StatefulSet" && seen.standing == ObjectOwnership::Ours
+    let servers_exist = existing.iter().any(|seen| {
+        seen.reference.kind().kind == "StatefulSet" && seen.ownership == ObjectOwnership::Ours
     });
-    let followed = match servers_stand {
+    let followed = match servers_exist {
         true => followed(api, cluster).await?.map(|document| document.cluster),
         false => None,
     };
     let servers_take = |node: &Value| Node::read(node, &cluster.kubernetes.servers);
     Ok(Facts {
         missing,
-        standing,
+        existing,
         held,
         versions,
         nodes: nodes.map(|nodes| nodes.iter().filter_map(servers_take).collect()),
         classes: classes.map(|classes| classes.iter().map(Class::read).collect()),
         key_files,
-        servers_stand,
+        servers_exist,
         unfollowed: unfollowed(api, cluster, followed.as_ref()).await?,
         grown: followed.is_some_and(|followed| change::grown(&followed, cluster)),
     })
@@ -70,14 +70,14 @@ async fn unfollowed(
     followed: Option<&Cluster>,
 ) -> Result<Vec<Violation>, Failure> {
     let Some(followed) = followed else { return Ok(Vec::new()) };
-    let object = ClusterObject::new(api.clone(), &Names::of(cluster)).read().await;
+    let object = ClusterObject::new(api.clone(), &Names::for_cluster(cluster)).read().await;
     let object = seen(object)?.flatten();
     Ok(declared::unfollowed(followed, cluster, object.as_ref()))
 }
 
 /// Returns the document that is in effect, if we may read it.
 pub async fn followed(api: &Api, cluster: &Cluster) -> Result<Option<Document>, Failure> {
-    Ok(seen(declared::followed(api, &Names::of(cluster)).await)?.flatten())
+    Ok(seen(declared::followed(api, &Names::for_cluster(cluster)).await)?.flatten())
 }
 
 /// Maps a forbidden request, or one for a deleted kind, to `None`.
@@ -96,7 +96,7 @@ async fn key_files(api: &Api, cluster: &Cluster) -> Result<KeyFilesSeen, Failure
     let Some(wanted) = server_pod::entries(cluster, server_pod::files(cluster)) else {
         return Ok(KeyFilesSeen::NotNeeded);
     };
-    let names = Names::of(cluster);
+    let names = Names::for_cluster(cluster);
     let secret = Reference::within(SECRET, names.namespace(), &wanted.secret);
     match api.secret_entries(&secret).await {
         Ok(entries) => Ok(entries.map_or(KeyFilesSeen::Absent, KeyFilesSeen::Entries)),
@@ -107,7 +107,7 @@ async fn key_files(api: &Api, cluster: &Cluster) -> Result<KeyFilesSeen, Failure
 }
 
 /// Returns the state of each of these objects, in the same order.
-pub async fn standing(
+pub async fn existing(
     api: &Api,
     cluster: &Cluster,
     objects: &[Object],
@@ -115,14 +115,14 @@ pub async fn standing(
 ) -> Result<Vec<ExistingObject>, Failure> {
     let each = objects.iter().map(|object| async move {
         let reference = Reference::try_from(object).map_err(failed)?;
-        let standing = match look(api, &reference).await? {
+        let ownership = match look(api, &reference).await? {
             Look::At(found) => {
-                ObjectOwnership::of(found.as_ref(), install::owner(object, cluster, adopt))
+                ObjectOwnership::from_object(found.as_ref(), install::owner(object, cluster, adopt))
             }
             Look::NoSuchKind => ObjectOwnership::NoSuchKind,
             Look::Hidden => ObjectOwnership::Hidden,
         };
-        Ok(ExistingObject { reference, standing })
+        Ok(ExistingObject { reference, ownership })
     });
     stream::iter(each).buffered(AT_ONCE).try_collect().await
 }
@@ -130,9 +130,9 @@ pub async fn standing(
 /// Finds field manager conflicts with a dry run. Other errors are reported when the object is applied, because they may
 /// be due to an earlier object that does not exist yet.
 async fn held(api: &Api, installed: &[ExistingObject], plan: &Wanted<'_>) -> Vec<ApplyError> {
-    let stand = installed.iter().zip(plan.installation);
-    let stand = stand.filter(|(seen, _)| seen.standing == ObjectOwnership::Ours);
-    let each = stand.map(|(seen, object)| async move {
+    let owned = installed.iter().zip(plan.installation);
+    let owned = owned.filter(|(seen, _)| seen.ownership == ObjectOwnership::Ours);
+    let each = owned.map(|(seen, object)| async move {
         let options = install::dry_run(object, plan.cluster, plan.adopt);
         match api.apply(&seen.reference, &object.body, options).await {
             Err(held @ ApplyError::Conflict { .. }) => Some(held),
@@ -178,9 +178,9 @@ async fn missing(
     if api.may(&Act::everything()).await.map_err(failed)? {
         return Ok(Vec::new());
     }
-    let mut acts = rights::of_up(installed.iter(), &Names::of(plan.cluster));
+    let mut acts = rights::required_for_up(installed.iter(), &Names::for_cluster(plan.cluster));
     let unwanted = optional::unwanted(plan.cluster);
-    let unwanted = standing(api, plan.cluster, &unwanted, false).await?;
+    let unwanted = existing(api, plan.cluster, &unwanted, false).await?;
     acts.extend(rights::to_retire(unwanted.iter()));
     let mut missing = denied(api, acts).await?;
     for HandingOn { licence, rights } in plan.installation.iter().filter_map(rights::to_hand_on) {
@@ -208,7 +208,7 @@ pub async fn ours(
     cluster: &Cluster,
     objects: &[Object],
 ) -> Result<Vec<Reference>, Failure> {
-    let seen = standing(api, cluster, objects, false).await?;
-    let ours = seen.into_iter().filter(|seen| seen.standing == ObjectOwnership::Ours);
+    let seen = existing(api, cluster, objects, false).await?;
+    let ours = seen.into_iter().filter(|seen| seen.ownership == ObjectOwnership::Ours);
     Ok(ours.map(|seen| seen.reference).collect())
 }

@@ -9,13 +9,13 @@ use vaultyard_target_kubernetes::kind::{EVENT, POD, VAULT_CLUSTER};
 use super::facts::{ExistingObject, ObjectOwnership};
 
 /// Returns the permissions needed to apply the installation and watch its progress.
-pub(super) fn of_up<'a>(
+pub(super) fn required_for_up<'a>(
     installed: impl Iterator<Item = &'a ExistingObject>,
     names: &Names,
 ) -> Vec<Act> {
     let apply = |seen: &ExistingObject| {
-        let ExistingObject { reference, standing } = seen;
-        let create = matches!(standing, ObjectOwnership::Absent | ObjectOwnership::Hidden);
+        let ExistingObject { reference, ownership } = seen;
+        let create = matches!(ownership, ObjectOwnership::Absent | ObjectOwnership::Hidden);
         let verbs: &[&str] = if create { &["get", "patch", "create"] } else { &["get", "patch"] };
         let act =
             |verb: &&str| Act::on(verb, reference.kind(), namespace(reference), name(reference));
@@ -31,7 +31,7 @@ pub(super) fn of_up<'a>(
 
 /// Returns the permissions needed to delete our objects that the document no longer requires.
 pub(super) fn to_retire<'a>(unwanted: impl Iterator<Item = &'a ExistingObject>) -> Vec<Act> {
-    let ours = unwanted.filter(|seen| seen.standing == ObjectOwnership::Ours);
+    let ours = unwanted.filter(|seen| seen.ownership == ObjectOwnership::Ours);
     let references = ours.map(|seen| &seen.reference);
     let act = |it: &Reference| Act::on("delete", it.kind(), namespace(it), name(it));
     references.map(act).collect()
@@ -104,19 +104,19 @@ mod tests {
         let release = Release::default();
         let all = installation(&document.cluster, &release, &Value::Null, &Value::Null);
         let known = all.into_iter().filter(|object| Reference::try_from(object).is_ok());
-        (Names::of(&document.cluster), known.collect())
+        (Names::for_cluster(&document.cluster), known.collect())
     }
 
     #[test]
     fn what_stands_need_not_be_created() {
         let (names, all) = installed();
-        let verbs = |standing: ObjectOwnership| {
+        let verbs = |ownership: ObjectOwnership| {
             let seen = all.iter().map(|object| ExistingObject {
                 reference: Reference::try_from(object).unwrap(),
-                standing: standing.clone(),
+                ownership: ownership.clone(),
             });
             let seen: Vec<_> = seen.collect();
-            let acts = of_up(seen.iter(), &names).into_iter();
+            let acts = required_for_up(seen.iter(), &names).into_iter();
             acts.filter(|act| act.resource == "namespaces").map(|act| act.verb).collect::<Vec<_>>()
         };
         assert_eq!(verbs(ObjectOwnership::Ours), ["get", "patch", "get", "patch"]);
@@ -129,9 +129,9 @@ mod tests {
     #[test]
     fn only_what_is_ours_is_to_be_deleted() {
         let ingress = Kind::find("networking.k8s.io/v1", "Ingress").unwrap();
-        let seen = |name, standing| ExistingObject {
+        let seen = |name, ownership| ExistingObject {
             reference: Reference::within(ingress, "vault", name),
-            standing,
+            ownership,
         };
         let all = [
             seen("vault", ObjectOwnership::Ours),

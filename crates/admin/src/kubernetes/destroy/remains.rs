@@ -89,6 +89,6 @@ mod tests {
         let (cluster, namespace) = (ClusterName::new("a").unwrap(), Namespace::new("b").unwrap());
         let names = Names::new(&cluster, &namespace);
         let Ok(document) = built_in(&names) else { panic!("the built-in document is refused") };
-        assert_eq!(Names::of(&document.cluster), names);
+        assert_eq!(Names::for_cluster(&document.cluster), names);
     }
 }

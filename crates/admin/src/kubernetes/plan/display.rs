@@ -9,7 +9,7 @@ use vaultyard_api::plan::{Action, Change, Field, KubernetesPlan};
 const VALUE: usize = 60;
 
 /// Formats the whole plan.
-pub(super) fn of(proposal: &KubernetesPlan) -> String {
+pub(super) fn format_plan(proposal: &KubernetesPlan) -> String {
     let KubernetesPlan { changes, unchanged, consequences, notes, under_way, .. } = proposal;
     let mut text = String::new();
     for change in changes {
@@ -103,7 +103,7 @@ mod tests {
             Some(change(&object("old"), Action::Delete).because("no longer required")),
             None,
         ];
-        let text = of(&proposal(changes));
+        let text = format_plan(&proposal(changes));
         let expected = "\
 + StatefulSet new in vault
 ~ StatefulSet vault in vault
@@ -117,7 +117,7 @@ Plan: 1 to create, 1 to change, 1 to delete, 1 unchanged.
 
     #[test]
     fn no_change_is_said_and_long_values_are_cut() {
-        let text = of(&proposal(vec![None, None]));
+        let text = format_plan(&proposal(vec![None, None]));
         assert_eq!(text, "No changes: all 2 objects match the document.\n");
         let long = value(&json!("x".repeat(100)));
         assert!(long.ends_with("… (102 characters)"), "{long}");

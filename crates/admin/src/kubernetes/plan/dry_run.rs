@@ -19,7 +19,7 @@ use crate::kubernetes::check::observe;
 
 /// The path of a StatefulSet's volume claim templates.
 const VOLUMES: &str = ".spec.volumeClaimTemplates";
-const MADE_ANEW: &str = "recreated without restarting its pods";
+const RECREATED: &str = "recreated without restarting its pods";
 
 /// Returns the change for every object, or `None` for one that is up to date.
 pub(crate) async fn all(api: &Api, plan: &Wanted<'_>) -> Result<Vec<Option<Change>>, Failure> {
@@ -39,12 +39,12 @@ pub(crate) async fn all(api: &Api, plan: &Wanted<'_>) -> Result<Vec<Option<Chang
     });
     let mut all: Vec<_> = stream::iter(each).buffered(AT_ONCE).try_collect().await?;
     let unwanted = optional::unwanted(plan.cluster);
-    let standing = observe::ours(api, plan.cluster, &unwanted).await?;
+    let existing = observe::ours(api, plan.cluster, &unwanted).await?;
     let deleted = |reference: &Reference| {
         let change = change(reference, Action::Delete);
         Some(change.because("the document no longer requires it"))
     };
-    all.extend(standing.iter().map(deleted));
+    all.extend(existing.iter().map(deleted));
     Ok(all)
 }
 
@@ -83,7 +83,7 @@ async fn one(
                 fields.iter().any(|field| field.path.starts_with(VOLUMES))
             };
             match compared.filter(grows) {
-                Some(fields) => Ok(Some(update(&reference, fields).because(MADE_ANEW))),
+                Some(fields) => Ok(Some(update(&reference, fields).because(RECREATED))),
                 None => Err(failed(error)),
             }
         }

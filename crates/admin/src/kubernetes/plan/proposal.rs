@@ -59,19 +59,19 @@ fn renews_pods(change: &Change) -> bool {
 /// version change.
 pub(crate) fn plan(
     cluster: &Cluster,
-    standing: CurrentState<'_>,
+    current_state: CurrentState<'_>,
     snapshot: bool,
     compared: Vec<Option<Change>>,
     notes: Vec<String>,
 ) -> KubernetesPlan {
-    let names = Names::of(cluster);
+    let names = Names::for_cluster(cluster);
     let objects = compared.len();
     let changes: Vec<_> = compared.into_iter().flatten().collect();
     KubernetesPlan {
         cluster: names.cluster().to_owned(),
         namespace: names.namespace().to_owned(),
         unchanged: objects - changes.len(),
-        consequences: consequences((cluster, standing), snapshot, &names, &changes),
+        consequences: consequences((cluster, current_state), snapshot, &names, &changes),
         changes,
         notes,
         under_way: None,
@@ -127,7 +127,7 @@ fn consequences(
         of: "volumes".to_owned(),
         what: "are expanded while their servers run; they cannot shrink again".to_owned(),
     });
-    let kept = Before::of(cluster, snapshot);
+    let kept = Before::new(cluster, snapshot);
     let version = followed.into_iter().flat_map(|it| rollback_path(it, cluster, kept));
     // A different image is treated as a version change.
     let other_image = changes.iter().any(gives_servers_another_image);
@@ -139,12 +139,12 @@ fn consequences(
     [controllers, proxies, servers, order, time, volumes, snapshot]
         .into_iter()
         .flatten()
-        .chain(followed.into_iter().flat_map(|it| of_plugins(it, cluster)))
+        .chain(followed.into_iter().flat_map(|it| plugin_consequences(it, cluster)))
         .chain(version)
         .collect()
 }
 
-fn of_plugins(old: &Cluster, new: &Cluster) -> impl Iterator<Item = Consequence> {
+fn plugin_consequences(old: &Cluster, new: &Cluster) -> impl Iterator<Item = Consequence> {
     let (old, new) = (&old.servers, &new.servers);
     let mut lines = plugins::changes(&old.plugins, &new.plugins);
     if versions::plugins_come_first(old, new) {
@@ -194,8 +194,8 @@ mod tests {
         let level = ("log_level".to_owned(), vaultyard_model::Value::Text("debug".to_owned()));
         after.servers.configuration = vaultyard_model::Value::Map([level].into());
         let of = |changes| {
-            let standing = CurrentState { followed: Some(&before), status: None };
-            let all = plan(&after, standing, true, changes, Vec::new()).consequences;
+            let current_state = CurrentState { followed: Some(&before), status: None };
+            let all = plan(&after, current_state, true, changes, Vec::new()).consequences;
             all.into_iter().map(|it| (it.of, it.what)).collect::<Vec<_>>()
         };
         let [(whose, what)] = &of(Vec::new())[..] else { panic!("{:?}", of(Vec::new())) };

@@ -104,7 +104,8 @@ pub(super) async fn run(
 /// Describes the first certificate that is not being served yet.
 fn not_shown(rows: &[ListedCertificate]) -> Option<String> {
     let old = rows.iter().find(|row| row.served == Some(false))?;
-    Some(format!("{} is not serving its new certificate yet", old.holder))
+    let error = old.error.as_ref().map(|error| format!(" ({error})")).unwrap_or_default();
+    Some(format!("{} is not serving its new certificate yet{error}", old.holder))
 }
 
 /// Requests a step and waits until it is complete.

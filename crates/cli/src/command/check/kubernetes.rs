@@ -25,13 +25,14 @@ pub(crate) async fn run(common: &Common, file: Option<&Path>) -> Result<ExitCode
     output::document::known_of(cluster)?;
     let api = common.on_kubernetes().api().await?.clone();
     let version = connect::version(&api).await?;
-    let installation = install::beside_others(&api, &Names::of(cluster), installation).await?;
+    let installation =
+        install::beside_others(&api, &Names::for_cluster(cluster), installation).await?;
     let plan = Wanted { cluster, installation: &installation, workload: &workload, adopt: false };
     output::data(format!("kubernetes  {version} at {}", api.address()))?;
     let facts = observe::facts(&api, &plan).await?;
-    let findings = findings::of(&plan, &facts);
+    let findings = findings::evaluate(&plan, &facts);
     output::data(display::summary(&plan, &facts, &findings).trim_end())?;
-    refuse(&Names::of(cluster), &findings)?;
+    refuse(&Names::for_cluster(cluster), &findings)?;
     removed_plugins::refuse(&api, cluster).await?;
     let progress = output::progress(common.quiet);
     let checked = plugins::check(&api, cluster, &progress).await;

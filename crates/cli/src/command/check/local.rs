@@ -97,7 +97,7 @@ pub(crate) async fn run(common: &Common, arguments: &Document) -> Result<ExitCod
     if running.is_some() {
         let file = arguments.file.as_deref().map(|file| format!(" -f {}", quoted_path(file)));
         let plan = format!("plan{}", file.unwrap_or_default());
-        let plan = SameCluster::of(common, system::variable).command(&plan);
+        let plan = SameCluster::new(common, system::variable).command(&plan);
         output::data(format!(
             "cluster     is running; `{plan}` shows what this document would change"
         ))?;

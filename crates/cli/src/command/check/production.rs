@@ -29,7 +29,7 @@ pub(crate) async fn run(common: &Common, file: Option<&Path>) -> Result<ExitCode
     let known = ObservedFacts {
         one_machine: target == Target::Local,
         zones: (zones > 0).then_some(zones),
-        proven: snapshots.map(|all| all.iter().any(|snapshot| snapshot.proven.is_some())),
+        restore_tested: snapshots.map(|all| all.iter().any(|snapshot| snapshot.proven.is_some())),
     };
     let gaps = gaps(cluster, known);
     if gaps.is_empty() {
@@ -37,7 +37,7 @@ pub(crate) async fn run(common: &Common, file: Option<&Path>) -> Result<ExitCode
         return Ok(ExitCode::SUCCESS);
     }
     let row = |gap: &vaultyard_plan::production::Gap| {
-        [gap.what, gap.why, gap.mend].map(str::to_owned).into()
+        [gap.what, gap.why, gap.remedy].map(str::to_owned).into()
     };
     let rows = gaps.iter().map(row).collect();
     output::data(output::table(&["MISSING", "REASON", "FIX"], rows).trim_end())?;

@@ -6,12 +6,13 @@ use ssh_key::{PrivateKey, PublicKey};
 use vaultyard_model::port::clock::Clock;
 use vaultyard_pipeline::{Approval, Subject};
 use vaultyard_runtime::failure::{Failure, Kind, cannot};
-use vaultyard_runtime::system::{SystemClock, read_text};
+use vaultyard_runtime::system::{self, SystemClock, read_text};
 
 use super::known;
 use super::report::shown;
 use crate::arguments::{Approve, Common};
 use crate::output;
+use crate::shell::SameCluster;
 
 /// The keyword that is accepted in place of a release.
 const MAINTENANCE: &str = "maintenance";
@@ -33,13 +34,14 @@ pub(crate) async fn run(common: &Common, arguments: &Approve) -> Result<ExitCode
         valid_for: arguments.valid_for,
     };
     let missing = folder.approve(environment, &subject, &approval, SystemClock.now()).await?;
-    output::data(match (missing, &release) {
+    let message = match (missing, &release) {
         (Some(missing), _) => format!("approved for {environment}; {missing}"),
         (None, Some(_)) => {
             format!("approved for {environment}; run `vaultyard deliver` to continue")
         }
         (None, None) => format!("approved; run `vaultyard maintenance {environment}` to begin"),
-    })?;
+    };
+    output::data(SameCluster::new(common, system::variable).in_text(&message))?;
     Ok(ExitCode::SUCCESS)
 }
 

@@ -8,9 +8,11 @@ use vaultyard_delivery::course::{Next, Stage, Why};
 use vaultyard_delivery::difference::Difference;
 use vaultyard_pipeline::{Ending, Plan, Vulnerabilities};
 use vaultyard_runtime::failure::{Failure, Kind};
+use vaultyard_runtime::system;
 
-use crate::arguments::Format;
+use crate::arguments::{Common, Format};
 use crate::output;
+use crate::shell::SameCluster;
 
 /// The progress of a release, in machine-readable form.
 #[derive(PartialEq, Serialize)]
@@ -91,12 +93,14 @@ fn fields(changes: &[Difference]) -> String {
 
 /// Prints the report unless it equals the previous one, and returns the exit code.
 pub(super) fn end(
+    common: &Common,
     ending: Ending,
     format: Format,
-    told: &mut Option<Report>,
+    last_reported: &mut Option<Report>,
 ) -> Result<ExitCode, Failure> {
     let name = &ending.release;
-    let hints: Vec<_> = ending.stages.iter().filter_map(|(it, _)| choices(name, it)).collect();
+    let mut hints: Vec<_> = ending.stages.iter().filter_map(|(it, _)| choices(name, it)).collect();
+    hints.dedup();
     let report = Report {
         release: name.to_owned(),
         arrived: ending.arrived,
@@ -104,7 +108,7 @@ pub(super) fn end(
         environments: ending.stages.into_iter().map(Row::new).collect(),
     };
     let code = if ending.arrived { ExitCode::SUCCESS } else { ExitCode::from(Kind::Refused as u8) };
-    if told.as_ref() == Some(&report) {
+    if last_reported.as_ref() == Some(&report) {
         return Ok(code);
     }
     output::print(format, &report, |report| {
@@ -113,12 +117,14 @@ pub(super) fn end(
         let changed = report.environments.iter().map(|it| shown(&it.name, &it.plan));
         format!("release {name}\n\n{}\n{}", table.trim_end(), changed.collect::<String>())
     })?;
-    *told = Some(report);
+    *last_reported = Some(report);
     if !ending.failed.is_empty() {
         let failure = Failure::text(Kind::Failed, ending.failed.join("\n       "));
         return Err(if hints.is_empty() { failure } else { failure.hint(hints.join("\n")) });
     }
-    hints.iter().for_each(|hint| eprintln!("\n{hint}"));
+    hints.iter().for_each(|hint| {
+        eprintln!("\n{}", SameCluster::new(common, system::variable).in_text(hint))
+    });
     Ok(code)
 }
 
@@ -136,6 +142,21 @@ fn choices(release: &str, Stage { environment, next, .. }: &Stage) -> Option<Str
              - roll back version and data, and lose later writes: `vaultyard rollback {environment} --restore`\n    \
              (a snapshot restore, so a protected environment needs `vaultyard maintenance {environment}` first)"
         ),
+        Next::Wait(Why::Promotion) => {
+            format!("run `vaultyard promote {release} {environment}` to continue")
+        }
+        Next::Wait(Why::RehearsalFailed { rehearsal: stopped, .. }) => {
+            retry(release, stopped.as_str())
+        }
+        Next::Wait(Why::VerificationFailed { .. } | Why::RolledBack { .. }) => {
+            retry(release, environment.as_str())
+        }
         _ => return None,
     })
+}
+
+fn retry(release: &str, environment: &str) -> String {
+    format!(
+        "change the documents and run `vaultyard deliver`, or retry this release with `vaultyard promote {release} {environment}`"
+    )
 }

@@ -37,7 +37,7 @@ fn kind(text: &str) -> Result<RecordKind, Failure> {
 pub(in crate::command) fn ownership(arguments: &DnsOwnership) -> Result<ExitCode, Failure> {
     let name = zone_file::name(&arguments.name).map_err(wrong)?;
     let naming = naming(&arguments.naming)?;
-    let place = naming.of(&name, kind(&arguments.kind)?).map_err(bad_input)?;
+    let place = naming.registry_record_name(&name, kind(&arguments.kind)?).map_err(bad_input)?;
     let claim = Claim::new(&arguments.owner, &arguments.resource);
     let text = naming.text(&claim, &SystemRandom).map_err(bad_input)?;
     let record = OwnershipRecord { name: place.to_string(), text };

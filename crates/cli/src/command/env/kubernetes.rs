@@ -32,7 +32,7 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Prints the environment variables for a shell.
 pub(crate) async fn run(common: &Common) -> Result<ExitCode, Failure> {
     let found = common.cluster().await?;
-    let folder = Folder::of(&found).await?;
+    let folder = Folder::for_cluster(&found).await?;
     let root = trust::read(&found.api, &found.names).await?;
     let authority = folder.path.join("ca.crt");
     replace(&authority, root.as_bytes(), PUBLIC).map_err(cannot("write", &authority))?;
@@ -63,7 +63,7 @@ struct Folder {
 }
 
 impl Folder {
-    async fn of(found: &ClusterHandle) -> Result<Self, Failure> {
+    async fn for_cluster(found: &ClusterHandle) -> Result<Self, Failure> {
         let (object, names) = (found.read().await?, &found.names);
         let cluster = declared::read(&object, names)?.cluster;
         let uid = vaultyard_api::object::VaultCluster::new(&object).uid.unwrap_or_default();
@@ -100,7 +100,7 @@ impl Forwarding {
 }
 
 fn lives(process: &Identity) -> bool {
-    Identity::of(process.pid).is_ok_and(|now| now == *process)
+    Identity::for_pid(process.pid).is_ok_and(|now| now == *process)
 }
 
 /// Returns this session's forwarder, starting it if necessary.
@@ -137,13 +137,13 @@ fn forwarding(common: &Common, folder: &Folder) -> Result<Forwarding, Failure> {
 /// Runs in the background process, and forwards until its session ends.
 pub(crate) async fn forward(common: &Common, session: u32) -> Result<ExitCode, Failure> {
     leave_the_terminal()?;
-    let owner = Identity::of(session).map_err(cannot("find", "the session's process"))?;
+    let owner = Identity::for_pid(session).map_err(cannot("find", "the session's process"))?;
     let mut stops = Stops::listen()?;
     let found = common.cluster().await?;
-    let folder = Folder::of(&found).await?;
+    let folder = Folder::for_cluster(&found).await?;
     let record = folder.record(session);
     let forward = Forward::open((found.api, found.names)).await?;
-    let process = Identity::of(std::process::id()).map_err(cannot("find", "this process"))?;
+    let process = Identity::for_pid(std::process::id()).map_err(cannot("find", "this process"))?;
     let own = Forwarding { process, port: forward.address().port() };
     let text = serde_json::to_string(&own).map_err(failed)?;
     replace(&record, text.as_bytes(), PRIVATE).map_err(cannot("write", &record))?;
@@ -171,7 +171,7 @@ fn session() -> std::io::Result<u32> {
     let stat = std::fs::read_to_string("/proc/self/stat")?;
     let (parent, session) = parent_and_session(&stat).ok_or(std::io::ErrorKind::InvalidData)?;
     let own = std::process::id();
-    let lasts = session != 0 && session != own && Identity::of(session).is_ok();
+    let lasts = session != 0 && session != own && Identity::for_pid(session).is_ok();
     Ok(if lasts { session } else { parent })
 }
 
@@ -201,7 +201,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let record = folder.path().join("forward-1.json");
         assert!(Forwarding::read(&record).is_none());
-        let process = Identity::of(std::process::id()).unwrap();
+        let process = Identity::for_pid(std::process::id()).unwrap();
         let living = serde_json::to_vec(&Forwarding { process, port: 7 }).unwrap();
         replace(&record, &living, PRIVATE).unwrap();
         assert_eq!(Forwarding::read(&record).unwrap().port, 7);

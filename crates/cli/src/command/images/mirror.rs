@@ -49,11 +49,11 @@ pub(super) async fn run(asked: &Mirror) -> Result<ExitCode, Failure> {
         for examined in &all {
             let platform = examined.platform.as_ref().map(ToString::to_string);
             let platform = platform.unwrap_or_else(|| examined.image.digest.hex());
-            let file = if all.len() == 1 { file.clone() } else { of_platform(file, &platform) };
+            let file = if all.len() == 1 { file.clone() } else { platform_path(file, &platform) };
             keep(examined, &file, &target.store).await?;
         }
     }
-    output::print(asked.output.output, &mirrored(&target, &receipt), told)?;
+    output::print(asked.output.output, &mirrored(&target, &receipt), format_mirrored)?;
     Ok(ExitCode::SUCCESS)
 }
 
@@ -67,7 +67,7 @@ async fn keep(examined: &Examined, file: &Path, target: &Store) -> Result<(), Fa
 }
 
 /// Returns the file name for one of several platforms: `sbom.json` becomes `sbom.linux-arm64.json`.
-fn of_platform(file: &Path, platform: &str) -> PathBuf {
+fn platform_path(file: &Path, platform: &str) -> PathBuf {
     let platform = platform.replace('/', "-");
     match file.extension() {
         None => file.with_extension(platform),
@@ -85,7 +85,7 @@ fn mirrored(target: &Image, receipt: &Receipt) -> MirroredImage {
     }
 }
 
-fn told(mirrored: &MirroredImage) -> String {
+fn format_mirrored(mirrored: &MirroredImage) -> String {
     let MirroredImage { image, platforms, companions, sent_bytes, present_bytes } = mirrored;
     let companions = match companions.len() {
         0 => String::new(),
@@ -111,7 +111,7 @@ mod tests {
             ("sbom", "sbom.linux-arm-v7"),
             ("sbom.cdx.json", "sbom.cdx.linux-arm-v7.json"),
         ] {
-            assert_eq!(of_platform(Path::new(file), "linux/arm/v7"), Path::new(expected));
+            assert_eq!(platform_path(Path::new(file), "linux/arm/v7"), Path::new(expected));
         }
     }
 }

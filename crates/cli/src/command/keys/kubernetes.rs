@@ -32,12 +32,12 @@ pub(crate) async fn run(common: &Common, keys: &Keys) -> Result<ExitCode, Failur
                 .hint("run `vaultyard snapshot verify --restore` to test the keys there"))
         }
         Keys::Verify { output, .. } => {
-            let (name, (store, encryption)) = of_cluster(common).await?;
+            let (name, (store, encryption)) = open_cluster_keys(common).await?;
             let verified = vaultyard_keys::verify::verify(&name, &*store, &*encryption, None);
             verify::show(verified.await.map_err(failed)?, output)
         }
         Keys::Export { shares, recipients, allow_threshold } => {
-            let (name, (store, encryption)) = of_cluster(common).await?;
+            let (name, (store, encryption)) = open_cluster_keys(common).await?;
             let keys = stored::load_settled(&name, &*store, &*encryption).await.map_err(failed)?;
             export::run(&keys, *shares, recipients, *allow_threshold)
         }
@@ -106,7 +106,7 @@ async fn generate_root(common: &Common, yes: Option<&str>) -> Result<ExitCode, F
 }
 
 /// Returns the selected cluster's name, key store and encryption.
-async fn of_cluster(common: &Common) -> Result<(ClusterName, Opened), Failure> {
+async fn open_cluster_keys(common: &Common) -> Result<(ClusterName, Opened), Failure> {
     let (found, cluster) = followed(common).await?;
     let opened = key_store::existing(&found.api, &found.names, &cluster.keys).await?;
     Ok((cluster.name, opened))

@@ -11,7 +11,7 @@ use crate::arguments::{Common, Keys, Target};
 use crate::output::root_token;
 
 pub(crate) async fn run(common: &Common, keys: &Keys) -> Result<ExitCode, Failure> {
-    let state = async || local::keys::of_state(common.state.as_deref()).await;
+    let state = async || local::keys::open_from_state(common.state.as_deref()).await;
     match keys {
         Keys::Verify { restore, output } => {
             let (known, key_storage) = state().await?;

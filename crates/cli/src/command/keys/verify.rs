@@ -25,7 +25,7 @@ pub(super) async fn run(
         verify(name, &*key_storage.store, &*key_storage.encryption, Some(&key_storage.log));
     let mut found = for_programs(verified.await.map_err(failed)?);
     if restore && found.faults.is_empty() {
-        found.proven_by = Some(prove(common, known, key_storage).await?);
+        found.proven_by = Some(verify_with_snapshot(common, known, key_storage).await?);
     }
     print(&found, arguments)
 }
@@ -41,7 +41,7 @@ fn print(found: &VerifiedKeys, arguments: &Output) -> Result<ExitCode, Failure> 
 }
 
 /// Unseals the newest snapshot with the current keys only, and returns its name.
-async fn prove(
+async fn verify_with_snapshot(
     common: &Common,
     known: &LocalState,
     key_storage: &KeyStorage,
@@ -58,7 +58,7 @@ async fn prove(
         );
     }
     let keys = |_| vec![ring.current()];
-    let found = snapshot::verify::prove(
+    let found = snapshot::verify::verify_by_restore(
         common,
         (known, key_storage, &repository),
         &ring,

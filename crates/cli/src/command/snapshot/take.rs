@@ -13,7 +13,7 @@ use crate::arguments::Common;
 use crate::output;
 
 pub(super) async fn run(common: &Common) -> Result<ExitCode, Failure> {
-    let (known, key_storage) = keys::of_state(common.state.as_deref()).await?;
+    let (known, key_storage) = keys::open_from_state(common.state.as_deref()).await?;
     let progress = output::progress(common.quiet);
     progress.waiting("taking a snapshot from the leader");
     let (repository, moment) = (snapshots::repository(&known)?, Moment::asked(SystemClock.now()));

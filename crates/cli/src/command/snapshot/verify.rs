@@ -11,7 +11,7 @@ use vaultyard_keys::envelope::Keys;
 use vaultyard_keys::stored::KeyRing;
 use vaultyard_runtime::failure::Failure;
 use vaultyard_runtime::restore_test::candidates;
-use vaultyard_runtime::snapshots::{found, sound};
+use vaultyard_runtime::snapshots::{found, verify_restorable};
 use vaultyard_runtime::stops::Stops;
 use vaultyard_snapshots::folder::Name;
 use vaultyard_snapshots::repository::SnapshotRepository;
@@ -26,7 +26,7 @@ pub(super) async fn run(
     restore: bool,
     arguments: &Output,
 ) -> Result<ExitCode, Failure> {
-    let (known, key_storage) = local::keys::of_state(common.state.as_deref()).await?;
+    let (known, key_storage) = local::keys::open_from_state(common.state.as_deref()).await?;
     let repository = snapshots::repository(&known)?;
     let name = name.map(super::named).transpose()?;
     let ring = key_storage.load_all(&known.document.cluster.name).await?;
@@ -36,10 +36,11 @@ pub(super) async fn run(
     };
     let found = if restore {
         let keys = |rekey| candidates(&ring, rekey);
-        prove(common, (&known, &key_storage, &repository), &ring, &name, keys).await?
+        verify_by_restore(common, (&known, &key_storage, &repository), &ring, &name, keys).await?
     } else {
         let cluster = &known.document.cluster.name;
-        let verified = sound(&name, &repository, cluster, &ring, &*key_storage.encryption).await?;
+        let verified =
+            verify_restorable(&name, &repository, cluster, &ring, &*key_storage.encryption).await?;
         found(&name, verified, None)
     };
     output::print(arguments.output, &found, verified)?;
@@ -47,7 +48,7 @@ pub(super) async fn run(
 }
 
 /// Verifies the snapshot, restores it into a temporary server, and unseals that with one of `keys`.
-pub(crate) async fn prove<'a>(
+pub(crate) async fn verify_by_restore<'a>(
     common: &Common,
     (known, key_storage, repository): (&LocalState, &KeyStorage, &SnapshotRepository),
     ring: &'a KeyRing,
@@ -57,7 +58,7 @@ pub(crate) async fn prove<'a>(
     let progress = output::progress(common.quiet);
     let mut stops = Stops::listen()?;
     let of = (known, key_storage, repository);
-    let found = restore_test::prove(of, ring, name, keys, (&mut stops, &progress)).await;
+    let found = restore_test::test_restore(of, ring, name, keys, (&mut stops, &progress)).await;
     progress.end();
     found
 }

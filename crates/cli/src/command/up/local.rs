@@ -103,13 +103,13 @@ async fn live(
 ) -> Result<ExitCode, Failure> {
     let mut asked = assembly.channels.end.subscribe();
     let outcome = {
-        let told = async {
+        let stop_requested = async {
             tokio::select! {
                 _ = stops.next() => {}
                 Ok(_) = asked.wait_for(Option::is_some) => {}
             }
         };
-        until_ready(&mut assembly, progress, arguments.timeout, told).await
+        until_ready(&mut assembly, progress, arguments.timeout, stop_requested).await
     };
     let verdict = match outcome {
         Ok(Outcome::Ready(status)) => {

@@ -30,8 +30,8 @@ impl Pointed {
 
 #[async_trait]
 impl Rollout for Pointed {
-    async fn standing(&self) -> Result<RolloutPosition, HostError> {
-        self.pods.standing().await
+    async fn position(&self) -> Result<RolloutPosition, HostError> {
+        self.pods.position().await
     }
 
     async fn take_snapshot(&self) -> Result<(), HostError> {

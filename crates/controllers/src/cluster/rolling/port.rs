@@ -54,7 +54,7 @@ pub(super) struct PodRollout {
     pub(super) version: Version,
     pub(super) servers: BTreeSet<ServerName>,
     /// The current number of servers, and whether another is joining.
-    pub(super) standing: u8,
+    pub(super) current_replicas: u8,
     pub(super) comes: bool,
     pub(super) generation: u64,
     /// Whether to take a snapshot before a version change.
@@ -179,9 +179,9 @@ impl PodRollout {
     }
 
     /// Returns whether the server has left Raft and its data is removed or unreachable.
-    async fn has_left(&self, server: &ServerName, stands: bool) -> bool {
+    async fn has_left(&self, server: &ServerName, is_member: bool) -> bool {
         let is_out = |pods: &Pods| pods.members.as_ref().is_some_and(|it| !it.contains(server));
-        let is_gone = |pods: &Pods| !stands || pods.left.contains(server);
+        let is_gone = |pods: &Pods| !is_member || pods.left.contains(server);
         let mut pods = self.pods.clone();
         let left =
             pods.wait_for(|pods| pods.as_ref().is_some_and(|pods| is_out(pods) && is_gone(pods)));
@@ -189,10 +189,10 @@ impl PodRollout {
             return true;
         }
         let mut pods = self.pods.clone();
-        let tells = pods.wait_for(|pods| {
+        let reported = pods.wait_for(|pods| {
             pods.as_ref().is_some_and(|pods| !is_out(pods) || !pods.silent.contains(server))
         });
-        timeout(GONE, tells).await.is_err()
+        timeout(GONE, reported).await.is_err()
     }
 
     /// Requests a snapshot from the leader, unless `bound` is intact.
@@ -220,7 +220,7 @@ impl PodRollout {
 
 #[async_trait]
 impl Rollout for PodRollout {
-    async fn standing(&self) -> Result<RolloutPosition, HostError> {
+    async fn position(&self) -> Result<RolloutPosition, HostError> {
         let pods = self.pods("determine which pods are up to date")?;
         if pods.leads.as_ref() == Some(&self.version) {
             if let Some(rollback) = self.rollback.as_ref().filter(|_| self.change().is_none()) {
@@ -295,7 +295,7 @@ impl Rollout for PodRollout {
     /// DNS.
     async fn add(&self, server: &ServerName) -> Result<(), HostError> {
         let what = format!("add {server}");
-        if server.ordinal() != self.standing {
+        if server.ordinal() != self.current_replicas {
             return Err(refused(&what, "it does not have the next ordinal"));
         }
         let status = if self.comes {
@@ -303,7 +303,7 @@ impl Rollout for PodRollout {
                 return Err(refused(&what, "its pod has no address yet"));
             }
             sleep(NAMED).await;
-            standing::stands(self.standing + 1)
+            standing::replicas_patch(self.current_replicas + 1)
         } else {
             standing::comes(server)
         };
@@ -316,18 +316,18 @@ impl Rollout for PodRollout {
     async fn remove(&self, server: &ServerName) -> Result<(), HostError> {
         let what = format!("remove {server}");
         let failed = |error: ApiError| refused(&what, &error.to_string());
-        let stands = server.ordinal() < self.standing;
-        if stands && server.ordinal() + 1 != self.standing {
+        let is_member = server.ordinal() < self.current_replicas;
+        if is_member && server.ordinal() + 1 != self.current_replicas {
             return Err(refused(&what, "it does not have the highest ordinal"));
         }
         let leaves = standing::leaves(server, self.generation);
         self.object.patch_status(MANAGER, &leaves).await.map_err(failed)?;
         // A server outside the current count exists only in the Raft configuration.
-        if !self.has_left(server, stands).await {
+        if !self.has_left(server, is_member).await {
             return Err(refused(&what, "it has not left yet"));
         }
-        let stands = standing::stands(server.ordinal().min(self.standing));
-        self.object.patch_status(MANAGER, &stands).await.map(drop).map_err(failed)
+        let patch = standing::replicas_patch(server.ordinal().min(self.current_replicas));
+        self.object.patch_status(MANAGER, &patch).await.map(drop).map_err(failed)
     }
 
     /// Does nothing, because the StatefulSet tracks each pod's revision.

@@ -37,7 +37,7 @@ fn policy_of(required: u8, approvers: &str) -> Policy {
 fn statement() -> Statement {
     Statement {
         format: FORMAT,
-        release: Digest::of(b""),
+        release: Digest::compute(b""),
         environment: "production".to_owned(),
         principal: None,
         reason: "Seen in acceptance".to_owned(),
@@ -51,7 +51,7 @@ fn by(seed: u8) -> Signed {
 }
 
 fn judge_at(now: Timestamp, policy: &Policy, approvals: &[Signed]) -> Judgement {
-    judge(&Digest::of(b""), "production", Some("author"), policy, approvals, now)
+    judge(&Digest::compute(b""), "production", Some("author"), policy, approvals, now)
 }
 
 fn names(judgement: &Judgement) -> Vec<&str> {
@@ -84,7 +84,7 @@ fn enough_approvals_leave_none_missing() {
 
 #[test]
 fn an_approval_is_for_one_release_and_one_environment() {
-    let release = Digest::of(b"other");
+    let release = Digest::compute(b"other");
     let other = Statement { release: release.clone(), ..statement() };
     check_refused(&policy(1), sign(&other, &key(1)).unwrap(), Refusal::OtherRelease { release });
     let environment = "acceptance".to_owned();
@@ -132,7 +132,7 @@ fn only_keys_of_the_file_approve_and_only_as_it_says() {
     let for_git = ann("namespaces=\"git\"");
     check_refused(&for_git, by(1), Refusal::KeyNotForApprovals { line: 1 });
     let anybody = policy_of(1, &line("*", 1));
-    let judgement = judge(&Digest::of(b""), "production", None, &anybody, &[by(1)], now());
+    let judgement = judge(&Digest::compute(b""), "production", None, &anybody, &[by(1)], now());
     assert_eq!(judgement.refused[0].why, Refusal::NobodyNamed { line: 1 });
     // One of several lines is enough.
     let twice = policy_of(1, &(line("ann namespaces=\"git\"", 1) + &line("ann", 1)));

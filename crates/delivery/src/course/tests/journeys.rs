@@ -64,7 +64,10 @@ impl World {
     fn stages(&self) -> Vec<Stage> {
         let situation = |(name, log): (&ClusterName, &Log)| {
             let promoted = self.promoted.get(&(name.clone(), self.wanted.clone())).copied();
-            (name.clone(), Situation { standing: log.standing(), approvals: Ok(()), promoted })
+            (
+                name.clone(),
+                Situation { env_state: log.environment_state(), approvals: Ok(()), promoted },
+            )
         };
         let situations = self.logs.iter().map(situation).collect();
         next_steps(&self.pipeline, &self.wanted, &situations, at(self.minute))
@@ -90,7 +93,7 @@ impl World {
     }
 
     fn roll_back(&mut self, environment: &ClusterName, left: &Digest, reason: String) {
-        if let Some(to) = self.logs[environment].standing().last_good {
+        if let Some(to) = self.logs[environment].environment_state().last_good {
             self.write(environment, left, Event::RolledBack { to, reason });
             self.failed.insert((environment.clone(), left.clone()));
             self.verified.remove(environment);
@@ -136,7 +139,7 @@ impl World {
         }
     }
 
-    fn carry_out(&mut self, step: &Stage, turn: Turn) {
+    fn perform(&mut self, step: &Stage, turn: Turn) {
         let (environment, release) = (&step.environment, &step.release);
         let place = (environment.clone(), release.clone());
         let failure = "no answer".to_owned();
@@ -204,7 +207,7 @@ impl World {
                 match first_step(&stages) {
                     Some(step) => {
                         self.judge(step);
-                        self.carry_out(step, turn);
+                        self.perform(step, turn);
                     }
                     None => self.minute += 10,
                 }

@@ -24,7 +24,7 @@ impl Symbol {
     }
 
     /// Encodes a value. Each symbol covers a range, whose width doubles after every `2^fine` symbols.
-    fn of(value: usize, fine: u32) -> Self {
+    fn new(value: usize, fine: u32) -> Self {
         let bits = value.checked_ilog2().unwrap_or_default().saturating_sub(fine);
         let symbol = ((bits as usize) << fine) + (value >> bits);
         Self { symbol, number: (value & ((1 << bits) - 1)) as u16, bits: bits as u8 }
@@ -94,10 +94,10 @@ fn symbols(piece: Piece) -> (Symbol, Option<Symbol>) {
         Piece::Again { length, distance } => {
             let mut letter = match length {
                 LONGEST => Symbol::plain(28),
-                _ => Symbol::of(length - 3, 2),
+                _ => Symbol::new(length - 3, 2),
             };
             letter.symbol += END + 1;
-            (letter, Some(Symbol::of(distance - 1, 1)))
+            (letter, Some(Symbol::new(distance - 1, 1)))
         }
     }
 }

@@ -23,7 +23,7 @@ pub(super) fn zipped(entries: &[(&str, &[u8])]) -> Vec<u8> {
 
 #[test]
 fn a_damaged_file_is_refused_with_what_to_do() {
-    let (folder, database) = of_go();
+    let (folder, database) = go_database();
     let path = folder.path().join("Go.advisories");
     let whole = fs::read(&path).unwrap();
     let refused = |bytes: &[u8]| {
@@ -70,7 +70,7 @@ fn what_cannot_be_read_is_skipped_and_counted() {
 
 #[test]
 fn an_archive_that_grows_without_bound_is_refused_and_the_old_advisories_stay() {
-    let (folder, database) = of_go();
+    let (folder, database) = go_database();
     let file = folder.path().join("all.zip");
     let zeros = vec![b' '; 60 << 20];
     fs::write(&file, zipped(&[("a.json", &zeros), ("b.json", &zeros)])).unwrap();
@@ -81,7 +81,7 @@ fn an_archive_that_grows_without_bound_is_refused_and_the_old_advisories_stay() 
 
 #[test]
 fn a_file_of_something_else_is_refused_and_the_old_advisories_stay() {
-    let (folder, database) = of_go();
+    let (folder, database) = go_database();
     let file = folder.path().join("given");
     let whole = zipped(&[("a.json", b"{}")]);
     for bytes in
@@ -97,7 +97,7 @@ fn a_file_of_something_else_is_refused_and_the_old_advisories_stay() {
 
 #[test]
 fn what_a_crash_has_left_is_in_nobodys_way_but_two_writers_are() {
-    let (folder, database) = of_go();
+    let (folder, database) = go_database();
     for left in ["new", "download", "imported"] {
         fs::write(folder.path().join("Go.advisories").with_extension(left), "half").unwrap();
     }
@@ -119,7 +119,7 @@ fn an_archive_of_one_ecosystem_does_not_replace_another() {
     let mut both = advisory("GHSA-1", "Go", "a/b", &all);
     let crates = advisory("", "crates.io", "a", &all)["affected"][0].clone();
     both["affected"].as_array_mut().unwrap().push(crates);
-    let (_folder, database) = of(&[both, advisory("GO-1", "Go", "a/b", &all)]);
+    let (_folder, database) = database_with(&[both, advisory("GO-1", "Go", "a/b", &all)]);
     let sources: Vec<_> = database.sources().unwrap().iter().map(|it| it.source).collect();
     assert_eq!(sources, [Source::Go]);
 }
@@ -136,7 +136,7 @@ fn ranges_are_read_in_any_order_and_with_all_their_words() {
     let limit = json!([{ "introduced": "0" }, { "limit": "1.1.0" }]);
     let mut listed = advisory("GO-4", "Go", "a/b", &json!([]));
     listed["affected"][0]["versions"] = json!(["1.2.0"]);
-    let (_folder, database) = of(&[
+    let (_folder, database) = database_with(&[
         advisory("GO-1", "Go", "a/b", &events),
         advisory("GO-2", "Go", "a/b", &none),
         advisory("GO-3", "Go", "a/b", &limit),

@@ -10,6 +10,6 @@ pub(super) fn decide(held: &InitAnswer) -> Decided {
     Ok(Decision::Do(match held {
         InitAnswer { kept: None, .. } => Step::KeepAnswerOnVolume,
         InitAnswer { stored: false, .. } => Step::StoreKeys,
-        InitAnswer { generation, .. } => Step::ProveKeys(generation.clone()),
+        InitAnswer { generation, .. } => Step::VerifyKeys(generation.clone()),
     }))
 }

@@ -61,7 +61,7 @@ fn replace(seen: &UnsealFacts, wipe: Wipe, otherwise: Reason) -> Decided {
     }
     match &seen.membership {
         None => Err(Decision::Look(Look::Membership)),
-        Some(Ok(Membership { quorum_without: true, keys_proven_elsewhere: true, member })) => {
+        Some(Ok(Membership { quorum_without: true, keys_verified_elsewhere: true, member })) => {
             Ok(Decision::Do(if seen.memory.restarted_for.as_ref() != Some(&wipe) {
                 Step::Restart(wipe)
             } else if *member {

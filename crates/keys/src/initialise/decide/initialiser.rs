@@ -37,29 +37,29 @@ pub(super) fn decide(seen: &UnsealFacts) -> Decided {
         // The keys were stored, but the process died before it wrote the release.
         (None, Some(intent), Keys::Known(keys)) => {
             same(intent, keys)?;
-            let proven = seen.memory.proven.as_ref() == Some(keys);
+            let is_verified = seen.memory.verified_generation.as_ref() == Some(keys);
             let keys = keys.clone();
-            Ok(Decision::Do(if proven { Step::Release(keys) } else { Step::ProveKeys(keys) }))
+            Ok(Decision::Do(if is_verified { Step::Release(keys) } else { Step::VerifyKeys(keys) }))
         }
         (None, Some(intent), Keys::Missing) => match answer {
             None => without_answer(seen, intent),
             Some(Err(trouble)) if trouble.passes => Err(hold(trouble)),
             Some(Err(trouble)) => Err(hold(Stuck::AnswerUnreadable(trouble.text.clone()))),
             // The response was loaded into memory when it was observed, and only verification clears it.
-            Some(Ok(answer)) => Ok(Decision::Do(Step::ProveKeys(answer.clone()))),
+            Some(Ok(answer)) => Ok(Decision::Do(Step::VerifyKeys(answer.clone()))),
         },
 
         // The volume was lost, but the keys exist. A server without an intent is never wiped, so the release can wait
         // until the keys have unsealed it. Writing it earlier would bind the server to whichever store is configured.
         (None, None, Keys::Known(keys)) => {
-            if seen.own == Own::Unsealed && seen.memory.proven.as_ref() == Some(keys) {
+            if seen.own == Own::Unsealed && seen.memory.verified_generation.as_ref() == Some(keys) {
                 return Ok(Decision::Do(Step::Release(keys.clone())));
             }
             unseal::decide(seen, keys)
         }
         (None, None, Keys::Missing) => match answer {
             Some(Err(trouble)) => Err(hold(Stuck::AnswerUnreadable(trouble.text.clone()))),
-            Some(Ok(answer)) => Ok(Decision::Do(Step::ProveKeys(answer.clone()))),
+            Some(Ok(answer)) => Ok(Decision::Do(Step::VerifyKeys(answer.clone()))),
             None => fresh(seen),
         },
     }

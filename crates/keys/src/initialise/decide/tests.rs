@@ -63,7 +63,7 @@ fn long_ago() -> impl Strategy<Value = Timestamp> {
 prop_compose! {
     fn memory()(
         (encryption_probed, store_probed) in any::<(bool, bool)>(),
-        proven in maybe(),
+        verified_generation in maybe(),
         lost in prop::option::of((at(), 1..8_u32)),
         recorded in maybe(),
         may_request in maybe(),
@@ -77,7 +77,7 @@ prop_compose! {
         refused in prop::option::of((generation(), at(), 1..4_u32)),
         uninitialised_since in prop::option::of(long_ago()),
         keys_since in prop::option::of(long_ago()),
-        told_to_join in prop::option::of(at()),
+        join_requested_at in prop::option::of(at()),
         hang in (0..4_u32, prop::option::of(long_ago()), prop::option::of(prop::sample::select(
             vec![Wipe::HalfJoined, Wipe::ForeignData, Wipe::TakenOut],
         ))),
@@ -91,7 +91,7 @@ prop_compose! {
             wiped,
             keys,
             // An init response is dropped once it is verified.
-            proven: proven.filter(|_| answer.is_none()),
+            verified_generation: verified_generation.filter(|_| answer.is_none()),
             answer: answer.map(|(generation, kept, stored)| InitAnswer { generation, kept, stored }),
             given: given.map(|(keys, at)| Given { keys, rekey: None, at, process: Some(1) }),
             lost: lost.map(|(at, times)| LostAnswers { at, times, why: "timed out".to_owned() }),
@@ -99,7 +99,7 @@ prop_compose! {
                 .map(|(keys, at, times)| Refused { keys, at, times, why: "wrong".to_owned() }),
             uninitialised_since,
             keys_since,
-            told_to_join,
+            join_requested_at,
             tried: None,
             unanswered: hang.0,
             idle_since: hang.1,
@@ -143,8 +143,8 @@ prop_compose! {
     ) -> UnsealFacts {
         let cluster = ClusterName::new("vault").unwrap();
         let others = (0..3).filter(|n| *n != ordinal).map(|n| cluster.server(n));
-        let membership = membership.map(|(quorum_without, keys_proven_elsewhere, member)| {
-            Membership { quorum_without, keys_proven_elsewhere, member }
+        let membership = membership.map(|(quorum_without, keys_verified_elsewhere, member)| {
+            Membership { quorum_without, keys_verified_elsewhere, member }
         });
         UnsealFacts {
             server: cluster.server(ordinal),
@@ -180,8 +180,8 @@ fn check(seen: &UnsealFacts, step: &Step) -> Result<(), TestCaseError> {
         // With a bucket, no server joins, and only uninitialised servers are wiped or lose their intent.
         let joins = matches!(step, Step::Join { .. } | Step::RemovePeer(_));
         prop_assert!(!joins);
-        let begins_anew = matches!(step, Step::Wipe(_) | Step::DiscardIntent(_));
-        prop_assert!(!begins_anew || seen.own == Own::Uninitialised);
+        let starts_over = matches!(step, Step::Wipe(_) | Step::DiscardIntent(_));
+        prop_assert!(!starts_over || seen.own == Own::Uninitialised);
     }
     match step {
         Step::Wipe(Wipe::LostAnswer(_)) => {}
@@ -213,7 +213,7 @@ fn check(seen: &UnsealFacts, step: &Step) -> Result<(), TestCaseError> {
             prop_assert!(!seen.server.initialises());
             prop_assert!(matches!(&seen.own, Own::Unsealed | Own::Removed));
             let of = seen.membership.clone().unwrap().unwrap();
-            prop_assert!(of.quorum_without && of.keys_proven_elsewhere && !of.member);
+            prop_assert!(of.quorum_without && of.keys_verified_elsewhere && !of.member);
             let since = seen.memory.outside_since.unwrap();
             prop_assert!(now().duration_since(since) >= SignedDuration::from_secs(10));
         }
@@ -225,7 +225,7 @@ fn check(seen: &UnsealFacts, step: &Step) -> Result<(), TestCaseError> {
                     || matches!(seen.own, Own::Uninitialised | Own::Removed)
             );
             let of = seen.membership.clone().unwrap().unwrap();
-            prop_assert!(of.quorum_without && of.keys_proven_elsewhere);
+            prop_assert!(of.quorum_without && of.keys_verified_elsewhere);
             prop_assert_eq!(of.member, matches!(step, Step::RemovePeer(_)));
             prop_assert!(seen.own != Own::Unsealed);
             let memory = &seen.memory;
@@ -255,7 +255,9 @@ fn check(seen: &UnsealFacts, step: &Step) -> Result<(), TestCaseError> {
                 prop_assert!(!seen.is_recent(*at, SignedDuration::from_secs(1)));
             }
         }
-        Step::Release(keys) => prop_assert_eq!(seen.memory.proven.as_ref(), Some(keys)),
+        Step::Release(keys) => {
+            prop_assert_eq!(seen.memory.verified_generation.as_ref(), Some(keys))
+        }
         Step::Unseal => {
             prop_assert_eq!(seen.kind, KeyKind::Unseal, "recovery keys unseal nothing");
             // The initialising server is unsealed only when its own intent was released.
@@ -264,8 +266,8 @@ fn check(seen: &UnsealFacts, step: &Step) -> Result<(), TestCaseError> {
             }
         }
         Step::ForgetAnswer => {
-            prop_assert!(seen.memory.proven.is_some());
-            prop_assert_eq!(&seen.memory.proven, &known(seen));
+            prop_assert!(seen.memory.verified_generation.is_some());
+            prop_assert_eq!(&seen.memory.verified_generation, &known(seen));
         }
         Step::DiscardIntent(intent) => {
             prop_assert_eq!(seen.memory.wiped.as_ref(), Some(intent));
@@ -277,16 +279,16 @@ fn check(seen: &UnsealFacts, step: &Step) -> Result<(), TestCaseError> {
             // The initialising server and auto-unseal servers join only once keys exist.
             let first = seen.server.initialises() || seen.kind == KeyKind::Recovery;
             prop_assert!(!first || known(seen).is_some());
-            let told = seen.memory.told_to_join;
+            let requested_at = seen.memory.join_requested_at;
             let recent = |at| seen.is_recent(at, SignedDuration::from_secs(5));
-            prop_assert!(!told.is_some_and(recent));
+            prop_assert!(!requested_at.is_some_and(recent));
         }
         Step::ProbeEncryption
         | Step::ProbeStore
         | Step::RecordIntentOnVolume(_)
         | Step::KeepAnswerOnVolume
         | Step::StoreKeys
-        | Step::ProveKeys(_) => {}
+        | Step::VerifyKeys(_) => {}
     }
     Ok(())
 }
@@ -360,7 +362,7 @@ fn half_joined(own: Own, unanswered: u32, seconds: i64) -> UnsealFacts {
         free: None,
         membership: Some(Ok(Membership {
             quorum_without: true,
-            keys_proven_elsewhere: true,
+            keys_verified_elsewhere: true,
             member: true,
         })),
     }
@@ -375,7 +377,7 @@ fn a_server_that_takes_itself_for_removed_begins_anew_and_the_first_one_only_by_
     seen.memory.outside_since = ago(30);
     assert_eq!(decide(&seen), Decision::Do(Step::RemovePeer(seen.server.clone())));
     let of = |quorum_without| {
-        Some(Ok(Membership { quorum_without, keys_proven_elsewhere: true, member: false }))
+        Some(Ok(Membership { quorum_without, keys_verified_elsewhere: true, member: false }))
     };
     seen.membership = of(true);
     assert_eq!(decide(&seen), Decision::Do(Step::Wipe(Wipe::TakenOut)));
@@ -400,7 +402,7 @@ fn a_server_that_was_taken_out_of_raft_begins_anew_once_that_is_sure() {
     seen.memory.member_looked = ago(10);
     assert_eq!(decide(&seen), Decision::Look(Look::Membership));
     let of = |member, quorum_without| {
-        Some(Ok(Membership { quorum_without, keys_proven_elsewhere: true, member }))
+        Some(Ok(Membership { quorum_without, keys_verified_elsewhere: true, member }))
     };
     for (membership, outside, expected) in [
         (of(true, true), ago(60), Decision::Rest),
@@ -481,7 +483,7 @@ fn recovery_keys_are_never_given_and_only_what_cannot_join_is_replaced() {
         };
         assert_eq!(decide(&waits), expected, "{seconds}");
     }
-    waits.membership.as_mut().unwrap().as_mut().unwrap().keys_proven_elsewhere = false;
+    waits.membership.as_mut().unwrap().as_mut().unwrap().keys_verified_elsewhere = false;
     assert_eq!(decide(&waits), Decision::Hold(Waiting::ToJoin.into()));
     let hangs = with_a_seal(Own::Hangs("nothing".to_owned()), 2, 0);
     assert!(matches!(decide(&hangs), Decision::Hold(Reason::Waiting(Waiting::Server(_)))));
@@ -526,7 +528,7 @@ fn a_server_without_data_is_told_to_join_whoever_leads_and_not_again_at_once() {
     joins.memory.keys = None;
     assert_eq!(decide(&joins), Decision::Do(step.clone()), "also before it knows the keys");
     for (seconds, again) in [(4, false), (5, true)] {
-        joins.memory.told_to_join = Some(now() - SignedDuration::from_secs(seconds));
+        joins.memory.join_requested_at = Some(now() - SignedDuration::from_secs(seconds));
         let expected =
             if again { Decision::Do(step.clone()) } else { Decision::Hold(Waiting::ToJoin.into()) };
         assert_eq!(decide(&joins), expected);

@@ -37,8 +37,8 @@ fn unsealed(seen: &UnsealFacts, keys: &Generation) -> Decided {
     if !seen.server.initialises() {
         return foreign::taken_out(seen);
     }
-    let answer_stands = matches!(&seen.volume, Some(Ok(VolumeSeen { answer: Some(_), .. })));
-    if answer_stands && seen.memory.proven.as_ref() == Some(keys) {
+    let answer_exists = matches!(&seen.volume, Some(Ok(VolumeSeen { answer: Some(_), .. })));
+    if answer_exists && seen.memory.verified_generation.as_ref() == Some(keys) {
         return Ok(Decision::Do(Step::ForgetAnswer));
     }
     Ok(Decision::Rest)
@@ -62,8 +62,8 @@ pub(super) fn join(seen: &UnsealFacts) -> Decided {
     if seen.bucket.is_some() {
         return Err(hold(Waiting::Keys));
     }
-    let told = seen.memory.told_to_join;
-    if told.is_some_and(|at| seen.is_recent(at, JOIN_AGAIN)) {
+    let requested_at = seen.memory.join_requested_at;
+    if requested_at.is_some_and(|at| seen.is_recent(at, JOIN_AGAIN)) {
         return Err(hold(Waiting::ToJoin));
     }
     match seen.leader.as_ref().ok_or(Decision::Look(Look::Leader))? {

@@ -10,7 +10,7 @@ use crate::kubernetes::pod::{CERTIFICATES, DOCUMENT, PUBLIC};
 use crate::kubernetes::pull_secrets;
 use crate::kubernetes::release::{Release, repository};
 use crate::kubernetes::server_pod::{
-    DATA, IDENTITIES, KEY_FILES, KeyFiles, PREPARE, PROVER, RUN, SEAL_FILES, SERVER, TOKEN,
+    DATA, IDENTITIES, KEY_FILES, KeyFiles, PREPARE, RESTORE_TESTER, RUN, SEAL_FILES, SERVER, TOKEN,
     TRANSIT, UNSEALER, command, key_files, seal_files, takes_transit_token,
 };
 
@@ -26,13 +26,13 @@ pub(super) fn variables(
 ) -> [(&'static str, String); 10] {
     let ours = repository(&release.vaultyard);
     let images = json!({
-        UNSEALER: ours, SERVER: repository(&release.server), PROVER: ours, PROXY: ours,
+        UNSEALER: ours, SERVER: repository(&release.server), RESTORE_TESTER: ours, PROXY: ours,
     });
-    let commands = json!({UNSEALER: [], SERVER: command(cluster), PROVER: [], PROXY: []});
+    let commands = json!({UNSEALER: [], SERVER: command(cluster), RESTORE_TESTER: [], PROXY: []});
     let arguments = json!({
         UNSEALER: ["controller", UNSEALER],
         SERVER: [],
-        PROVER: ["controller", PROVER],
+        RESTORE_TESTER: ["controller", RESTORE_TESTER],
         PROXY: ["controller", PROXY],
     });
     [
@@ -90,7 +90,7 @@ pub(super) fn validations(names: &Names) -> [(String, String); 9] {
             ),
         ),
         held(
-            &containers(&[UNSEALER, SERVER, PROVER], &[PROXY]),
+            &containers(&[UNSEALER, SERVER, RESTORE_TESTER], &[PROXY]),
             "there is a container that is not Vaultyard's".to_owned(),
         ),
         held(
@@ -135,7 +135,7 @@ pub(super) fn validations(names: &Names) -> [(String, String); 9] {
         held(
             &every(&format!(
                 "!(c.name in {}) || c.?volumeMounts.orValue([]).all(m, m.name in {})",
-                json!([SERVER, PROVER]),
+                json!([SERVER, RESTORE_TESTER]),
                 json!([DATA, RUN, SEAL_FILES]),
             )),
             "the server sees a volume that is the unsealer's".to_owned(),

@@ -33,7 +33,7 @@ fn rights(cluster: &Cluster, names: &Names, scope: Scope) -> Vec<PolicyRule> {
     if scope == Scope::Application {
         return on_the_application(cluster, names);
     }
-    let others = super::of(cluster).filter(|row| row.name != CLUSTER.name);
+    let others = super::for_cluster(cluster).filter(|row| row.name != CLUSTER.name);
     let mut rules = vec![
         // To check that the other controllers are running.
         rule("coordination.k8s.io", "leases", others.map(|row| row.objects(names)), FOLLOW),

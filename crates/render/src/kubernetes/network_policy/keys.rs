@@ -42,7 +42,7 @@ pub(super) fn server_clients(
         || matches!(cluster.asked_seal(), Some(Seal::Gcpckms(_)))
         || cluster.servers.bucket.is_some()
     {
-        all.extend(of_google());
+        all.extend(google_egress());
     }
     if cluster.keeps_at_aws() || matches!(cluster.asked_seal(), Some(Seal::Awskms(_))) {
         all.extend(AWS_IDENTITY.map(|(block, ports)| to_block(block, ports)));
@@ -54,7 +54,7 @@ pub(super) fn server_clients(
 }
 
 /// Returns the rules for Google's metadata server.
-pub(super) fn of_google() -> [NetworkPolicyEgressRule; 2] {
+pub(super) fn google_egress() -> [NetworkPolicyEgressRule; 2] {
     GOOGLE_IDENTITY.map(|(block, ports)| to_block(block, ports))
 }
 

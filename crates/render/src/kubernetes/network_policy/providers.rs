@@ -6,7 +6,7 @@ use k8s_openapi::api::networking::v1::NetworkPolicyEgressRule;
 use vaultyard_model::Cluster;
 use vaultyard_model::cluster::{DnsProvider, NameServer};
 
-use super::keys::of_google;
+use super::keys::google_egress;
 use super::port;
 use crate::kubernetes::ports::Ports;
 
@@ -32,6 +32,6 @@ pub(crate) fn server_clients(cluster: &Cluster, open: &Ports) -> Vec<NetworkPoli
     let ports: Vec<_> = web.chain(names).collect();
     let ports =
         (!ports.is_empty()).then_some(NetworkPolicyEgressRule { to: None, ports: Some(ports) });
-    let identity = matches!(provider, DnsProvider::GoogleCloudDns(_)).then(of_google);
+    let identity = matches!(provider, DnsProvider::GoogleCloudDns(_)).then(google_egress);
     ports.into_iter().chain(identity.into_iter().flatten()).collect()
 }

@@ -6,7 +6,7 @@ use k8s_openapi::api::networking::v1::NetworkPolicyEgressRule;
 use vaultyard_model::Cluster;
 use vaultyard_model::cluster::{Page, PluginSource, is_registry_of_google};
 
-use super::keys::of_google;
+use super::keys::google_egress;
 use super::port;
 use crate::kubernetes::release::Release;
 
@@ -19,7 +19,10 @@ pub(crate) fn server_clients(cluster: &Cluster, release: &Release) -> Vec<Networ
 }
 
 /// Returns the rules for server pods, which download their plugins.
-pub(super) fn of_plugins(cluster: &Cluster, open: &BTreeSet<u16>) -> Vec<NetworkPolicyEgressRule> {
+pub(super) fn plugin_egress(
+    cluster: &Cluster,
+    open: &BTreeSet<u16>,
+) -> Vec<NetworkPolicyEgressRule> {
     let hosts = cluster.servers.plugins.iter().filter_map(|plugin| match &plugin.source {
         PluginSource::Image { name, plain_http, .. } => Some((name.host(), *plain_http)),
         PluginSource::File(_) => None,
@@ -40,6 +43,6 @@ fn to_hosts(
     let ports: Vec<_> = ports.difference(open).map(|it| port("TCP", (*it).into())).collect();
     let ports =
         (!ports.is_empty()).then_some(NetworkPolicyEgressRule { to: None, ports: Some(ports) });
-    let identity = hosts.iter().any(|(host, _)| is_registry_of_google(host)).then(of_google);
+    let identity = hosts.iter().any(|(host, _)| is_registry_of_google(host)).then(google_egress);
     ports.into_iter().chain(identity.into_iter().flatten()).collect()
 }

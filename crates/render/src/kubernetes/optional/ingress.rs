@@ -29,13 +29,13 @@ pub(super) fn ingress(cluster: &Cluster, names: &Names, front: &Front, class: &s
             google::configs(cluster, names, front, google),
             google::annotations(names, front, google, class),
         ),
-        None if class.contains("nginx") => (Vec::new(), of_nginx(cluster, names)),
+        None if class.contains("nginx") => (Vec::new(), nginx_annotations(cluster, names)),
         None => (Vec::new(), Vec::new()),
     };
     let mut annotations: BTreeMap<String, String> =
         given.into_iter().map(|(name, value)| (name.to_owned(), value)).collect();
     annotations.extend(front.annotations.clone());
-    all.push(Object::of(&Ingress {
+    all.push(Object::from_resource(&Ingress {
         metadata: ObjectMeta {
             annotations: (!annotations.is_empty()).then_some(annotations),
             ..metadata(names, Scope::Application, None, names.front())
@@ -103,7 +103,7 @@ fn rule(cluster: &Cluster, names: &Names) -> IngressRule {
 ///
 /// Of the vendor's two redirects, `ssl-redirect` is for clients that connect without TLS, and `redirect-to-https` is
 /// for clients behind a load balancer that may terminate TLS.
-fn of_nginx(cluster: &Cluster, names: &Names) -> Vec<(&'static str, String)> {
+fn nginx_annotations(cluster: &Cluster, names: &Names) -> Vec<(&'static str, String)> {
     let seconds = timeout_seconds(cluster).to_string();
     let in_seconds = format!("{seconds}s");
     let certificate = format!("{}/{}", names.namespace(), names.proxy_certificate());

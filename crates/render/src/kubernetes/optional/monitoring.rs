@@ -41,8 +41,10 @@ pub(super) fn objects(cluster: &Cluster, names: &Names) -> Vec<Object> {
             let scopes = [Scope::Application, Scope::Operations];
             all.extend(scopes.map(|scope| pod_monitoring::pod_monitoring(names, scope)));
             if monitoring.alerts {
-                let (serves, keeps) =
-                    (alerts::of_application(cluster, names), alerts::of_operations(cluster, names));
+                let (serves, keeps) = (
+                    alerts::application_alerts(cluster, names),
+                    alerts::operations_alerts(cluster, names),
+                );
                 all.push(rules::rules(names, Scope::Application, serves));
                 all.push(rules::rules(names, Scope::Operations, keeps));
             }

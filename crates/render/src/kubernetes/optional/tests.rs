@@ -27,7 +27,7 @@ fn what_is_asked_for_is_as_it_was() {
 fn every_optional_kind_is_used_and_listed() {
     let mut used: Vec<(String, String)> = Vec::new();
     for (_, cluster) in matrix::optional() {
-        let all = objects(&cluster, &Names::of(&cluster));
+        let all = objects(&cluster, &Names::for_cluster(&cluster));
         used.extend(all.into_iter().map(|object| (object.api_version, object.kind)));
     }
     used.sort();
@@ -43,7 +43,7 @@ fn every_optional_kind_is_used_and_listed() {
 #[test]
 fn what_any_document_can_ask_for_is_wanted_or_unwanted() {
     let matrix = matrix::optional().map(|(_, cluster)| cluster);
-    let could = |cluster: &Cluster| objects(cluster, &Names::of(cluster));
+    let could = |cluster: &Cluster| objects(cluster, &Names::for_cluster(cluster));
     let all: Vec<Object> = matrix.iter().flat_map(could).collect();
     for cluster in &matrix {
         let (wanted, unwanted) = (could(cluster), unwanted(cluster));
@@ -58,7 +58,7 @@ fn what_any_document_can_ask_for_is_wanted_or_unwanted() {
 #[test]
 fn who_asks_for_nothing_gets_nothing() {
     let cluster = sample::cluster(3);
-    assert_eq!(objects(&cluster, &Names::of(&cluster)), []);
+    assert_eq!(objects(&cluster, &Names::for_cluster(&cluster)), []);
     assert_eq!(scrapers(&cluster), []);
 }
 
@@ -211,7 +211,7 @@ fn all_ways_lead_to_the_proxies() {
                     assert!(has("name", &spec["targetRefs"][0]["sectionName"]), "{name}");
                     assert_eq!(spec["validation"]["hostname"], "secrets.vault.test", "{name}");
                     let vouches = &spec["validation"]["caCertificateRefs"][0];
-                    assert_eq!(vouches["name"], Names::of(&cluster).trust(), "{name}");
+                    assert_eq!(vouches["name"], Names::for_cluster(&cluster).trust(), "{name}");
                 }
                 _ => {}
             }

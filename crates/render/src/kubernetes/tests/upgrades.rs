@@ -88,7 +88,7 @@ fn differences(path: &str, before: &Json, after: &Json, all: &mut Vec<String>) {
 }
 
 /// Returns one line for each changed field and each added or removed object.
-fn told(step: &Step) -> Vec<String> {
+fn change_lines(step: &Step) -> Vec<String> {
     let (before, after) = (objects(step, false), objects(step, true));
     let mut lines = Vec::new();
     for new in &after {
@@ -110,7 +110,7 @@ fn told(step: &Step) -> Vec<String> {
 #[test]
 fn what_a_change_changes_is_as_it_was() {
     for step in steps() {
-        let text: String = told(&step).iter().map(|line| format!("{line}\n")).collect();
+        let text: String = change_lines(&step).iter().map(|line| format!("{line}\n")).collect();
         sample::golden(&format!("kubernetes/upgrades/{}.txt", step.name), &text);
     }
 }
@@ -138,7 +138,7 @@ fn may_change(kind: &str, path: &str) -> bool {
 #[test]
 fn nothing_immutable_is_touched() {
     for step in steps() {
-        for line in told(&step) {
+        for line in change_lines(&step) {
             let words: Vec<_> = line.split(' ').collect();
             if let ["~", kind, _, path] = words.as_slice() {
                 assert!(may_change(kind, path), "{}: {line}", step.name);
@@ -154,7 +154,7 @@ fn the_size_and_the_class_of_volumes_would_touch_what_is_immutable() {
         cluster.servers.storage_class = matrix::with_more(3).servers.storage_class;
     });
     for (step, minded) in [(grown, "the cluster controller"), (named, "plan::change::reclassed")] {
-        let lines = told(&step);
+        let lines = change_lines(&step);
         let touched = lines.iter().any(|line| line.contains(".spec.volumeClaimTemplates"));
         assert!(touched, "{minded} handles this needlessly: {lines:?}");
     }

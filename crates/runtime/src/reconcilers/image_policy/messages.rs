@@ -30,7 +30,7 @@ pub(super) fn no_folder() -> Waiting {
 }
 
 /// Returns the status message for allowed binaries, or why one is rejected.
-pub(super) fn told(
+pub(super) fn status_message(
     software: Software,
     verdicts: &[(Version, Verdict)],
     folder: Option<&Path>,
@@ -46,7 +46,7 @@ pub(super) fn told(
         let ending: String = ending.map(|note| format!("; {note}")).collect();
         return Ok(format!("the policy allows {software} {}{ending}", versions.join(" and ")));
     };
-    let fixed = fix::of_server(verdict);
+    let fixed = fix::server_fix(verdict);
     let first = fixed.map(|(refusal, _)| refusal).or(verdict.refusals.first());
     let Some(first) = first else { return Ok(String::new()) };
     let command = match (first, fixed) {
@@ -119,10 +119,10 @@ mod tests {
         let (passed, notes) = (Vec::new(), Vec::new());
         let verdict = Verdict { image: None, refusals, passed, notes, again: None };
         let verdicts = [(Version::new("2.7.2").unwrap(), verdict)];
-        let told = told(Software::OpenBao, &verdicts, Some(Path::new("/a b")));
-        let told = told.map_err(|waiting| (waiting.reason, waiting.stuck));
-        let told = told.as_deref().map_err(|(reason, stuck)| (reason.as_str(), *stuck));
-        assert_eq!(told, expected);
+        let message = status_message(Software::OpenBao, &verdicts, Some(Path::new("/a b")));
+        let message = message.map_err(|waiting| (waiting.reason, waiting.stuck));
+        let message = message.as_deref().map_err(|(reason, stuck)| (reason.as_str(), *stuck));
+        assert_eq!(message, expected);
     }
 
     #[test]

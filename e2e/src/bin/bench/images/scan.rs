@@ -23,13 +23,13 @@ pub(crate) fn run(effort: Effort) -> Report {
     let ours = || images::vaultyard(folder, &["scan", "oci:image", "--output", "json"]);
     let theirs = || images::grype(folder, "image");
     // Times are comparable only if both do the same work. This run also warms the page cache.
-    let found = answers::our_findings(&answers::of(ours()), answers::Depth::Module);
+    let found = answers::our_findings(&answers::json_output(ours()), answers::Depth::Module);
     assert_eq!(found.len(), PACKAGES);
-    assert_eq!(found, answers::findings_of_grype(&answers::of(theirs())));
+    assert_eq!(found, answers::findings_of_grype(&answers::json_output(theirs())));
 
     let mut commands = [ours(), theirs()];
     let mut sides = [Side::default(), Side::default()];
-    for round in 0..effort.of(5, 1) {
+    for round in 0..effort.choose(5, 1) {
         for at in [round % 2, 1 - round % 2] {
             let began = Instant::now();
             sides[at].memory.push(finished(&mut commands[at], folder));
@@ -56,7 +56,7 @@ fn prepare(folder: &Path) {
     let release = "ID=debian\nVERSION_ID=\"12\"\n";
     let files =
         [("etc/os-release", release.as_bytes()), ("var/lib/dpkg/status", status.as_bytes())];
-    sample::of_files(&folder.join("image"), &files);
+    sample::write_with_files(&folder.join("image"), &files);
     images::import(folder, &["grype"]);
 }
 

@@ -18,14 +18,14 @@ const CERT_MANAGER: f64 = 23.9;
 const NAMESPACE: &str = "many-certificates";
 
 pub(crate) fn run(effort: Effort) -> Report {
-    let many = effort.of(500, 20);
+    let many = effort.choose(500, 20);
     let (mut took, mut writes) = (Samples::default(), Samples::default());
-    for _ in 0..effort.of(3, 1) {
+    for _ in 0..effort.choose(3, 1) {
         let _ = kubectl(&["create", "namespace", NAMESPACE]);
         let mut log = File::open(log()).unwrap();
         log.seek(SeekFrom::End(0)).unwrap();
         let mut keep = Command::new(std::env::var_os("VAULTYARD_BENCH_CERTIFICATES").unwrap());
-        let said = Said::of(keep.args([NAMESPACE, &many.to_string()])).done();
+        let said = Said::from_command(keep.args([NAMESPACE, &many.to_string()])).done();
         took.push(said.trim().parse().unwrap());
         let lines = BufReader::new(log).lines().map_while(Result::ok);
         let events = lines.filter_map(|line| serde_json::from_str::<Value>(&line).ok());

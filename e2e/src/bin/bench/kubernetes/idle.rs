@@ -16,10 +16,10 @@ pub(crate) fn run(effort: Effort) -> Report {
     let cluster = Kube::new();
     let _ = cluster.wait_until_ready();
     // Let standbys and proxies settle, and the initial lists of the watches complete.
-    std::thread::sleep(Duration::from_secs(effort.of(60, 5)));
+    std::thread::sleep(Duration::from_secs(effort.choose(60, 5)));
     let mut log = File::open(log()).unwrap();
     log.seek(SeekFrom::End(0)).unwrap();
-    let lasts = Duration::from_secs(effort.of(600, 20));
+    let lasts = Duration::from_secs(effort.choose(600, 20));
     std::thread::sleep(lasts);
     let events = BufReader::new(log).lines().map_while(Result::ok);
     let events = events.filter_map(|line| serde_json::from_str::<Value>(&line).ok());

@@ -48,10 +48,10 @@ pub(crate) fn run(effort: Effort) -> Report {
     let cluster = Kube::new();
     let _ = cluster.wait_until_ready();
     let all = ours(&cluster);
-    std::thread::sleep(Duration::from_secs(effort.of(60, 5)));
+    std::thread::sleep(Duration::from_secs(effort.choose(60, 5)));
     let idle = all.iter().map(Measured::now).collect::<Vec<_>>();
-    let highest = under_load(&cluster, &all, Duration::from_secs(effort.of(30, 5)));
-    std::thread::sleep(Duration::from_secs(effort.of(30, 2)));
+    let highest = under_load(&cluster, &all, Duration::from_secs(effort.choose(30, 5)));
+    std::thread::sleep(Duration::from_secs(effort.choose(30, 2)));
     let afterwards = all.iter().map(Measured::now).collect::<Vec<_>>();
 
     let mut kinds: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
@@ -123,7 +123,7 @@ fn ours(cluster: &Kube) -> Vec<Measured> {
             let process = cluster.process_in(namespace, &pod, container);
             let process = process.unwrap_or_else(|| panic!("{container} of {pod} is not running"));
             let process = process.as_raw_nonzero().get().unsigned_abs();
-            all.push(Measured { kind, process, cgroup: Cgroup::of(process) });
+            all.push(Measured { kind, process, cgroup: Cgroup::for_process(process) });
         }
     }
     assert_eq!(all.len(), 13, "two of each controller, and three of the others");
@@ -160,7 +160,7 @@ impl Measured {
 
 impl Cgroup {
     /// Returns the cgroup of a process.
-    fn of(process: u32) -> Self {
+    fn for_process(process: u32) -> Self {
         let lines = fs::read_to_string(format!("/proc/{process}/cgroup")).unwrap();
         let mut memory = lines.lines().filter_map(|line| {
             let (_, rest) = line.split_once(':')?;

@@ -62,7 +62,7 @@ pub(crate) fn run(effort: Effort) -> Report {
     let cluster = brought_up(&ours);
     let external_dns = external_dns(&cluster, &theirs);
     std::thread::sleep(BETWEEN);
-    for number in 0..effort.of(10, 2) {
+    for number in 0..effort.choose(10, 2) {
         let name = format!("one-{number}");
         let file = cluster.write("one.json", &ingress(&name));
         let began = Instant::now();
@@ -83,7 +83,7 @@ pub(crate) fn run(effort: Effort) -> Report {
         std::thread::sleep(BETWEEN);
     }
 
-    let many = effort.of(5_000, 100);
+    let many = effort.choose(5_000, 100);
     create(&cluster, many);
     for side in [&ours, &theirs] {
         wait("all names are published", TIMEOUT, || (side.count() > many).then_some(()));
@@ -91,10 +91,10 @@ pub(crate) fn run(effort: Effort) -> Report {
     let controllers = controllers(&cluster);
     let whose = [(&ours, &controllers[..]), (&theirs, &[external_dns.id()][..])];
     // Let the zone transfer for the last change complete.
-    std::thread::sleep(Duration::from_secs(effort.of(90, 10)));
+    std::thread::sleep(Duration::from_secs(effort.choose(90, 10)));
     let cpu = |ids: &[u32]| ids.iter().map(|id| process::cpu(*id).as_secs_f64()).sum::<f64>();
     let before = whose.map(|(side, ids)| (side.through.bytes(), cpu(ids)));
-    let minutes = effort.of(5, 1);
+    let minutes = effort.choose(5, 1);
     std::thread::sleep(Duration::from_secs(60 * minutes));
     let each = |(side, ids): (&Side, &[u32]), (bytes, taken): (u64, f64)| Used {
         bytes: (side.through.bytes() - bytes) as f64 / minutes as f64,

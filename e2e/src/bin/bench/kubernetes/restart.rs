@@ -30,7 +30,7 @@ struct Times {
 pub(crate) fn run(effort: Effort) -> Report {
     let (mut standby, mut leader) = (Times::default(), Times::default());
     // The kubelet backs off before a container's third start, so each server is killed once.
-    for _ in 0..effort.of(5, 1) {
+    for _ in 0..effort.choose(5, 1) {
         let cluster = Kube::new();
         let leads = cluster.leader();
         let follow = [0, 1, 2].map(|ordinal| cluster.server(ordinal));

@@ -21,7 +21,7 @@ struct Floor {
 }
 
 pub(crate) fn run(effort: Effort) -> Report {
-    let rounds = effort.of(7, 1);
+    let rounds = effort.choose(7, 1);
     let (mut ours, mut floor) = (Samples::default(), Floor::default());
     for round in 0..rounds {
         if round % 2 == 0 {

@@ -9,15 +9,15 @@ use crate::versions::{Change, OF_VAULT, WAYS, Way, run, under_load};
 
 const THREE: &str = "3 servers on Kubernetes";
 
-pub(crate) fn of_three(effort: Effort) -> Report {
+pub(crate) fn three_servers(effort: Effort) -> Report {
     run(effort, &WAYS, THREE, |way| run_of(way, 3))
 }
 
-pub(crate) fn of_five(effort: Effort) -> Report {
+pub(crate) fn five_servers(effort: Effort) -> Report {
     run(effort, &WAYS, "5 servers on Kubernetes", |way| run_of(way, 5))
 }
 
-pub(crate) fn of_vault(effort: Effort) -> Report {
+pub(crate) fn vault_servers(effort: Effort) -> Report {
     run(effort, &OF_VAULT, THREE, |way| run_of(way, 3))
 }
 

@@ -74,13 +74,13 @@ impl Replacing for ClusterHandle {
         let servers = servers.iter().map(|it| (server(&it.name), &every));
         for (pod, believed) in proxies.into_iter().map(|pod| (pod, &roots)).chain(servers) {
             let name = pod.name().to_owned();
-            let Some(told) = ask_pod::<Trust>(&self.api, &pod, TRUST).await else {
+            let Some(reported) = ask_pod::<Trust>(&self.api, &pod, TRUST).await else {
                 return Ok(Some(format!("{name} has not reported which CAs it trusts yet")));
             };
-            if now == Rotation::Begun && !told.believes.is_superset(believed) {
+            if now == Rotation::Begun && !reported.believes.is_superset(believed) {
                 return Ok(Some(format!("{name} does not have the new root certificate yet")));
             }
-            if now == Rotation::Signing && !told.shows.is_subset(&signing) {
+            if now == Rotation::Signing && !reported.shows.is_subset(&signing) {
                 return Ok(Some(format!("{name} does not have its new certificate yet")));
             }
         }

@@ -25,29 +25,29 @@ struct Alert {
 }
 
 /// The label matchers for the servers' metrics, which their unsealers export.
-pub(super) fn of_servers(names: &Names) -> String {
+pub(super) fn server_selector(names: &Names) -> String {
     let most = MOST_SERVERS - 1;
     format!(r#"namespace="{}",pod=~"{}-[0-{most}]""#, names.namespace(), names.cluster())
 }
 
 /// The label matchers for the proxies' metrics.
-pub(super) fn of_proxies(names: &Names) -> String {
+pub(super) fn proxy_selector(names: &Names) -> String {
     format!(r#"namespace="{}",pod=~"{}-.+""#, names.namespace(), names.proxy())
 }
 
 /// The label matchers for the metrics of the controller with this Deployment name.
-fn of_controller(names: &Names, controller: &str) -> String {
+fn controller_selector(names: &Names, controller: &str) -> String {
     format!(r#"namespace="{}",pod=~"{controller}-.+""#, names.operations())
 }
 
 /// Returns the rules for the servers and proxies.
-pub(super) fn of_application(cluster: &Cluster, names: &Names) -> Json {
+pub(super) fn application_alerts(cluster: &Cluster, names: &Names) -> Json {
     group(names, names.namespace(), &alerts(cluster, names))
 }
 
 /// Returns the rules for the controllers. They are separate because Google's Rules see only the metrics of their own
 /// namespace.
-pub(super) fn of_operations(cluster: &Cluster, names: &Names) -> Json {
+pub(super) fn operations_alerts(cluster: &Cluster, names: &Names) -> Json {
     let mut all = controller_alerts(cluster, names);
     all.extend([drift(names), frozen(names)]);
     all.extend(cluster.snapshots.restore_test.map(|_| not_restored(names)));
@@ -72,7 +72,7 @@ fn rule(alert: &Alert, names: &Names) -> Json {
 }
 
 fn alerts(cluster: &Cluster, names: &Names) -> Vec<Alert> {
-    let (servers, proxies) = (of_servers(names), of_proxies(names));
+    let (servers, proxies) = (server_selector(names), proxy_selector(names));
     let replicas = cluster.servers.replicas;
     let whole = format!("{}/{}", names.namespace(), names.cluster());
     let ends = |name: &'static str, labels: &str, lifetime: Duration| {
@@ -172,7 +172,7 @@ fn controller_alerts(cluster: &Cluster, names: &Names) -> Vec<Alert> {
             name,
             expression: format!(
                 "(max(vaultyard_controller_leads{{{}}}) or vector(0)) < 1",
-                of_controller(names, &controller)
+                controller_selector(names, &controller)
             ),
             lasting: "2m",
             severity: "warning",
@@ -180,11 +180,11 @@ fn controller_alerts(cluster: &Cluster, names: &Names) -> Vec<Alert> {
             description,
         }
     };
-    controllers::of(cluster).map(alert).collect()
+    controllers::for_cluster(cluster).map(alert).collect()
 }
 
 fn frozen(names: &Names) -> Alert {
-    let labels = of_controller(names, &names.cluster_controller());
+    let labels = controller_selector(names, &names.cluster_controller());
     let condition = format!("type=\"RolledOut\",reason=\"Frozen\",{labels}");
     Alert {
         name: "VaultyardRolloutFrozen",
@@ -199,7 +199,7 @@ fn frozen(names: &Names) -> Alert {
 }
 
 fn not_restored(names: &Names) -> Alert {
-    let labels = of_controller(names, &names.cluster_controller());
+    let labels = controller_selector(names, &names.cluster_controller());
     let condition = format!("type=\"SnapshotRestored\",status=\"False\",{labels}");
     Alert {
         name: "VaultyardSnapshotNotRestored",
@@ -218,7 +218,7 @@ fn not_restored(names: &Names) -> Alert {
 }
 
 fn images(names: &Names) -> [Alert; 2] {
-    let labels = of_controller(names, &names.cluster_controller());
+    let labels = controller_selector(names, &names.cluster_controller());
     let whole = format!("{}/{}", names.namespace(), names.cluster());
     let because = |reason: &str| {
         let condition = format!("type=\"ImagesAllowed\",reason=\"{reason}\",{labels}");
@@ -246,7 +246,7 @@ fn images(names: &Names) -> [Alert; 2] {
 }
 
 fn drift(names: &Names) -> Alert {
-    let labels = of_controller(names, &names.cluster_controller());
+    let labels = controller_selector(names, &names.cluster_controller());
     Alert {
         name: "VaultyardDriftCorrected",
         expression: format!("sum(increase(vaultyard_drift_corrected_total{{{labels}}}[15m])) > 0"),

@@ -2,7 +2,7 @@
 
 use serde_json::{Value as Json, json};
 
-use super::alerts::{of_proxies, of_servers};
+use super::alerts::{proxy_selector, server_selector};
 use crate::kubernetes::labels::{Scope, metadata};
 use crate::kubernetes::names::Names;
 use crate::kubernetes::object::Object;
@@ -55,7 +55,7 @@ fn dashboard(names: &Names) -> Json {
 }
 
 fn panels(names: &Names) -> Vec<Panel> {
-    let (servers, proxies) = (of_servers(names), of_proxies(names));
+    let (servers, proxies) = (server_selector(names), proxy_selector(names));
     let of_server = |metric: &str| format!("{metric}{{{servers}}}");
     let of_proxy = |metric: &str| format!("{metric}{{{proxies}}}");
     let held = of_proxy("vaultyard_proxy_hold_seconds_bucket");

@@ -18,6 +18,7 @@ pub(super) fn prometheus_rule(
     names: &Names,
     labels: &BTreeMap<String, String>,
 ) -> Object {
-    let groups = [alerts::of_application(cluster, names), alerts::of_operations(cluster, names)];
+    let groups =
+        [alerts::application_alerts(cluster, names), alerts::operations_alerts(cluster, names)];
     RESOURCE.object_with(labelled(names, labels), json!({"spec": {"groups": groups}}))
 }
