@@ -52,8 +52,13 @@ fn add(command: &Command, page: &mut String) {
     let usage = usage.trim_start_matches("Usage: ").trim();
     let about = command.get_long_about().or(command.get_about()).map(ToString::to_string);
     let name = command.get_bin_name().unwrap_or(command.get_name());
-    write!(page, "\n## {name}\n\n{}\n\n```text\n{usage}\n```\n", about.unwrap_or_default())
-        .unwrap();
+    write!(
+        page,
+        "\n## {name}\n\n{}\n\nUsage: `{}`\n",
+        about.unwrap_or_default(),
+        usage.replace("\n       ", "` or `")
+    )
+    .unwrap();
     let mut options = String::new();
     add_options(command, |it| !it.is_global_set() && !is_of_images(it), &mut options);
     if !options.is_empty() {
