@@ -140,7 +140,7 @@ impl Cluster {
     /// Returns the leader's name.
     #[track_caller]
     pub fn leader(&mut self) -> String {
-        let status = self.wait_for("led", |_, status| status.leader().is_some());
+        let status = self.wait_for("under a leader", |_, status| status.leader().is_some());
         status.leader().unwrap_or_default().to_owned()
     }
 
@@ -193,7 +193,7 @@ impl Cluster {
             .map(|name| (*name, status.as_ref().and_then(|status| end(status, name))))
             .collect();
         harm(self);
-        self.wait_for("Ready after the harm", |_, status| {
+        self.wait_for("Ready after the failure", |_, status| {
             let ended = |(name, before): &(&str, _)| {
                 let now = end(status, name);
                 now.is_some() && now != *before

@@ -355,7 +355,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_clear_no_is_a_refusal() {
+    fn only_a_definite_rejection_is_a_refusal() {
         assert_eq!(outcome(&answer(200, false)), Outcome::Acknowledged);
         assert!(matches!(outcome(&answer(503, true)), Outcome::Refused(_)));
         assert!(matches!(outcome(&answer(403, false)), Outcome::Refused(_)));

@@ -102,7 +102,7 @@ mod tests {
     }
 
     #[test]
-    fn a_write_applied_twice_is_noticed_whatever_the_client_was_told() {
+    fn a_write_applied_twice_is_noticed_regardless_of_the_response() {
         let twice = [Fault::Repeated { key: "k".to_owned(), times: 2 }];
         check(Outcome::Acknowledged, Some((2, "v")), &twice);
         check(unknown(), Some((2, "v")), &twice);
@@ -114,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn a_write_of_unknown_fate_may_be_there_or_not() {
+    fn a_write_with_an_unknown_outcome_may_be_present_or_absent() {
         check(unknown(), None, &[]);
         check(unknown(), Some((1, "v")), &[]);
     }

@@ -165,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_leads_on_is_written() {
+    fn only_forward_progress_is_written() {
         let running = progress(5, Phase::Running, "vault-1");
         let done = progress(5, Phase::Succeeded, "vault-1");
         assert!(running.is_news_after(None));
@@ -183,7 +183,7 @@ mod tests {
     }
 
     #[test]
-    fn a_question_is_read_as_it_was_asked() {
+    fn a_requested_operation_is_read_from_its_annotation() {
         let work = Work::Rekey { shares: Some(7), threshold: None };
         let operation = Operation { asked: at(5), work };
         let text = serde_json::to_string(&operation).unwrap();

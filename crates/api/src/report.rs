@@ -415,7 +415,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_told_is_what_was_seen() {
+    fn a_report_round_trips_the_observation() {
         let cluster = ClusterName::new("vault").unwrap();
         let leader = cluster.server(0);
         let silent = Probe::Silent { leader, lasted: Duration::from_micros(1_500_001), times: 3 };
@@ -450,7 +450,7 @@ mod tests {
     }
 
     #[test]
-    fn strangers_are_no_peers() {
+    fn servers_of_another_cluster_are_not_peers() {
         let reported = sources(&ClusterName::new("vault").unwrap(), Probe::NotTried);
         let other = ClusterName::new("other").unwrap();
         assert_eq!(reported.peers(&other), Some(Vec::new()));

@@ -79,7 +79,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn web_identities_are_shown_to_sts_of_their_partition() {
+    fn web_identities_use_the_sts_endpoint_of_their_partition() {
         let region = AwsRegion::new("cn-north-1").unwrap();
         let at =
             |builder| with_sts(builder, &region).get_config_value(&AmazonS3ConfigKey::StsEndpoint);

@@ -206,7 +206,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_no_certificate_is_an_error() {
+    fn invalid_certificate_data_is_an_error() {
         assert_eq!(Certificate::from_pem(b"hello"), Err(InspectError::NotPem));
         let block = b"-----BEGIN CERTIFICATE-----\naGVsbG8=\n-----END CERTIFICATE-----\n";
         assert!(matches!(Certificate::from_pem(block), Err(InspectError::NotX509(_))));
@@ -214,7 +214,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn no_bytes_crash_it(bytes: Vec<u8>) {
+        fn arbitrary_bytes_never_cause_a_panic(bytes: Vec<u8>) {
             let _ = Certificate::from_pem(&bytes);
             let _ = Certificate::from_der(&bytes);
         }

@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn a_leaf_as_wanted_is_kept() {
+    fn a_matching_leaf_is_not_renewed() {
         assert_eq!(reason(&leaf(), &wanted(), same(), at(BEGIN + 10)), None);
     }
 
@@ -225,7 +225,7 @@ mod tests {
     }
 
     #[test]
-    fn time_has_its_reasons() {
+    fn time_based_renewals_have_their_reasons() {
         let when = |now| reason(&leaf(), &wanted(), same(), at(now));
         assert_eq!(when(BEGIN + MONTH / 3 * 2), Some(Reason::Age));
         assert_eq!(when(BEGIN + MONTH), Some(Reason::Expired));
@@ -233,7 +233,7 @@ mod tests {
     }
 
     #[test]
-    fn a_leaf_that_ends_with_its_issuer_is_kept_to_its_end() {
+    fn a_leaf_that_expires_with_its_issuer_is_not_renewed_early() {
         let ending = Issuer { same: true, not_after: leaf().not_after };
         let when = |now| reason(&leaf(), &wanted(), ending, at(now));
         assert_eq!(when(BEGIN + MONTH - 1), None);
@@ -241,7 +241,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_due_before_the_next_moment_and_something_at_it() {
+    fn renewal_is_due_exactly_at_the_next_check_time() {
         for issuer in [same(), Issuer { same: true, not_after: leaf().not_after }] {
             let next = next(&leaf(), issuer.not_after);
             let second = SignedDuration::from_secs(1);
@@ -258,7 +258,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn wherever_the_clock_jumps_the_answer_fits_it(
+        fn the_decision_follows_any_clock_jump(
             not_before in moments(), not_after in moments(), now in moments(),
         ) {
             match due(not_before, not_after, now) {
@@ -275,7 +275,7 @@ mod tests {
         }
 
         #[test]
-        fn within_the_validity_time_only_makes_it_more_urgent(
+        fn urgency_only_increases_during_the_validity_period(
             not_before in moments(), not_after in moments(), one in moments(), two in moments(),
         ) {
             let urgency = |now| match due(not_before, not_after, now) {

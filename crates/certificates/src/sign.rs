@@ -115,7 +115,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_certificate_begins_before_its_issue_and_ends_with_its_issuer() {
+    fn a_certificate_is_backdated_and_expires_no_later_than_its_issuer() {
         let now = Timestamp::from_second(1_800_000_000).unwrap();
         let hour = SignedDuration::from_hours(1);
         let validity = Validity::new(now, Duration::from_secs(7_200), now + hour);
@@ -124,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn a_short_lifetime_is_not_due_when_it_begins() {
+    fn a_short_lived_certificate_is_not_due_when_issued() {
         let now = Timestamp::from_second(1_800_000_000).unwrap();
         for seconds in [2, 30, 600, 86_400] {
             let validity = Validity::new(now, Duration::from_secs(seconds), Timestamp::MAX);
@@ -134,7 +134,7 @@ mod tests {
     }
 
     #[test]
-    fn no_moment_and_no_lifetime_overflows() {
+    fn no_timestamp_or_lifetime_overflows() {
         for now in [Timestamp::MIN, Timestamp::UNIX_EPOCH, Timestamp::MAX] {
             let validity = Validity::new(now, Duration::MAX, Timestamp::MAX);
             let _ = common("x", validity, SerialNumber::from(1));

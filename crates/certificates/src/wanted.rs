@@ -188,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn the_proxy_has_no_name_of_a_server() {
+    fn the_proxy_certificate_has_no_server_host_name() {
         let cluster = ClusterName::new("vault").unwrap();
         let address = "127.0.0.1".parse().unwrap();
         let wanted = Wanted::proxy(&cluster, &dns(), address, Duration::from_secs(3_600));
@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn a_server_behind_the_proxy_has_no_name_of_the_proxy() {
+    fn a_server_behind_the_proxy_has_no_proxy_host_name() {
         let server = ClusterName::new("vault").unwrap().server(0);
         let given = names(&["vault-0", "vault-0.vault-servers.vault.svc"]);
         let wanted = Wanted::server_by_name(&server, &dns(), given, Duration::from_secs(3_600));
@@ -236,7 +236,7 @@ mod tests {
     }
 
     #[test]
-    fn a_client_is_known_by_its_common_name_alone() {
+    fn a_client_is_identified_only_by_its_common_name() {
         let wanted = Wanted::client(Identity::Vaultyard, Duration::from_secs(3_600));
         assert_eq!(wanted.common_name, "vaultyard");
         assert!(wanted.sans().is_empty());

@@ -79,12 +79,12 @@ pub async fn want_snapshot(
 /// version change has started.
 pub(crate) fn wants_snapshot(object: &Value, version: &Version) -> bool {
     let said = || {
-        let (of, at) = VaultCluster::new(object).annotations.without_snapshot?.split_once(' ')?;
+        let (annotated, at) = VaultCluster::new(object).annotations.without_snapshot?.split_once(' ')?;
         let at: Timestamp = at.parse().ok()?;
         let is_open = version_change::read(object).is_none_or(|change| {
             change.taken < at || change.towards == *version && change.snapshot.is_none()
         });
-        (of == version.to_string() && is_open).then_some(())
+        (annotated == version.to_string() && is_open).then_some(())
     };
     said().is_none()
 }
@@ -253,7 +253,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_document_is_the_same_text_whoever_sorted_its_keys() {
+    fn a_document_serialises_identically_regardless_of_key_order() {
         let written = json!({
             "kind": KIND, "apiVersion": API_VERSION, "metadata": {"name": "vault", "namespace": "vault"},
             "spec": {"servers": {"replicas": 5, "image": "i"}, "ingress": {"dns": [{"b": 1, "a": 2}]}},
@@ -268,7 +268,7 @@ mod tests {
     }
 
     #[test]
-    fn no_snapshot_is_wanted_before_the_change_of_which_that_was_said_and_before_no_later_one() {
+    fn skipping_the_snapshot_applies_only_to_the_annotated_change() {
         let version = |text: &str| Version::new(text).unwrap();
         let mut object = json!({"metadata": {"annotations": {
             WITHOUT_SNAPSHOT: "2.7.2 2026-11-30T12:00:00Z",
@@ -293,7 +293,7 @@ mod tests {
     }
 
     #[test]
-    fn what_servers_run_says_which_version_may_come() {
+    fn the_running_versions_determine_the_allowed_target_version() {
         let cluster = |version: &str| {
             let text = format!(
                 "{{apiVersion: {API_VERSION}, kind: {KIND}, metadata: {{name: vault}}, \

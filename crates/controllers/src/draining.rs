@@ -122,7 +122,7 @@ mod tests {
     const LONG: Duration = Duration::from_secs(20);
 
     #[tokio::test(start_paused = true)]
-    async fn nobody_is_waited_for_where_nobody_asks() {
+    async fn a_drain_does_not_wait_when_no_proxy_polls() {
         let draining = Draining::default();
         let before = Instant::now();
         assert!(draining.drain(LONG).await.is_empty());
@@ -130,7 +130,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_proxys_first_question_is_answered_at_once_and_its_next_one_when_there_is_news() {
+    async fn a_proxys_first_poll_returns_at_once_and_its_next_one_on_a_change() {
         let draining = Draining::default();
         let before = Instant::now();
         assert!(!draining.is_to_hold("new").await);
@@ -140,14 +140,14 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_proxy_that_first_asks_in_the_middle_of_a_drain_is_to_hold() {
+    async fn a_proxy_that_first_polls_during_a_drain_must_hold_requests() {
         let draining = Draining::default();
         assert!(draining.drain(LONG).await.is_empty());
         assert!(draining.is_to_hold("new").await);
     }
 
     #[tokio::test(start_paused = true)]
-    async fn every_proxy_that_asks_is_waited_for() {
+    async fn a_drain_waits_for_every_polling_proxy() {
         let draining = Arc::new(Draining::default());
         let proxy = |name: &'static str, takes: u64| {
             let draining = draining.clone();
@@ -167,7 +167,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn one_that_never_holds_is_named_and_one_that_is_gone_is_not() {
+    async fn a_proxy_that_never_holds_is_reported_and_a_removed_one_is_not() {
         let draining = Arc::new(Draining::default());
         let gone = {
             let draining = draining.clone();

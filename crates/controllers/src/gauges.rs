@@ -144,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn the_newest_snapshot_and_the_newest_proven_one_are_told_by_when_they_were_taken() {
+    fn gauges_report_when_the_newest_and_the_newest_verified_snapshots_were_taken() {
         let text = |all: &[Listed]| {
             let mut registry = Registry::with_prefix("vaultyard");
             snapshots(&mut registry, all, Timestamp::from_second(1000).unwrap());
@@ -171,7 +171,7 @@ mod tests {
     }
 
     #[test]
-    fn the_alerts_find_what_they_look_for() {
+    fn the_metrics_that_alerts_query_exist() {
         let leader = text(Some(State::Active));
         for line in [
             "vaultyard_server_sealed 0",

@@ -124,12 +124,12 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_hold_ends_with_the_server_that_went() {
+    async fn a_hold_ends_when_the_server_has_stopped() {
         assert_eq!(lasts(ready(Ok(false))).await, TRY_AGAIN);
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_hold_ends_by_itself_when_the_server_never_goes_or_never_answers_again() {
+    async fn a_hold_times_out_when_the_server_never_stops_or_never_responds_again() {
         assert_eq!(lasts(ready(Ok(true))).await, GOES);
         assert_eq!(lasts(ready(Err("it is gone".to_owned()))).await, GOES);
         assert_eq!(lasts(pending()).await, GOES);

@@ -100,7 +100,7 @@ mod tests {
     }
 
     #[test]
-    fn it_is_begun_by_whose_it_is_and_done_once_that_is_written() {
+    fn the_responsible_server_starts_an_operation_after_recording_it() {
         let object = asks(5);
         assert_eq!(next(&object, "vault-1", |_| false, None), Next::Nothing);
         let running = progress(5, Phase::Running, "vault-1");
@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_begun_by_one_that_is_gone_has_failed_and_what_is_over_stays_over() {
+    fn an_abandoned_operation_fails_and_a_finished_one_stays_finished() {
         let object = with(asks(5), &progress(5, Phase::Running, "vault-1"));
         let late = at(6) + WAITED_FOR;
         for (server, now) in [("vault-1", at(7)), ("vault-1", late), ("vault-2", late)] {
@@ -141,7 +141,7 @@ mod tests {
     }
 
     #[test]
-    fn what_nobody_waits_for_any_more_is_not_done() {
+    fn an_expired_request_is_not_executed() {
         let late = at(6) + WAITED_FOR;
         assert_eq!(super::next(&asks(5), late, "vault-1", |_| true, None), Next::Nothing);
         let running = progress(5, Phase::Running, "vault-1");
@@ -151,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn one_is_done_after_the_other() {
+    fn operations_run_one_at_a_time() {
         let object = with(asks(900), &progress(800, Phase::Running, "vault-1"));
         let at_once = super::next(&object, at(901), "vault-2", |_| true, None);
         assert_eq!(at_once, Next::Nothing);

@@ -180,7 +180,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nothing_but_the_proxy_and_logins_at_clouds_is_taken_from_the_server() {
+    fn only_proxy_and_cloud_credential_variables_are_inherited_from_the_server() {
         let environment = b"BAO_RAFT_PATH=x\0HTTPS_PROXY=http://a:b=c@proxy\0\xff\0no_proxy=.svc\0AWS_ROLE_ARN=r\0";
         assert_eq!(
             Vec::from_iter(inherited(environment)),

@@ -95,7 +95,7 @@ impl PublicReconcilers {
         let annotations = VaultCluster::new(declared.unwrap_or(&Value::Null)).annotations;
         self.approved.send_replace(annotations.dns_approved.map(str::to_owned));
         self.leaves.send_replace(annotations.leaves);
-        if self.of.as_ref().is_some_and(|of| is_same(of, cluster)) {
+        if self.of.as_ref().is_some_and(|current| is_same(current, cluster)) {
             return;
         }
         self.task = JoinSet::new();

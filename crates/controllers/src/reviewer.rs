@@ -276,7 +276,7 @@ mod tests {
     }
 
     #[test]
-    fn a_token_is_young_for_half_of_the_life_that_it_was_given() {
+    fn a_token_is_fresh_for_half_of_its_lifetime() {
         let span = Span { since: at(1_000), until: at(1_600) };
         assert!(span.is_young(at(1_299)));
         assert!(!span.is_young(at(1_300)));
@@ -286,7 +286,7 @@ mod tests {
     }
 
     #[test]
-    fn a_login_is_tried_again_and_again_and_whenever_anything_has_changed() {
+    fn a_login_is_retried_periodically_and_after_any_change() {
         let reviewer = Span { since: at(1_000), until: at(2_200) };
         let given =
             Given { reviewer, authorities: "ours".to_owned(), verified_at: Some(at(1_500)) };

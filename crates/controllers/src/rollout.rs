@@ -139,7 +139,7 @@ mod tests {
     }
 
     #[test]
-    fn a_deployment_has_followed_when_all_of_its_pods_and_no_others_are_new() {
+    fn a_deployment_is_rolled_out_when_it_has_only_new_pods() {
         check(Some(deployment("new", 2, 2, 2)), None);
         check(None, Some("does not exist yet"));
         check(Some(deployment("old", 2, 2, 2)), Some("has a different image"));
@@ -150,7 +150,7 @@ mod tests {
     }
 
     #[test]
-    fn servers_have_followed_when_all_pods_are_of_the_revision_that_is_seen() {
+    fn servers_are_rolled_out_when_all_pods_have_the_observed_revision() {
         let pod = |name: &str, revision: &str| {
             let labels = json!({REVISION: revision});
             json!({"metadata": {"name": name, "labels": labels}})

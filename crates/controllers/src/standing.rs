@@ -194,7 +194,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_noted_counts_and_what_cannot_be_does_not() {
+    fn a_recorded_replica_count_is_used_unless_it_is_invalid() {
         let noted =
             |replica_count: Value| recorded_replicas(&object(3, &json!({STANDING: replica_count})));
         assert_eq!(noted(json!(4)), Some(4));
@@ -227,7 +227,7 @@ mod tests {
     }
 
     #[test]
-    fn an_unsealer_does_nothing_for_a_server_that_neither_stands_nor_comes() {
+    fn an_unsealer_ignores_a_server_that_is_neither_a_member_nor_joining() {
         let pod = |ordinal| ServerPod {
             cluster: sample::cluster(3),
             built_in: false,
@@ -251,7 +251,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_next_server_comes_and_goes_on_with_it_when_nobody_asks_for_it_any_more() {
+    fn only_the_next_server_joins_and_it_continues_when_no_longer_requested() {
         let cluster = sample::cluster(5);
         let server = |ordinal| cluster.name.server(ordinal);
         let comes = |replica_count, ordinal| {
@@ -266,7 +266,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_server_that_the_document_does_not_ask_for_can_leave() {
+    fn only_a_server_beyond_the_declared_replicas_can_leave() {
         let names = Names::for_cluster(&sample::cluster(3));
         let server = |ordinal| sample::cluster(1).name.server(ordinal);
         let by = |replicas, ordinal, generation| {

@@ -83,11 +83,11 @@ impl ThrowAwayServer {
         self.with_server(None, bytes, run_test).await
     }
 
-    /// Runs `work` on a temporary server sized for a snapshot of `bytes` bytes. `of` is the server that will take over
-    /// its data, if any. Afterwards, removes everything that `work` has not moved away.
+    /// Runs `work` on a temporary server sized for a snapshot of `bytes` bytes. `successor` is the server that will
+    /// take over its data, if any. Afterwards, removes everything that `work` has not moved away.
     pub(crate) async fn with_server<T>(
         &self,
-        of: Option<&ServerName>,
+        successor: Option<&ServerName>,
         bytes: u64,
         work: impl AsyncFnOnce(&Asked) -> Result<T, Failure>,
     ) -> Result<T, Failure> {
@@ -96,7 +96,7 @@ impl ThrowAwayServer {
         self.gone().await?;
         self.refuse_without_room(bytes)?;
         let [api, raft] = free_addresses().map_err(cannot("listen on", "127.0.0.1"))?;
-        let text = throw_away(&self.cluster, of, &self.places(), api, raft);
+        let text = throw_away(&self.cluster, successor, &self.places(), api, raft);
         durable::replace(&self.paths.throw_away(), text.as_bytes(), MODE)
             .map_err(cannot("write", self.paths.throw_away()))?;
         let software = self.cluster.servers.software;
@@ -221,7 +221,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_said_leads_nowhere_and_is_short_and_plain() {
+    fn an_exit_message_is_truncated_sanitised_and_never_read_through_a_link() {
         let folder = tempfile::tempdir().unwrap();
         let at = |name: &str| folder.path().join(name);
         assert_eq!(said(&at("none")).unwrap(), None);

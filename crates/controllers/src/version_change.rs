@@ -57,7 +57,7 @@ mod tests {
     const FIELD: &str = "versionChange";
 
     #[test]
-    fn what_is_kept_is_read_again_and_anything_else_is_no_change() {
+    fn a_stored_version_change_round_trips_and_invalid_data_is_ignored() {
         let version = |text| Version::new(text).unwrap();
         let change = VersionChange {
             from: [version("2.6.2"), version("2.6.1")].into(),

@@ -83,7 +83,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_volume_has_grown_when_it_is_at_least_as_large_as_asked_however_that_is_written() {
+    fn a_volume_is_expanded_once_it_reaches_the_requested_size_in_any_unit() {
         let claim = |is: &str, message: &str| {
             behind(&json!({"spec": {"resources": {"requests": {"storage": "11Gi"}}},
                 "status": {"capacity": {"storage": is}, "conditions": [{"message": message}]}}))

@@ -30,7 +30,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_loopback_addresses_are_taken() {
+    fn only_loopback_addresses_are_accepted() {
         assert_eq!(Address::parse("auto"), Ok(Address::Auto));
         assert!(Address::parse("127.0.1.10").is_ok());
         assert_eq!(Address::parse("10.0.0.1"), Err(NOT_LOOPBACK.to_owned()));

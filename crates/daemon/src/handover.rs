@@ -163,7 +163,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn sockets_are_left_under_numbers_that_follow_each_other() {
+    fn sockets_are_handed_over_with_consecutive_descriptors() {
         let socket = UdpSocket::bind("127.0.0.1:0").unwrap();
         // Open files occupy some descriptors.
         let _taken: Vec<_> = (0..4).map(|_| socket.try_clone().unwrap()).collect();

@@ -47,9 +47,9 @@ pub async fn run(
         let server = other.state.paths().server(&other.layout.servers[0].name);
         Ok((server, root.token))
     };
-    let of = (&known, cluster.servers.version.clone());
+    let state_and_version = (&known, cluster.servers.version.clone());
     let (restored, root) =
-        with_server(of, site, Signal::Terminate, (stops, progress), work).await?;
+        with_server(state_and_version, site, Signal::Terminate, (stops, progress), work).await?;
     keys.root_token = root;
     let server = paths.server(&known.layout.servers[0].name);
     server_files::take_data(&restored, &server).map_err(failed)?;

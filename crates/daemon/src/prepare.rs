@@ -387,7 +387,7 @@ mod tests {
     }
 
     #[test]
-    fn existing_state_keeps_its_document_and_refuses_one_that_it_cannot_follow() {
+    fn existing_state_keeps_its_document_and_refuses_an_incompatible_one() {
         let folder = tempfile::tempdir().unwrap();
         let built_in = document::built_in().ok().unwrap();
         let name = &built_in.cluster.name;

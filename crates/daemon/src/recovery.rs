@@ -93,8 +93,8 @@ pub async fn run(
         ports.leader.revoke_self().await.map_err(failed)?;
         Ok(prepared.state.paths().server(&prepared.layout.servers[0].name))
     };
-    let (of, how) = ((known, version), Signal::Terminate);
-    let restored = with_server(of, site, how, (stops, progress), work).await?;
+    let (state_and_version, how) = ((known, version), Signal::Terminate);
+    let restored = with_server(state_and_version, site, how, (stops, progress), work).await?;
     let (first, others) = (&known.layout.servers[0], &known.layout.servers[1..]);
     // The others hold another cluster's data. Until the first server is the leader, they would form a majority that
     // rejects the keys, and `up` would fail.

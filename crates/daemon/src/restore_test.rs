@@ -68,8 +68,8 @@ async fn restore_into_another(
         temporary.test_restore(keys, unlocked, progress).await
     };
     // Its data is disposable, so SIGKILL is safe.
-    let (of, how) = ((known, version), Signal::Kill);
-    let mounts = with_server(of, site, how, (stops, progress), run_test).await;
+    let (state_and_version, how) = ((known, version), Signal::Kill);
+    let mounts = with_server(state_and_version, site, how, (stops, progress), run_test).await;
     let removed = folder.remove();
     let mounts = mounts?;
     removed?;

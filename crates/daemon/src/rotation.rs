@@ -19,6 +19,6 @@ pub fn advance(known: &LocalState, asked: &Asked) -> Result<(), Failure> {
     };
     let mut folder = Folder::new(known.state.paths().pki().join("ca"));
     let needed = certificates::needed(cluster, &known.layout);
-    let of = (&cluster.name, needed.as_slice());
-    rotation::advance(&mut folder, asked, given.as_ref(), of, &SystemRandom, now).map_err(failed)
+    let name_and_leaves = (&cluster.name, needed.as_slice());
+    rotation::advance(&mut folder, asked, given.as_ref(), name_and_leaves, &SystemRandom, now).map_err(failed)
 }

@@ -51,7 +51,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_file_that_is_not_there_or_ends_a_line_is_refused_before_a_server_starts() {
+    fn a_missing_file_or_a_trailing_newline_is_refused_before_a_server_starts() {
         let folder = tempfile::tempdir().unwrap();
         let token = folder.path().join("token");
         let seal = format!(

@@ -124,7 +124,7 @@ impl Scheduled {
         let known = self.known();
         let ring = self.key_storage.load_all(&known.document.cluster.name).await?;
         let keys = |rekey| candidates(&ring, rekey);
-        let (of, quiet) = ((&*known, &self.key_storage, &*self.repository), Progress::quiet());
-        test_restore(of, &ring, name, keys, (&mut stopped, &quiet)).await.map(drop)
+        let (stores, quiet) = ((&*known, &self.key_storage, &*self.repository), Progress::quiet());
+        test_restore(stores, &ring, name, keys, (&mut stopped, &quiet)).await.map(drop)
     }
 }

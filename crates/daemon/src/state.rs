@@ -85,7 +85,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_lock_that_is_given_back_a_moment_later_is_waited_for() {
+    async fn a_lock_that_is_released_shortly_afterwards_is_acquired() {
         let folder = tempfile::tempdir().unwrap();
         let cluster = ClusterName::new("vault").unwrap();
         let (_, lock) = take(folder.path(), &cluster).await.unwrap();

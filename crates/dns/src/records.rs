@@ -256,7 +256,7 @@ vault-2.vault.test. 30 A 127.0.0.13
     }
 
     #[test]
-    fn without_a_leader_its_names_are_there_and_empty() {
+    fn leader_names_exist_but_are_empty_without_a_leader() {
         let facts = Facts { leader: None, standbys: Vec::new(), ..facts() };
         let records = Records::new(&facts).unwrap();
         for name in ["active.vault.test.", "_vault._tcp.standby.vault.test."] {
@@ -266,20 +266,20 @@ vault-2.vault.test. 30 A 127.0.0.13
     }
 
     #[test]
-    fn a_leader_that_is_no_server_has_no_address() {
+    fn an_unknown_leader_has_no_address() {
         let facts = Facts { leader: Some(server(7)), ..facts() };
         assert!(!shown(&facts).contains("active.vault.test. 1 A"));
     }
 
     #[test]
-    fn a_server_of_ip_version_6_has_an_aaaa_record() {
+    fn an_ipv6_server_has_an_aaaa_record() {
         let mut facts = facts();
         facts.servers = vec![(server(0), "[::1]:8200".parse().unwrap())];
         assert!(shown(&facts).contains("vault-0.vault.test. 30 AAAA ::1\n"));
     }
 
     #[test]
-    fn a_zone_that_leaves_no_room_is_an_error() {
+    fn a_zone_name_that_is_too_long_is_an_error() {
         let label = "a".repeat(61);
         let zone = DnsName::new(&[label.as_str(); 4].join(".")).unwrap();
         let facts = Facts { host: zone.clone(), zone, ..facts() };

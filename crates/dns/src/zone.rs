@@ -190,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn each_name_is_of_one_sort() {
+    fn each_name_has_exactly_one_classification() {
         let zone = zone();
         for (name, kind, expected) in [
             ("vault.test.", RecordType::SOA, "set"),
@@ -217,7 +217,7 @@ mod tests {
     }
 
     #[test]
-    fn a_zone_changes_its_serial_with_its_records_only() {
+    fn the_serial_changes_only_when_the_records_change() {
         let zone = zone();
         assert!(zone.changed(Records::new(&facts()).unwrap()).is_none());
         let other = Facts { leader: None, ..facts() };
@@ -226,7 +226,7 @@ mod tests {
     }
 
     #[test]
-    fn a_serial_grows_also_past_the_largest_number() {
+    fn the_serial_wraps_around() {
         // RFC 1982, section 3.2: `later` is greater when it is less than half the circle ahead.
         let greater = |later: u32, earlier: u32| later.wrapping_sub(earlier) < 1 << 31;
         for serial in [0, 1, u32::MAX / 2, u32::MAX - 1, u32::MAX] {
@@ -236,7 +236,7 @@ mod tests {
     }
 
     #[test]
-    fn a_set_has_one_ttl_the_shortest() {
+    fn a_record_set_uses_its_shortest_ttl() {
         // A host named `active` gets both the proxy's address and the leader's.
         let host = vaultyard_model::DnsName::new("active.vault.test").unwrap();
         let zone = Zone::new(Records::new(&Facts { host, ..facts() }).unwrap(), 1);

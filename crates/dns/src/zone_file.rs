@@ -45,7 +45,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_transfer_as_dig_prints_it_is_a_zone() {
+    fn a_zone_transfer_printed_by_dig_is_parsed() {
         let text = "\
 ; <<>> DiG 9.18 <<>> axfr example.com
 example.com.\t\t60\tIN\tSOA\tns.example.com. host.example.com. 3 60 60 3600 1
@@ -68,7 +68,7 @@ example.com.\t\t60\tIN\tSOA\tns.example.com. host.example.com. 3 60 60 3600 1
     }
 
     #[test]
-    fn names_beyond_ascii_are_written_as_dns_has_them() {
+    fn non_ascii_names_are_written_in_their_dns_form() {
         assert_eq!(name("B\u{fc}cher.example").unwrap().as_str(), "xn--bcher-kva.example");
         assert_eq!(name("*._tcp.example.com").unwrap().as_str(), "*._tcp.example.com");
         assert!(name("a..b").is_err() && name("").is_err());

@@ -48,27 +48,27 @@ fn servers(zone: &Arc<Rfc2136>, listed: &[&Bind]) -> NameServers {
 }
 
 #[tokio::test]
-async fn a_zone_in_memory_keeps_the_contract() {
+async fn an_in_memory_zone_satisfies_the_contract() {
     contract::dns_zone(&FakeZone::default(), ZONE).await;
 }
 
 #[tokio::test]
-async fn a_zone_of_bind_keeps_the_contract() {
+async fn a_bind_zone_satisfies_the_contract() {
     let bind = Bind::start(HERE, ZONE).await;
     contract::dns_zone(&zone_of(&bind, Some(key_of(&bind))), ZONE).await;
 }
 
 #[tokio::test]
-async fn a_zone_of_powerdns_keeps_the_contract() {
+async fn a_powerdns_zone_satisfies_the_contract() {
     let server = PowerDnsServer::start(HERE, ZONE).await;
-    let of = |key: &str, below: &str| {
+    let client = |key: &str, below: &str| {
         let address = Web::new(&server.api).unwrap();
         PowerDns::new(address, Secret::new(key.into()), DnsName::new(below).unwrap()).unwrap()
     };
-    contract::dns_zone(&of(KEY, "vault.example.test"), ZONE).await;
+    contract::dns_zone(&client(KEY, "vault.example.test"), ZONE).await;
     for (zone, says) in [
-        (of("another", ZONE), "API key was rejected"),
-        (of(KEY, "vault.example.org"), "no zone contains vault.example.org"),
+        (client("another", ZONE), "API key was rejected"),
+        (client(KEY, "vault.example.org"), "no zone contains vault.example.org"),
     ] {
         let Err(ZoneError::Fatal(why)) = zone.records().await else { panic!("{says}") };
         assert!(why.contains(says), "{why}");
@@ -77,7 +77,7 @@ async fn a_zone_of_powerdns_keeps_the_contract() {
 
 /// `REPLACE` deletes all records of a set, disabled ones too: <https://doc.powerdns.com/authoritative/http-api/zone.html#rrset>.
 #[tokio::test]
-async fn a_disabled_record_of_powerdns_is_not_overwritten() {
+async fn a_disabled_powerdns_record_is_not_overwritten() {
     let server = PowerDnsServer::start(HERE, ZONE).await;
     let curl = |words: &[&str]| {
         let mut curl = std::process::Command::new("curl");
@@ -100,7 +100,7 @@ async fn a_disabled_record_of_powerdns_is_not_overwritten() {
 }
 
 #[tokio::test]
-async fn a_server_that_refuses_is_told_of_with_what_to_allow() {
+async fn a_server_that_refuses_is_reported_with_the_permission_to_grant() {
     let (bind, other) = (Bind::start(HERE, ZONE).await, Bind::start(HERE, ZONE).await);
     for (key, says) in [(None, "allow AXFR"), (Some(key_of(&other)), "refused to transfer")] {
         let refused = zone_of(&bind, key).records().await;
@@ -114,7 +114,7 @@ async fn a_server_that_refuses_is_told_of_with_what_to_allow() {
 }
 
 #[tokio::test]
-async fn proofs_of_a_wildcard_and_its_domain_stand_beside_each_other_and_go_alone() {
+async fn challenges_for_a_wildcard_and_its_domain_coexist_and_are_removed_separately() {
     let bind = Bind::start(HERE, ZONE).await;
     let zone = Arc::new(zone_of(&bind, Some(key_of(&bind))));
     let challenges = DnsChallenges { zone: zone.clone(), servers: servers(&zone, &[&bind]) };

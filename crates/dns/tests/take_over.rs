@@ -72,7 +72,7 @@ async fn planned(zone: &dyn DnsZone, naming: &Naming) -> Vec<Step> {
 }
 
 #[tokio::test]
-async fn neither_changes_what_the_other_keeps() {
+async fn neither_controller_changes_the_others_records() {
     for (prefix, suffix, key) in [
         ("", "", None),
         ("edns.", "", None),

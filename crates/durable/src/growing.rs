@@ -72,7 +72,7 @@ mod tests {
     const LIMIT: Limit = Limit { bytes: 3, keep: 3 };
 
     #[test]
-    fn the_oldest_of_the_files_set_aside_is_lost() {
+    fn the_oldest_rotated_file_is_deleted() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("log");
         for text in ["aaaa", "bbbb", "cccc", "dddd"] {
@@ -86,7 +86,7 @@ mod tests {
     }
 
     #[test]
-    fn who_was_not_told_is_told_later_and_a_small_file_is_left_alone() {
+    fn a_failed_notification_is_retried_and_a_small_file_is_not_rotated() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("log");
         assert!(!set_aside(&path, LIMIT).unwrap(), "there never was one");

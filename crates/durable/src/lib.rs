@@ -142,10 +142,10 @@ pub fn absent<T>(result: io::Result<T>) -> io::Result<Option<T>> {
     }
 }
 
-/// Returns whether `name` is a temporary file for a target whose name starts with `of`.
-pub fn is_temporary_of(of: &str, name: &str) -> bool {
+/// Returns whether `name` is a temporary file for a target whose name starts with `prefix`.
+pub fn is_temporary_of(prefix: &str, name: &str) -> bool {
     let inner = name.strip_prefix('.').and_then(|rest| rest.strip_suffix(TEMPORARY));
-    inner.is_some_and(|inner| inner.starts_with(of))
+    inner.is_some_and(|inner| inner.starts_with(prefix))
 }
 
 /// Writes and syncs a temporary file, which is removed on drop.

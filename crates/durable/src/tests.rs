@@ -10,7 +10,7 @@ fn names(folder: &Path) -> Vec<String> {
 }
 
 #[test]
-fn a_file_is_replaced_with_its_mode_and_nothing_is_left_beside_it() {
+fn a_file_is_replaced_with_its_mode_and_no_temporary_file_remains() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("tls.key");
     replace(&path, b"one", PUBLIC).unwrap();
@@ -22,7 +22,7 @@ fn a_file_is_replaced_with_its_mode_and_nothing_is_left_beside_it() {
 }
 
 #[test]
-fn a_file_that_is_there_is_never_created_over() {
+fn creating_never_overwrites_an_existing_file() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("keys-1");
     assert!(create(&path, b"first").unwrap());
@@ -33,7 +33,7 @@ fn a_file_that_is_there_is_never_created_over() {
 }
 
 #[test]
-fn when_one_of_two_cannot_be_written_the_other_stays_as_it_was() {
+fn neither_file_changes_when_one_cannot_be_written() {
     let folder = tempfile::tempdir().unwrap();
     let (first, second) = (folder.path().join("tls.key"), folder.path().join("gone/tls.crt"));
     replace(&first, b"old", PRIVATE).unwrap();
@@ -46,7 +46,7 @@ fn when_one_of_two_cannot_be_written_the_other_stays_as_it_was() {
 }
 
 #[test]
-fn folders_are_made_private_one_below_the_other() {
+fn nested_directories_are_created_private() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("a/b");
     make_private_folder(&path).unwrap();
@@ -57,7 +57,7 @@ fn folders_are_made_private_one_below_the_other() {
 }
 
 #[test]
-fn what_is_not_there_is_no_error_unless_its_folder_is_gone() {
+fn a_missing_file_is_an_error_only_if_its_directory_is_missing() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("file");
     assert_eq!(read(&path).unwrap(), None);
@@ -69,7 +69,7 @@ fn what_is_not_there_is_no_error_unless_its_folder_is_gone() {
 }
 
 #[test]
-fn what_a_killed_writer_leaves_is_known_by_its_name() {
+fn a_leftover_temporary_file_is_recognised_by_its_name() {
     let folder = tempfile::tempdir().unwrap();
     let left = stage(&folder.path().join("state.json"), b"{", PRIVATE).unwrap().keep().unwrap().1;
     let name = left.file_name().unwrap().to_str().unwrap();

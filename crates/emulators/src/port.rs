@@ -48,7 +48,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_port_is_given_once_although_nobody_listens_on_it_yet() {
+    fn a_port_is_reserved_only_once_even_before_it_is_bound() {
         let ports: BTreeSet<u16> = (0..20).map(|_| reserve(Ipv4Addr::LOCALHOST).port()).collect();
         assert_eq!(ports.len(), 20);
     }

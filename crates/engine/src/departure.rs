@@ -83,7 +83,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn one_that_is_taken_in_again_is_taken_out_again_until_it_stays_out() {
+    async fn a_peer_that_rejoins_is_removed_again_until_it_stays_out() {
         let all = sample::observed(3).peers.unwrap();
         let server = all[2].server.clone();
         let without = || Ok(all[..2].to_vec());

@@ -174,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn silence_is_counted_and_ended_by_any_answer() {
+    fn missed_probes_are_counted_until_any_response_arrives() {
         let mut asked = asked();
         let leader = asked.leader.clone();
         let began = Instant::now();
@@ -196,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn a_raft_configuration_outlives_two_reads_that_fail_and_not_a_third() {
+    fn a_raft_configuration_is_cached_for_two_failed_reads_but_not_three() {
         let mut asked = asked();
         let peer = Peer { server: asked.leader.clone(), voter: true, leader: true };
         assert_eq!(asked.remember(None), None);

@@ -262,7 +262,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_look_that_was_under_way_is_no_answer() {
+    async fn an_observation_already_in_progress_does_not_satisfy_a_request() {
         let held = Arc::new(Says::held(Ok(State::Sealed)));
         let (looks, asked) = Looks::new();
         let watching = tokio::spawn(watcher(held.clone(), asked).run());
@@ -280,7 +280,7 @@ mod tests {
     }
 
     #[test]
-    fn what_does_not_become_well_is_looked_at_ever_more_rarely() {
+    fn a_persistently_unhealthy_server_is_polled_with_backoff() {
         let paces = [0, 500, 1_000, 2_000, 5_000, 60_000]
             .map(|unchanged| pace(false, Duration::from_millis(unchanged)).as_millis());
         assert_eq!(paces, [25, 25, 50, 100, 250, 250]);

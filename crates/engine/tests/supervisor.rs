@@ -44,7 +44,7 @@ async fn a_process_that_dies_is_started_again() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_process_that_ended_for_want_of_room_is_started_when_there_is_room() {
+async fn a_process_that_exited_on_a_full_disk_is_restarted_when_space_is_free() {
     let (launcher, handle) = start();
     until(&handle, runs_as(1)).await;
     launcher.set_free_bytes(0);
@@ -59,7 +59,7 @@ async fn a_process_that_ended_for_want_of_room_is_started_when_there_is_room() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_launch_that_fails_says_why_and_is_tried_again() {
+async fn a_failed_launch_is_reported_and_retried() {
     let launcher = Arc::new(FakeLauncher::default());
     let refusal = HostError { what: "start".to_owned(), why: "no such file".to_owned() };
     launcher.refuse_next(refusal.clone());
@@ -109,7 +109,7 @@ async fn a_reload_and_a_restart_send_their_signals() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_process_is_not_ended_in_place_of_the_one_before_it() {
+async fn a_restart_aimed_at_an_old_process_does_not_kill_its_successor() {
     let (launcher, handle) = start();
     until(&handle, runs_as(1)).await;
     handle.restart(Signal::Terminate, "a test").await.unwrap();
@@ -122,7 +122,7 @@ async fn a_process_is_not_ended_in_place_of_the_one_before_it() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_young_process_gets_no_signal_to_reload() {
+async fn a_newly_started_process_gets_no_reload_signal() {
     let (launcher, handle) = start();
     until(&handle, runs_as(1)).await;
     let error = handle.reload().await.unwrap_err();
@@ -131,7 +131,7 @@ async fn a_young_process_gets_no_signal_to_reload() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_audit_file_of_a_young_process_is_left_alone() {
+async fn the_audit_file_of_a_newly_started_process_is_not_rotated() {
     let (launcher, handle) = start();
     until(&handle, runs_as(1)).await;
     tokio::time::sleep(Duration::from_secs(29)).await;

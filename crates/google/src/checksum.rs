@@ -69,14 +69,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_checksum_is_the_one_of_the_standard() {
+    fn the_checksum_matches_the_standard() {
         // RFC 3720, appendix B.4.
         assert_eq!(Crc32c::compute(&[0; 32]), Crc32c(0x8a91_36aa));
         assert_eq!(Crc32c::compute(b"123456789"), Crc32c(0xe306_9283));
     }
 
     #[test]
-    fn storage_writes_it_in_base64_and_kms_as_a_number() {
+    fn the_checksum_is_base64_for_storage_and_a_number_for_kms() {
         let sum = Crc32c::compute(b"data1");
         assert_eq!(Crc32c::from_header("md5=x, crc32c=seMjNg=="), Some(sum));
         assert_eq!(Crc32c::from_header("md5=x"), None);

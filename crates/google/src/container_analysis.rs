@@ -77,7 +77,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_project_of_an_image_stands_in_its_name() {
+    fn the_project_is_read_from_the_image_name() {
         assert_eq!(project("europe-docker.pkg.dev/vaults/all/openbao@sha256:0"), "vaults");
         assert_eq!(project("gcr.io/example.com/vaults/openbao@sha256:0"), "example.com:vaults");
     }

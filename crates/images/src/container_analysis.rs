@@ -302,7 +302,7 @@ mod tests {
     }
 
     #[test]
-    fn the_same_vulnerability_of_the_same_package_stands_there_once() {
+    fn a_vulnerability_is_listed_once_per_package() {
         let version = "3.0.17-1~deb12u2";
         let built_of_openssl = |name| Package {
             source: Some(("openssl".to_owned(), version.to_owned())),

@@ -226,7 +226,7 @@ mod tests {
     }
 
     #[test]
-    fn an_inventory_comes_back_as_it_was() {
+    fn an_inventory_round_trips() {
         let found = inventory();
         let document = write(&found, Timestamp::UNIX_EPOCH);
         assert_eq!(read(&document), Ok(found.clone()));
@@ -236,7 +236,7 @@ mod tests {
     }
 
     #[test]
-    fn packages_are_named_as_the_specification_of_package_urls_says() {
+    fn package_names_follow_the_package_url_specification() {
         let document = write(&inventory(), Timestamp::UNIX_EPOCH);
         let components = document["components"].as_array().unwrap();
         let urls: Vec<_> = components.iter().filter_map(|it| it["purl"].as_str()).collect();

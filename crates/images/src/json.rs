@@ -59,7 +59,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_too_large_or_too_deep_is_refused_even_where_it_would_be_skipped() {
+    fn oversized_or_too_deep_input_is_refused_even_in_skipped_fields() {
         let ok = br#"{"a": "[[[[\"[", "b": [{}]}"#;
         assert_eq!(depth(ok), 3);
         assert!(read::<serde_json::Value>(ok, 100).is_ok());

@@ -177,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn each_share_is_opened_by_its_recipient_alone() {
+    fn only_its_recipient_can_decrypt_each_share() {
         let people = people(3);
         let exported = run(5, &recipients(&people)).unwrap();
         for (at, share) in exported.iter().enumerate() {
@@ -189,7 +189,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_handed_out_is_said() {
+    fn an_invalid_export_is_reported() {
         let three = recipients(&people(3));
         let threshold = ExportError::Threshold { shares: 5, recipients: 1, each: 5, threshold: 3 };
         assert_eq!(run(5, &three[..1]), Err(threshold));

@@ -90,7 +90,7 @@ mod tests {
     use crate::record::IntentId;
 
     #[test]
-    fn the_last_unsealing_of_each_server_is_kept() {
+    fn the_last_unseal_of_each_server_is_recorded() {
         let folder = tempfile::tempdir().unwrap();
         let log = UnsealLog::new(folder.path().join("last-unsealed.json"));
         let random = SeededRandom::new(1);

@@ -26,7 +26,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn data_is_lost_when_no_majority_can_have_any() {
+    fn data_is_lost_when_no_quorum_can_have_any() {
         let lost = |servers: &[(Option<State>, &str)]| {
             let said: Vec<_> = servers.iter().map(|(_, said)| [(*said).to_owned()]).collect();
             is_lost(servers.iter().zip(&said).map(|((state, _), said)| (*state, &said[..])))

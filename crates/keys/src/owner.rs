@@ -158,7 +158,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_damaged_record_is_not_taken_for_a_free_store() {
+    async fn a_damaged_record_is_not_mistaken_for_an_unowned_store() {
         let store = FakeStore::default();
         record(&store, &instance("a"), Event::Claimed).await.unwrap();
         store.damage(&ObjectName::Owner(1), Vec::clear);

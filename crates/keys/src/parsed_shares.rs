@@ -135,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn shares_are_read_however_they_were_written_down() {
+    fn shares_are_parsed_in_every_supported_format() {
         let (one, two) = (share(1), share(2));
         let hex = |number: u8| format!("{number:02x}").repeat(33);
         // https://openbao.org/docs/commands/operator/init/ and https://openbao.org/api-docs/system/init/
@@ -174,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn what_opens_nothing_is_refused() {
+    fn unusable_shares_are_refused() {
         let refused = |text: &str| read(text).err();
         assert_eq!(refused(""), Some(WrittenError::None));
         assert_eq!(refused("a letter to my mother"), Some(WrittenError::None));

@@ -167,7 +167,7 @@ mod tests {
     }
 
     #[test]
-    fn a_damaged_record_is_told_from_a_newer_one() {
+    fn a_damaged_record_is_distinguished_from_a_newer_one() {
         let bytes = write(&intent()).unwrap();
         let half = read::<Intent>(&bytes[..bytes.len() / 2]);
         assert!(matches!(half, Err(RecordError::Damaged { .. })));

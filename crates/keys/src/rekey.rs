@@ -402,7 +402,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_wanted_otherwise_stays_and_what_protects_nothing_is_refused() {
+    fn unspecified_settings_are_preserved_and_unsafe_thresholds_are_refused() {
         let wanted = |shares, threshold| {
             let split = split(KeyKind::Unseal, &ring(), Wanted { shares, threshold });
             split.ok().map(|split| (split.shares, split.threshold))

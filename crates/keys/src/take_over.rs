@@ -188,7 +188,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn keys_that_were_taken_over_are_like_keys_of_ones_own() {
+    async fn adopted_keys_behave_like_generated_keys() {
         let store = FakeStore::default();
         let header = taken(left(3), &store).await.unwrap();
         assert_eq!((header.shares, header.threshold), (5, 3));
@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn nothing_is_put_beside_records_that_are_there() {
+    async fn nothing_is_written_to_a_store_that_already_has_records() {
         let store = FakeStore::default();
         store.create(&ObjectName::Intent(1), b"foreign").await.unwrap();
         let refused = taken(left(3), &store).await;
@@ -211,7 +211,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_cannot_be_right_is_not_written() {
+    async fn invalid_shares_are_not_written() {
         let store = FakeStore::default();
         let below = taken(left(6), &store).await;
         let fault = KeyDefect::BelowThreshold { found: 5, threshold: 6 };

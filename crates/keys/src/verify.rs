@@ -217,12 +217,12 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn good_keys_have_no_fault() {
+    async fn valid_keys_have_no_defect() {
         assert_eq!(check(|_| {}).await, []);
     }
 
     #[tokio::test]
-    async fn each_fault_of_a_share_is_named() {
+    async fn each_defect_of_a_share_is_reported() {
         let missing = check(|shares| drop(shares.pop())).await;
         assert_eq!(missing, [KeyDefect::Count { found: 4, expected: 5 }]);
         assert_eq!(check(|shares| shares[3] = share(1)).await, [KeyDefect::Repeated(4)]);
@@ -233,7 +233,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn without_keys_it_is_said_that_there_are_none() {
+    async fn missing_keys_are_reported() {
         let (store, encryption) = (FakeStore::default(), FakeEncryption::default());
         let folder = tempfile::tempdir().unwrap();
         let log = UnsealLog::new(folder.path().join("last-unsealed.json"));

@@ -103,8 +103,8 @@ async fn wrap(encryption: &Pkcs11Encryption) -> Result<(), KeyStorageError> {
 }
 
 #[test]
-fn a_key_of_a_token_keeps_the_contract_of_a_key_encryption() {
-    with_token("a_key_of_a_token_keeps_the_contract_of_a_key_encryption", |folder| {
+fn a_token_key_satisfies_the_key_encryption_contract() {
+    with_token("a_token_key_satisfies_the_key_encryption_contract", |folder| {
         make_keys(&[("unseal", 1), ("other", 2)]);
         pin_file(folder, PIN);
         run(contract::key_encryption(&encryption(folder, "vault", "unseal")));
@@ -123,8 +123,8 @@ fn module_with_own_nonces(folder: &Path) -> PathBuf {
 }
 
 #[test]
-fn a_module_that_makes_its_own_nonces_keeps_the_contract_too() {
-    with_token("a_module_that_makes_its_own_nonces_keeps_the_contract_too", |folder| {
+fn a_module_that_generates_its_own_nonces_satisfies_the_contract() {
+    with_token("a_module_that_generates_its_own_nonces_satisfies_the_contract", |folder| {
         make_keys(&[("unseal", 1)]);
         pin_file(folder, PIN);
         let module = module_with_own_nonces(folder);
@@ -142,8 +142,8 @@ fn change_pin(pin: &str) {
 }
 
 #[test]
-fn a_refused_pin_is_not_shown_to_the_token_again() {
-    with_token("a_refused_pin_is_not_shown_to_the_token_again", |folder| {
+fn a_rejected_pin_is_not_sent_to_the_token_again() {
+    with_token("a_rejected_pin_is_not_sent_to_the_token_again", |folder| {
         make_keys(&[("unseal", 1)]);
         pin_file(folder, "0000");
         let patient = encryption(folder, "vault", "unseal");
@@ -161,8 +161,8 @@ fn a_refused_pin_is_not_shown_to_the_token_again() {
 }
 
 #[test]
-fn a_token_or_key_that_is_not_there_is_said() {
-    with_token("a_token_or_key_that_is_not_there_is_said", |folder| {
+fn a_missing_token_or_key_is_reported() {
+    with_token("a_missing_token_or_key_is_reported", |folder| {
         make_keys(&[("unseal", 1), ("twice", 2), ("twice", 3)]);
         pin_file(folder, PIN);
         run(async {
@@ -181,7 +181,7 @@ fn a_token_or_key_that_is_not_there_is_said() {
 }
 
 #[test]
-fn a_library_that_is_none_is_said() {
+fn an_invalid_library_is_reported() {
     let place = ModuleKey {
         module: "/etc/hostname".into(),
         token: Label::new("vault").unwrap(),

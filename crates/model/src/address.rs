@@ -53,7 +53,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_address_is_written_as_urls_have_it() {
+    fn an_address_is_formatted_as_in_urls() {
         let shown = |address: &str| Address::from(address.parse::<SocketAddr>().unwrap());
         assert_eq!(shown("127.0.0.11:8200").to_string(), "127.0.0.11:8200");
         assert_eq!(shown("[::1]:8200").to_string(), "[::1]:8200");

@@ -22,7 +22,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_number_has_the_greatest_unit_that_leaves_a_whole_number() {
+    fn a_size_uses_the_largest_unit_that_gives_a_whole_number() {
         for (bytes, text) in [
             (10 << 30, "10Gi"),
             (1 << 40, "1Ti"),

@@ -22,7 +22,7 @@ mod tests {
     struct Outer(#[source] std::io::Error);
 
     #[test]
-    fn the_cause_follows_what_it_caused() {
+    fn a_cause_is_printed_after_its_error() {
         let error = Outer(std::io::Error::other("the disk is gone"));
         assert_eq!(chain(&error), "cannot read the document: the disk is gone");
     }

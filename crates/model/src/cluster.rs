@@ -423,13 +423,13 @@ mod tests {
     }
 
     #[test]
-    fn on_the_way_there_may_be_an_even_number() {
+    fn the_replica_count_can_be_even_while_scaling() {
         assert_eq!(Replicas::on_the_way(4).quorum(), 3);
         assert_eq!((Replicas::on_the_way(0).count(), Replicas::on_the_way(99).count()), (1, 9));
     }
 
     #[test]
-    fn a_network_contains_what_shares_its_leading_bits() {
+    fn a_network_contains_the_addresses_with_its_prefix() {
         let ten = Network::parse("10.0.0.0/8").unwrap();
         assert!(ten.contains("10.255.0.1".parse().unwrap()));
         assert!(!ten.contains("11.0.0.1".parse().unwrap()));

@@ -208,7 +208,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_server_is_known_by_its_name_alone() {
+    fn a_server_is_identified_by_its_name() {
         let cluster = ClusterName::new("vault").unwrap();
         assert_eq!(cluster.server_named("vault-7"), Some(cluster.server(7)));
         for stranger in

@@ -152,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn usage_is_parsed_whatever_the_program_is_called() {
+    fn usage_is_parsed_regardless_of_the_process_name() {
         let stat = "7 (a) b) S 1 7 7 0 -1 4194560 9 0 0 0 120 30 0 0 20 0 9 0 55 1 2";
         let io = "rchar: 100\nwchar: 20\nsyscr: 9\nread_bytes: 3\nwrite_bytes: 4096\n";
         let both = |file: &str| Some(if file == "stat" { stat } else { io }.to_owned());
@@ -170,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn replication_is_no_progress_however_much_is_written() {
+    fn replication_writes_do_not_count_as_progress() {
         let meter =
             (1..100).fold(Meter::start(Duration::ZERO, Usage::default()), |meter, second| {
                 let now = Duration::from_secs(second);

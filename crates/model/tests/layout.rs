@@ -8,7 +8,7 @@ use vaultyard_model::layout::LayoutError;
 use vaultyard_testkit::sample::cluster;
 
 #[test]
-fn servers_stand_on_the_addresses_behind_the_first() {
+fn servers_use_the_addresses_after_the_first() {
     let layout = Layout::beginning_at(&cluster(3), [127, 0, 0, 10].into()).unwrap();
     assert_eq!(layout.proxy.to_string(), "127.0.0.10:8200");
     assert_eq!(layout.servers[2].api.to_string(), "127.0.0.13:8200");
@@ -25,7 +25,7 @@ fn one_address_is_enough_for_nine_servers() {
 }
 
 #[test]
-fn the_end_of_the_loopback_network_is_seen() {
+fn the_end_of_the_loopback_network_is_detected() {
     let last = Ipv4Addr::new(127, 255, 255, 252);
     assert_eq!(Layout::beginning_at(&cluster(3), last), Err(LayoutError::NoRoom(last)));
     let elsewhere = Ipv4Addr::new(10, 0, 0, 1);

@@ -195,7 +195,7 @@ mod tests {
     const FIRST: Ipv4Addr = Ipv4Addr::new(127, 0, 0, 10);
 
     #[test]
-    fn the_same_document_is_taken_and_what_can_change_may_change() {
+    fn an_unchanged_document_and_mutable_changes_are_accepted() {
         let old = sample::cluster(3);
         let mut new = old.clone();
         new.ingress.proxy.max_held += 1;
@@ -208,7 +208,7 @@ mod tests {
     }
 
     #[test]
-    fn what_servers_are_started_as_is_told_from_all_else() {
+    fn server_settings_are_distinguished_from_other_changes() {
         let old = sample::cluster(3);
         let mut new = old.clone();
         new.servers.version = Version::new("2.7.1").unwrap();
@@ -221,7 +221,7 @@ mod tests {
     }
 
     #[test]
-    fn every_change_that_cannot_be_followed_is_listed() {
+    fn every_unsupported_change_is_listed() {
         let mut old = sample::cluster(3);
         let mut new = sample::cluster(1);
         new.seal = matrix::sealed_by_transit(1).seal;
@@ -245,8 +245,8 @@ mod tests {
     }
 
     #[test]
-    fn keys_are_encrypted_by_something_else_while_what_did_before_opens_them() {
-        let of = |encryption: &Encryption, former: Option<&Encryption>| {
+    fn the_encryption_can_change_while_the_former_one_still_decrypts_the_keys() {
+        let encrypted = |encryption: &Encryption, former: Option<&Encryption>| {
             let mut cluster = sample::cluster(3);
             cluster.keys.encryption = encryption.clone();
             cluster.keys.former_encryption = former.cloned();
@@ -258,15 +258,15 @@ mod tests {
         };
         let (local, [one, other]) = (Encryption::Local, ["one", "other"].map(kms));
         let is_taken = |old: &Cluster, new: &Cluster| refuse(old, new).is_empty();
-        let with_former = of(&one, Some(&local));
-        assert!(is_taken(&of(&local, None), &with_former));
+        let with_former = encrypted(&one, Some(&local));
+        assert!(is_taken(&encrypted(&local, None), &with_former));
         // The former encryption can be dropped once nothing needs it, or become current again.
-        assert!(is_taken(&with_former, &of(&one, None)));
-        assert!(is_taken(&with_former, &of(&local, Some(&one))));
-        assert!(is_taken(&with_former, &of(&other, Some(&one))));
-        assert!(!is_taken(&with_former, &of(&other, Some(&local))));
-        assert!(!is_taken(&of(&one, None), &of(&local, Some(&one))));
-        let faults = refuse(&of(&one, None), &of(&other, None));
+        assert!(is_taken(&with_former, &encrypted(&one, None)));
+        assert!(is_taken(&with_former, &encrypted(&local, Some(&one))));
+        assert!(is_taken(&with_former, &encrypted(&other, Some(&one))));
+        assert!(!is_taken(&with_former, &encrypted(&other, Some(&local))));
+        assert!(!is_taken(&encrypted(&one, None), &encrypted(&local, Some(&one))));
+        let faults = refuse(&encrypted(&one, None), &encrypted(&other, None));
         let fault = faults[0].to_string();
         assert!(
             fault.ends_with("keep the old encryption in spec.keys.formerEncryption"),
@@ -275,15 +275,15 @@ mod tests {
     }
 
     #[test]
-    fn another_version_is_refused_by_what_may_follow_the_present_one() {
+    fn a_version_without_an_upgrade_path_is_refused() {
         let old = sample::cluster(3);
-        let of = |version| {
+        let with_version = |version| {
             let mut new = old.clone();
             new.servers.version = Version::new(version).unwrap();
             new
         };
-        assert_eq!(refuse(&old, &of("2.7.1")), []);
-        let minor = refuse(&old, &of("2.6.2"));
+        assert_eq!(refuse(&old, &with_version("2.7.1")), []);
+        let minor = refuse(&old, &with_version("2.6.2"));
         assert!(minor.iter().all(Violation::is_refused_upgrade));
         let minor = minor.iter().map(Violation::to_string).collect::<Vec<_>>().join("\n");
         let expected =
@@ -292,7 +292,7 @@ mod tests {
     }
 
     #[test]
-    fn other_addresses_and_other_volumes_are_named() {
+    fn changed_addresses_and_volumes_are_reported() {
         let fault = moved(Some(FIRST), Ipv4Addr::new(127, 0, 1, 10)).unwrap().to_string();
         assert!(
             fault.starts_with("cannot change the first address from 127.0.0.10 to 127.0.1.10"),

@@ -323,12 +323,12 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn a_healthy_server_lacks_nothing() {
+    fn a_healthy_server_has_no_issues() {
         check(|_| {}, &[]);
     }
 
     #[test]
-    fn an_ended_process_says_how_and_when_it_comes_back() {
+    fn an_exited_process_reports_its_exit_and_restart_time() {
         let ended = |exit| ProcessSeen::Ended {
             exit,
             at: healthy().at,
@@ -398,7 +398,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn what_is_not_known_is_not_taken_for_well() {
+    fn an_unknown_state_is_not_treated_as_healthy() {
         check(
             |seen| seen.peers = None,
             &["it may not be a voter: the leader has not returned the raft configuration"],
@@ -414,7 +414,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn before_the_first_login_an_unknown_vote_is_no_news() {
+    fn an_unknown_voter_status_is_not_an_issue_before_the_first_login() {
         check(
             |seen| {
                 seen.peers = None;
@@ -425,14 +425,14 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn a_server_that_takes_itself_for_removed_is_told_from_a_silent_one() {
+    fn a_removed_server_is_distinguished_from_an_unreachable_one() {
         let expected =
             "it was removed from the cluster, and cannot rejoin until it restarts without its data";
         check(|seen| last(seen).health.as_mut().unwrap().state = State::Removed, &[expected]);
     }
 
     #[test]
-    fn a_full_disk_is_told_before_everything_else() {
+    fn a_full_disk_is_reported_first() {
         check(
             |seen| {
                 last(seen).free_bytes = Some(3 << 20);
@@ -443,7 +443,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn a_server_of_another_version_says_both() {
+    fn a_version_mismatch_reports_both_versions() {
         let old = Version::new("2.6.2").unwrap();
         check(
             |seen| last(seen).health.as_mut().unwrap().version = Some(old),

@@ -180,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn a_rollout_goes_on_wherever_it_was_interrupted_and_the_old_version_goes_last() {
+    fn an_interrupted_rollout_resumes_and_the_old_version_is_removed_last() {
         let next = [ldap(2)];
         assert_eq!(steps(&next, &[1], &[mount(1, 1), mount(1, 1)]), ["register, reload 2"]);
         assert_eq!(steps(&next, &[1, 2], &[mount(1, 1), mount(1, 1)]), ["reload 2"]);
@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn a_mount_goes_back_to_another_version_of_the_plugin_and_never_to_what_is_built_in() {
+    fn a_mount_rolls_back_to_another_plugin_version_and_never_to_the_builtin() {
         let mounts = vec![mount(2, 1), mount(2, 2), sample::mount("a", Purpose::Login, "ldap")];
         let (seen, plugin) = (Seen { registered: Vec::new(), mounts }, ldap(2));
         let interrupted = Seen { registered: vec![ldap(1).registered()], ..seen.clone() };
@@ -215,7 +215,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_mounted_registered_by_hand_or_for_a_database_stays() {
+    fn mounted_manually_registered_and_database_plugins_are_retained() {
         assert!(steps(&[], &[1], &[mount(1, 1)]).is_empty());
         let by_hand = Registered { file: "auth-ldap-v1.0.0".to_owned(), ..ldap(1).registered() };
         let database = sample::plugin(PluginKind::Database, "redis", 1).registered();

@@ -11,7 +11,7 @@ use crate::versions;
 /// A reason why a cluster is not ready for production.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Gap {
-    /// A label of two or three words.
+    /// A short label.
     pub what: &'static str,
     /// The risk.
     pub why: &'static str,
@@ -45,7 +45,7 @@ pub fn gaps(cluster: &Cluster, known: ObservedFacts) -> Vec<Gap> {
     [
         gap(
             keys.encryptions().any(|encryption| *encryption == Encryption::Local),
-            "key beside data",
+            "key stored with data",
             "anyone who copies the disk can unseal the cluster",
             "spec.keys.encryption",
         ),
@@ -81,7 +81,7 @@ pub fn gaps(cluster: &Cluster, known: ObservedFacts) -> Vec<Gap> {
         ),
         gap(
             matches!(snapshots.store, Store::Directory { .. } | Store::KubernetesSecret),
-            "snapshots beside data",
+            "snapshots stored with data",
             "if the disk is lost, they are lost with the data",
             "spec.snapshots.store",
         ),
@@ -106,7 +106,7 @@ pub(crate) fn condition(gaps: &[Gap]) -> Condition {
     }
     let gaps: Vec<_> = gaps.iter().map(Gap::to_string).collect();
     let message =
-        format!("for trials: {}; run `vaultyard check --production` for details", gaps.join(", "));
+        format!("for evaluation only: {}; run `vaultyard check --production` for details", gaps.join(", "));
     Condition { kind, holds: false, reason: "Lacks", message }
 }
 
@@ -141,13 +141,13 @@ mod tests {
     }
 
     #[test]
-    fn each_thing_that_keeps_a_cluster_from_production_is_told() {
+    fn each_production_gap_is_reported() {
         check(|_, _| {}, &[]);
-        check(|cluster, _| cluster.keys.encryption = Encryption::Local, &["key beside data"]);
+        check(|cluster, _| cluster.keys.encryption = Encryption::Local, &["key stored with data"]);
         let former = |cluster: &mut Cluster, _: &mut ObservedFacts| {
             cluster.keys.former_encryption = Some(Encryption::Local);
         };
-        check(former, &["key beside data"]);
+        check(former, &["key stored with data"]);
         check(|_, known| known.zones = Some(1), &["one zone"]);
         check(|_, known| (known.zones, known.restore_tested) = (None, None), &[]);
         let alone = |cluster: &mut Cluster, known: &mut ObservedFacts| {
@@ -164,7 +164,7 @@ mod tests {
         let beside = |cluster: &mut Cluster, _: &mut ObservedFacts| {
             cluster.snapshots.store = Store::Directory { path: None };
         };
-        check(beside, &["snapshots beside data"]);
+        check(beside, &["snapshots stored with data"]);
         check(|_, known| known.restore_tested = Some(false), &["no verified snapshot"]);
     }
 }

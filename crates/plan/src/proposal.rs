@@ -274,7 +274,7 @@ mod tests {
     }
 
     #[test]
-    fn what_servers_take_over_while_they_run_replaces_none() {
+    fn reloadable_changes_replace_no_server() {
         let old = sample::cluster(3);
         let with = |servers: u64, key: &str| {
             let mut new = sample::cluster(servers);
@@ -300,7 +300,7 @@ Plan: the running servers reload the log level; none is restarted.";
     }
 
     #[test]
-    fn another_version_says_what_cannot_be_undone() {
+    fn a_version_change_reports_what_cannot_be_undone() {
         let expected = "\
 ~ spec.servers.version: 2.6.2 → 2.7.2
 Plan: 3 servers are replaced one at a time, the leader last; requests wait briefly during the leader \
@@ -321,7 +321,7 @@ are lost";
     }
 
     #[test]
-    fn the_order_and_the_time_are_told_before() {
+    fn the_plan_shows_the_order_and_duration() {
         let old = sample::cluster(3);
         let mut new = old.clone();
         new.servers.performance_multiplier += 1;
@@ -339,7 +339,7 @@ are lost";
     }
 
     #[test]
-    fn of_a_bucket_there_is_no_snapshot_and_the_plan_says_what_that_means() {
+    fn the_plan_explains_that_bucket_storage_has_no_snapshot() {
         let mut old = sample::cluster(3);
         old.servers.bucket = Bucket::new("vault-data");
         let mut new = old.clone();
@@ -353,7 +353,7 @@ are lost";
     }
 
     #[test]
-    fn servers_that_come_and_go_are_told_in_the_order_in_which_they_do() {
+    fn added_and_removed_servers_are_listed_in_order() {
         let scaled = |from, to, multiplier| {
             let old = sample::cluster(from);
             let mut new = sample::cluster(to);
@@ -374,7 +374,7 @@ change.";
     }
 
     #[test]
-    fn another_configuration_needs_no_snapshot_and_a_single_server_is_missed() {
+    fn a_configuration_change_needs_no_snapshot_and_a_single_server_has_downtime() {
         let expected = "\
 ~ the servers' configuration
 Plan: the server is replaced; with no other server, requests wait and may time out.";

@@ -81,7 +81,7 @@ mod tests {
     }
 
     #[test]
-    fn a_server_is_reached_once_it_has_applied_what_was_committed_after_it_came() {
+    fn a_server_is_caught_up_once_it_applies_an_entry_committed_after_it_started() {
         let standby = |applied, committed| (State::Standby, applied, committed);
         assert_eq!(
             rounds(&[standby(70, 70), standby(70, 75), standby(75, 75)]),
@@ -95,7 +95,7 @@ mod tests {
     }
 
     #[test]
-    fn it_stays_reached_until_it_is_sealed() {
+    fn a_server_stays_caught_up_until_it_is_sealed() {
         let found = [(State::Standby, 7, 7), (State::Standby, 8, 8), (State::Standby, 8, 20)];
         assert_eq!(rounds(&found), [false, true, true]);
         let found = [(State::Active, 7, 7), (State::Standby, 7, 7), (State::Sealed, 7, 7)];
@@ -103,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn another_process_begins_anew_and_one_elsewhere_is_taken_at_its_word() {
+    fn a_new_process_must_catch_up_again_and_a_remote_report_is_trusted() {
         let (mut reached, mut seen) = (Reached::default(), healthy());
         seen.servers.get_mut(&name(1)).unwrap().process = ProcessSeen::Elsewhere;
         for (pid, applied, expected) in [(7, 1_001, true), (8, 1_000, false), (8, 1_001, true)] {

@@ -208,7 +208,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn no_two_keepers_share_a_name() {
+    fn no_two_reconcilers_share_a_name() {
         let names: BTreeSet<_> = ALL.iter().map(|row| row.name).collect();
         let reported: BTreeSet<_> = ALL.iter().map(|row| row.reported_as).collect();
         assert_eq!((names.len(), reported.len()), (ALL.len(), ALL.len()));

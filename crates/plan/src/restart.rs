@@ -49,7 +49,7 @@ mod tests {
     }
 
     #[test]
-    fn the_first_end_is_answered_at_once_and_later_ones_ever_more_slowly() {
+    fn the_first_restart_is_immediate_and_later_ones_back_off() {
         let waits: Vec<u64> =
             (1..=9).map(|times| delay(&killed(), times).as_millis() as u64).collect();
         assert_eq!(waits, [0, 500, 1_000, 2_000, 4_000, 8_000, 16_000, 30_000, 30_000]);
@@ -63,7 +63,7 @@ mod tests {
     }
 
     #[test]
-    fn room_ends_the_wait_only_where_there_was_none() {
+    fn free_space_ends_the_wait_only_after_a_full_disk() {
         let (full, room) = (Some(LEAST_FREE_BYTES - 1), Some(LEAST_FREE_BYTES));
         assert!(has_room_again(full, room));
         for (then, now) in [(full, full), (room, room), (full, None), (None, room)] {
@@ -72,7 +72,7 @@ mod tests {
     }
 
     #[test]
-    fn a_minute_of_life_wipes_the_record() {
+    fn a_minute_of_uptime_resets_the_backoff() {
         assert_eq!(times_in_a_row(4, Duration::from_secs(59)), 5);
         assert_eq!(times_in_a_row(4, Duration::from_secs(60)), 1);
     }

@@ -89,7 +89,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_change_has_the_class_of_what_undoes_it() {
+    fn each_change_has_a_rollback_class() {
         let class = |change: fn(&mut Cluster), other_images| {
             let (mut old, new) = (sample::cluster(3), sample::cluster(3));
             change(&mut old);

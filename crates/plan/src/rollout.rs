@@ -299,7 +299,7 @@ mod tests {
     }
 
     #[test]
-    fn standbys_go_first_from_the_highest_on_and_the_leader_last() {
+    fn standbys_are_replaced_from_the_highest_ordinal_and_the_leader_last() {
         let seen = healthy();
         let left: [&[u8]; 4] = [&[0, 1, 2], &[0, 1], &[0], &[]];
         let steps = left.map(|left| step(&seen, &stale(left)));
@@ -321,7 +321,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_touched_while_the_keys_are_not_kept() {
+    fn nothing_is_touched_while_the_keys_are_unreadable() {
         let (seen, stale, version) = (healthy(), stale(&[2]), version());
         let blocking_error = Some("the keys are gone: restart nothing");
         for snapshot in [true, false] {
@@ -332,7 +332,7 @@ mod tests {
     }
 
     #[test]
-    fn a_server_that_was_replaced_and_is_of_the_wrong_version_all_the_same_holds_the_rest() {
+    fn a_replaced_server_with_the_wrong_version_blocks_the_rest() {
         let mut seen = healthy();
         let other = Version::new("2.7.1").unwrap();
         seen.servers.get_mut(&name(2)).unwrap().health.as_mut().unwrap().version = Some(other);
@@ -344,7 +344,7 @@ mod tests {
     }
 
     #[test]
-    fn what_one_server_does_not_run_with_is_given_to_no_second_one() {
+    fn a_change_that_breaks_one_server_is_not_applied_to_a_second() {
         let mut seen = cluster(5);
         stuck(&mut seen, 4);
         stuck(&mut seen, 3);
@@ -361,7 +361,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_touched_while_a_server_is_not_as_it_should_be() {
+    fn nothing_is_touched_while_a_server_is_unhealthy() {
         let mut seen = healthy();
         seen.servers.get_mut(&name(2)).unwrap().health.as_mut().unwrap().state = State::Sealed;
         assert_eq!(step(&seen, &stale(&[0, 1])), "vault-2: it is sealed");
@@ -375,7 +375,7 @@ mod tests {
 
     /// Otherwise a version that lags or cannot be unsealed could not be rolled back.
     #[test]
-    fn a_server_that_is_of_no_use_is_replaced_before_all_others() {
+    fn an_unusable_server_is_replaced_first() {
         let mut seen = healthy();
         seen.servers.get_mut(&name(1)).unwrap().health.as_mut().unwrap().state = State::Sealed;
         assert_eq!(step(&seen, &stale(&[0, 1, 2])), "vault-1");
@@ -392,7 +392,7 @@ mod tests {
     }
 
     #[test]
-    fn a_server_that_cannot_start_is_replaced_before_all_others_unless_the_majority_is_away() {
+    fn a_server_that_cannot_start_is_replaced_first_unless_quorum_is_lost() {
         let mut seen = healthy();
         stuck(&mut seen, 1);
         assert_eq!(step(&seen, &stale(&[0, 1, 2])), "vault-1");
@@ -403,7 +403,7 @@ mod tests {
     }
 
     #[test]
-    fn servers_that_cannot_start_as_they_were_configured_get_what_is_declared_even_when_all_are_away()
+    fn misconfigured_servers_are_updated_even_when_all_are_down()
      {
         let mut seen = healthy();
         (0..3).for_each(|ordinal| stuck(&mut seen, ordinal));
@@ -415,7 +415,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_touched_that_is_not_known_to_serve() {
+    fn nothing_is_touched_unless_it_is_known_to_be_serving() {
         let mut seen = healthy();
         seen.probe = Probe::Answered("permission denied".to_owned());
         assert_eq!(step(&seen, &stale(&[2])), "cannot read through the leader");
@@ -423,7 +423,7 @@ mod tests {
 
     /// 2.6 cannot become leader on data written by 2.7.
     #[test]
-    fn where_only_servers_are_left_that_cannot_lead_one_of_them_becomes_new() {
+    fn one_server_is_upgraded_when_no_remaining_server_can_become_leader() {
         let (version, stale) = (version(), stale(&[0, 1]));
         let (servers, old) = ((0..3).map(name).collect(), stale.keys().cloned().collect());
         let heir = |seen: &Observed, unfit: &BTreeSet<ServerName>, leaderless| {
@@ -453,7 +453,7 @@ mod tests {
     }
 
     #[test]
-    fn a_single_server_has_nobody_to_hand_over_to_and_is_replaced() {
+    fn a_single_server_is_replaced_without_a_leadership_transfer() {
         assert_eq!(step(&cluster(1), &stale(&[0])), "vault-0*");
     }
 
@@ -491,7 +491,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn a_majority_stays_and_the_leader_goes_last((seen, stale) in observed()) {
+        fn quorum_is_preserved_and_the_leader_is_replaced_last((seen, stale) in observed()) {
             let version = version();
             let Next::Replace { server, leads } = ask(&seen, &stale, &version) else { return Ok(()) };
             prop_assert!(stale.contains_key(server));
@@ -527,7 +527,7 @@ mod tests {
         }
 
         #[test]
-        fn a_rollout_comes_to_its_end_wherever_leadership_goes(
+        fn a_rollout_completes_however_leadership_moves(
             replicas in prop_oneof![Just(1u8), Just(3), Just(5)],
             moves in proptest::collection::vec(0u8..5, 5),
         ) {

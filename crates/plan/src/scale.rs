@@ -131,7 +131,7 @@ mod tests {
     }
 
     #[test]
-    fn servers_come_one_after_another_each_when_the_one_before_votes() {
+    fn each_server_is_added_once_the_previous_one_is_a_voter() {
         let none = Of::new();
         assert_eq!(step(&cluster(3), 5, &none), "add vault-3");
         let mut seen = cluster(4);
@@ -143,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn what_stands_becomes_what_the_document_says_before_there_are_more() {
+    fn existing_servers_are_updated_before_more_are_added() {
         for stale in [Stale::Version, Stale::Configuration] {
             assert_eq!(step(&cluster(3), 5, &[(name(2), stale)].into()), "replace vault-2");
         }
@@ -154,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn the_highest_goes_first_and_one_that_leads_hands_over_before_any_goes() {
+    fn the_highest_ordinal_is_removed_first_and_a_departing_leader_steps_down_before_that() {
         let none = Of::new();
         let mut seen = cluster(5);
         assert_eq!(step(&seen, 3, &none), "remove vault-4");
@@ -165,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn what_only_raft_still_knows_goes_too() {
+    fn stale_raft_peers_are_removed_too() {
         let mut seen = cluster(4);
         seen.servers.remove(&name(3));
         assert_eq!(step(&seen, 3, &Of::new()), "remove vault-3");
@@ -175,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn those_that_go_may_be_dead_and_those_that_stay_may_not() {
+    fn departing_servers_may_be_down_but_remaining_ones_may_not() {
         let none = Of::new();
         let mut seen = cluster(5);
         gone(&mut seen, 3);
@@ -192,7 +192,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn a_majority_of_raft_is_well_before_and_after_one_goes(
+        fn a_raft_quorum_is_healthy_before_and_after_each_removal(
             servers in 2u8..=9,
             left in 1u8..9,
             dead in proptest::collection::btree_set(0u8..9, 0..6),
@@ -214,7 +214,7 @@ mod tests {
         }
 
         #[test]
-        fn every_number_leads_to_every_other(
+        fn scaling_works_between_any_two_replica_counts(
             from in 1u8..=9,
             to in 1u8..=9,
             leaders in proptest::collection::vec(0u8..9, 40),

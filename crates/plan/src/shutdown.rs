@@ -107,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn who_does_not_lead_has_nothing_to_hand_over_and_who_does_not_say_is_asked_again() {
+    fn a_standby_transfers_nothing_and_an_unresponsive_server_is_polled_again() {
         let mut seen = healthy();
         assert_eq!(hand_over(&seen, &name(1), &version()), HandOver::Nothing);
         seen.servers.get_mut(&name(0)).unwrap().health = Err("did not answer".to_owned());
@@ -136,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn of_two_that_answer_as_the_leader_it_is_the_one_whose_address_most_servers_name() {
+    fn of_two_claimed_leaders_the_one_that_most_servers_report_wins() {
         let mut seen = healthy();
         for ordinal in [1, 2] {
             let raft = seen.servers.get_mut(&name(ordinal)).unwrap().raft.as_mut().unwrap();

@@ -284,7 +284,7 @@ fn conditions(phase: Phase, why: &str, input: &Input<'_>) -> Vec<Condition> {
             holds: true,
             reason: "LocalEncryption",
             message:
-                "key beside data: for trials. Anyone who copies this disk can unseal the cluster"
+                "key stored with data (evaluation only): a copy of this disk can unseal the cluster"
                     .to_owned(),
         });
     }
@@ -391,7 +391,7 @@ mod tests {
     }
 
     #[test]
-    fn a_server_that_is_killed_for_its_memory_is_not_well_between_two_kills() {
+    fn an_oom_killed_server_is_unhealthy_between_kills() {
         let killed = |ago: u64| {
             move |scene: &mut Scene| {
                 scene.history.in_service = true;
@@ -409,7 +409,7 @@ mod tests {
     }
 
     #[test]
-    fn a_rollout_under_way_is_upgrading_and_one_that_is_frozen_degraded() {
+    fn an_active_rollout_is_upgrading_and_a_frozen_one_is_degraded() {
         let under_way = |in_service, stuck| {
             move |scene: &mut Scene| {
                 scene.history.in_service = in_service;
@@ -422,7 +422,7 @@ mod tests {
     }
 
     #[test]
-    fn before_it_in_service_a_shortfall_is_initialising_and_afterwards_degraded() {
+    fn a_health_issue_means_initialising_before_first_service_and_degraded_after() {
         let sealed = |scene: &mut Scene| {
             let server = scene.seen.servers.get_mut(&name(2)).unwrap();
             server.health.as_mut().unwrap().state = State::Sealed;
@@ -436,7 +436,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cluster_that_is_waited_for_no_longer_is_degraded_though_it_was_never_ready() {
+    fn a_cluster_that_times_out_is_degraded_even_if_it_was_never_ready() {
         check(
             |scene| {
                 let server = scene.seen.servers.get_mut(&name(2)).unwrap();
@@ -455,7 +455,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cluster_whose_keys_are_gone_is_not_ready_though_all_servers_are_unsealed() {
+    fn a_cluster_with_lost_keys_is_not_ready_even_if_all_servers_are_unsealed() {
         let reason = "the keys: they are gone";
         check(
             |scene| {
@@ -468,7 +468,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cluster_that_lets_no_service_account_in_is_not_ready() {
+    fn a_cluster_that_rejects_service_account_logins_is_not_ready() {
         let reason = "a login that must work is refused";
         check(|scene| scene.logins = Some(waits(reason, false)), Phase::Initialising, reason);
     }
@@ -480,7 +480,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cluster_that_has_just_lost_its_leader_is_not_ready_on_what_was_read_before() {
+    fn a_cluster_that_just_lost_its_leader_is_not_ready_on_stale_observations() {
         check(
             |scene| {
                 let leader = scene.seen.servers.get_mut(&name(0)).unwrap();
@@ -511,7 +511,7 @@ mod tests {
     }
 
     #[test]
-    fn an_unsealer_that_cannot_go_on_fails_a_new_cluster_and_only_degrades_an_old_one() {
+    fn a_stuck_unsealer_fails_a_new_cluster_and_only_degrades_an_existing_one() {
         let stuck = |scene: &mut Scene| {
             for server in scene.seen.servers.values_mut() {
                 server.health.as_mut().unwrap().state = State::Sealed;
@@ -531,7 +531,7 @@ mod tests {
     }
 
     #[test]
-    fn one_stuck_server_does_not_fail_a_cluster_whose_majority_works() {
+    fn one_stuck_server_does_not_fail_a_cluster_with_a_quorum() {
         check(
             |scene| {
                 let server = scene.seen.servers.get_mut(&name(2)).unwrap();

@@ -69,7 +69,7 @@ pub fn upgrade_path(
             false => Err(refused(Why::Unverified, Vec::new())),
         };
     }
-    let takes_any_later = LATER_MINORS.iter().any(|(of, _)| *of == software);
+    let takes_any_later = LATER_MINORS.iter().any(|(listed, _)| *listed == software);
     if takes_any_later && to.minor().is_later_than(from.minor()) {
         return Ok(UpgradePath::OneWay);
     }
@@ -258,7 +258,7 @@ mod tests {
     }
 
     #[test]
-    fn an_older_minor_is_barred_once_a_newer_one_leads() {
+    fn an_older_minor_is_refused_once_a_newer_one_is_leader() {
         let barred = |led_by, to| barred(Software::OpenBao, &version(led_by), &version(to));
         assert_eq!(barred("2.6.2", "2.7.2"), None);
         assert_eq!(barred("2.7.2", "2.7.1"), None);
@@ -268,7 +268,7 @@ mod tests {
     }
 
     #[test]
-    fn the_way_back_is_open_until_a_newer_minor_has_led() {
+    fn rollback_is_possible_until_a_newer_minor_has_been_leader() {
         let change = |from: &[&str], towards, led| VersionChange {
             from: from.iter().map(|text| version(text)).collect(),
             towards: version(towards),
@@ -298,7 +298,7 @@ mod tests {
     }
 
     #[test]
-    fn old_servers_lead_until_a_newer_minor_has() {
+    fn old_servers_can_be_leader_until_a_newer_minor_has_been() {
         for (runs, led, expected) in [
             ("2.6.2", true, true),
             ("2.6.2", false, false),
@@ -325,7 +325,7 @@ mod tests {
     }
 
     #[test]
-    fn patch_releases_that_were_seen_to_go_both_ways_and_all_else_one_way() {
+    fn only_tested_patch_releases_can_be_downgraded() {
         assert_eq!(bao("2.7.1", "2.7.2"), Ok(UpgradePath::BothWays));
         assert_eq!(bao("2.7.2", "2.7.1"), Ok(UpgradePath::BothWays));
         assert_eq!(bao("2.7.2", "2.7.3"), Ok(UpgradePath::OneWay));
@@ -339,7 +339,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_refused_says_which_way_is_open() {
+    fn a_refusal_lists_the_available_upgrade_paths() {
         let broken = "2.5 and 2.6.2 cannot run in one cluster: they forward requests to each other by \
                       different names (openbao#3899); 2.5 can be upgraded to 2.6.3 or later, 2.7";
         assert_eq!(bao("2.5.3", "2.6.2").unwrap_err(), broken);
@@ -352,7 +352,7 @@ mod tests {
     }
 
     #[test]
-    fn any_later_minor_of_vault_follows_and_no_other_major_version() {
+    fn vault_upgrades_to_any_later_minor_but_not_to_another_major() {
         let vault = |from, to| upgrade_path(Software::Vault, &version(from), &version(to));
         assert_eq!(vault("1.21.0", "1.21.1"), Ok(UpgradePath::BothWays));
         assert_eq!(vault("1.17.3", "1.21.0"), Ok(UpgradePath::OneWay));
@@ -362,7 +362,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn what_goes_one_way_has_no_way_back(
+        fn a_one_way_upgrade_cannot_be_reversed(
             from in (0u64..4, 0u64..10, 0u64..4),
             to in (0u64..4, 0u64..10, 0u64..4),
             software in prop_oneof![Just(Software::OpenBao), Just(Software::Vault)],

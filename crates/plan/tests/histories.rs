@@ -165,7 +165,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(ProptestConfig::default().cases.max(400)))]
 
     #[test]
-    fn nobody_is_ended_without_a_lasting_reason(stretches in prop::collection::vec(stretch(), 1..30)) {
+    fn no_server_is_stopped_without_a_persistent_reason(stretches in prop::collection::vec(stretch(), 1..30)) {
         let mut at = Timestamp::from_second(1_800_000_000).unwrap();
         let mut history = History::default();
         let mut witness = Witness::default();
@@ -175,11 +175,11 @@ proptest! {
             for _ in 0..seconds {
                 at += Duration::from_secs(1);
                 uptime += Duration::from_secs(1);
-                let of = |n: u8| server(lives[usize::from(n)], pids[usize::from(n)], at);
+                let observe = |n: u8| server(lives[usize::from(n)], pids[usize::from(n)], at);
                 let mut seen = Observed {
                     at,
                     uptime,
-                    servers: (0..3).map(|n| (name(n), of(n))).collect(),
+                    servers: (0..3).map(|n| (name(n), observe(n))).collect(),
                     peers: None,
                     probe: Probe::NotTried,
                     elections_won: [(name(1), at)].into(),

@@ -321,7 +321,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(ProptestConfig::default().cases.max(400)))]
 
     #[test]
-    fn every_step_is_safe_and_a_rollout_that_is_left_alone_ends(
+    fn every_step_is_safe_and_an_undisturbed_rollout_completes(
         stale in stale(),
         one_way in any::<bool>(),
         events in prop::collection::vec(event(), 0..60),

@@ -235,7 +235,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_client_may_rest_for_longer_than_a_load_balancer_does() {
+    async fn a_client_may_idle_longer_than_a_load_balancer_does() {
         let (mut io, _client) = patient(64);
         let began = Instant::now();
         let ended = io.read_u8().await.unwrap_err();
@@ -262,7 +262,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn while_a_request_is_served_nobody_is_hurried() {
+    async fn no_timeout_applies_while_a_request_is_being_served() {
         let (mut io, mut client) = patient(64);
         client.write_u8(b'x').await.unwrap();
         io.read_u8().await.unwrap();
@@ -276,7 +276,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_client_may_rest_after_a_request_of_no_time_at_all() {
+    async fn a_client_may_idle_after_an_instantaneous_request() {
         let (mut io, mut client) = patient(64);
         client.write_u8(b'x').await.unwrap();
         io.read_u8().await.unwrap();
@@ -287,7 +287,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_client_that_takes_nothing_is_given_up() {
+    async fn a_client_that_reads_nothing_times_out() {
         let (mut io, _client) = patient(4);
         let began = Instant::now();
         assert!(io.write_all(b"more than fits").await.is_err());

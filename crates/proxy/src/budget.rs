@@ -74,7 +74,7 @@ mod tests {
     }
 
     #[test]
-    fn there_is_never_more_than_the_budget() {
+    fn usage_never_exceeds_the_budget() {
         let budget = Budget::new(1000);
         let taken: Vec<_> = (0..10).map_while(|_| budget.take(A, 300)).collect();
         assert_eq!(taken.len(), 2, "a third one would leave less than a reserve");
@@ -83,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn all_that_was_added_is_given_back_and_nothing_else() {
+    fn exactly_the_reserved_amount_is_released() {
         let budget = Budget::new(1000);
         let first = budget.take(A, 100);
         let mut second = budget.open(B);

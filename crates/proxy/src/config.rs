@@ -115,14 +115,14 @@ mod tests {
     }
 
     #[test]
-    fn slots_are_shared_out_among_proxies_and_kinds_of_bodies() {
+    fn slots_are_divided_among_proxies_and_body_kinds() {
         assert_eq!(slots(40, 1), (36, 4));
         assert_eq!(slots(40, 3), (12, 1));
         assert_eq!(slots(1, 1), (1, 1));
     }
 
     #[test]
-    fn proxies_that_end_beside_new_ones_do_not_lock_the_store() {
+    fn overlapping_old_and_new_proxies_stay_within_the_in_flight_limit() {
         for (max_in_flight, wanted) in [(40, 3), (60, 3), (60, 2), (60, 1), (40, 9)] {
             let (whole, streamed) = slots(max_in_flight, wanted + 1);
             let all = (whole + streamed) * 2 * u64::from(wanted);
@@ -132,12 +132,12 @@ mod tests {
     }
 
     #[test]
-    fn each_proxy_holds_as_much_as_one_alone() {
+    fn each_proxy_has_the_full_limit_of_held_requests() {
         assert_eq!(config(40, 1_024, 4).room().held, 1_024);
     }
 
     #[test]
-    fn ordinary_heads_of_all_that_may_wait_have_room() {
+    fn typical_headers_of_all_held_requests_fit_the_budget() {
         assert_eq!(config(40, 1_024, 1).head_bytes(), 64 << 20);
         assert_eq!(config(40, 65_536, 1).head_bytes(), 256 << 20);
     }

@@ -49,7 +49,7 @@ impl End {
         let unavailable = StatusCode::SERVICE_UNAVAILABLE;
         match self {
             Self::Held(NotAdmitted::TooLong) | Self::Refused => {
-                answer::error(unavailable, "no server could take the request in time")
+                answer::error(unavailable, "timed out waiting for a server to accept the request")
             }
             Self::Held(NotAdmitted::TooMany) | Self::Full => {
                 answer::error(unavailable, "too many requests are waiting")

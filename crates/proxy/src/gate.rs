@@ -340,7 +340,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn only_so_many_wait() {
+    async fn the_number_of_waiting_requests_is_limited() {
         let gate = gate(2, 1);
         let (first, second) = tokio::join!(pass(&gate, A, 20), pass(&gate, B, 20));
         assert_eq!(first.err(), Some(NotAdmitted::TooLong));
@@ -348,7 +348,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn who_goes_away_leaves_no_trace() {
+    async fn a_cancelled_waiter_leaves_no_state() {
         let gate = gate(1, 10);
         gate.set_leader(Some(FIRST));
         let permit = pass(&gate, A, 1).await;

@@ -143,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn a_refusal_names_what_does_it_instead_and_the_field_that_opens_it() {
+    fn a_refusal_names_the_alternative_and_the_field_that_allows_the_operation() {
         let table = [
             ("sys/rekey/init", "use `vaultyard keys rekey`", "open: [rekey]"),
             (
@@ -160,7 +160,7 @@ mod tests {
     }
 
     #[test]
-    fn what_looks_alike_is_open() {
+    fn similar_paths_are_allowed() {
         for path in [
             "/v1/sys/seal-status",
             "/v1/sys/health",
@@ -184,7 +184,7 @@ mod tests {
     }
 
     #[test]
-    fn whether_there_was_an_init_may_be_asked() {
+    fn the_init_status_can_be_read() {
         for (method, open) in [(Method::GET, true), (Method::HEAD, true), (Method::POST, false)] {
             let answer = check(&method, "/v1/sys/init", &[]);
             assert_eq!(answer.is_ok(), open, "{method}");
@@ -192,7 +192,7 @@ mod tests {
     }
 
     #[test]
-    fn the_document_opens_operations_one_by_one() {
+    fn the_document_allows_operations_individually() {
         let open = [Guarded::Metrics];
         assert_eq!(check(&Method::GET, "/v1/sys/metrics", &open), Ok(()));
         assert_eq!(check(&Method::GET, "/v1/sys/seal", &open), Err(Refusal(Guarded::Seal)));
@@ -245,7 +245,7 @@ mod tests {
 
         /// The guard is at least as strict as the router, whatever is sent.
         #[test]
-        fn whatever_the_router_takes_for_guarded_is_refused(
+        fn every_path_that_the_router_treats_as_guarded_is_refused(
             path in "(/|%2f|%2F|\\.|%2e|sys|s%79s|seal|se%61l|v1|x|unseal|init){0,9}",
         ) {
             let spelt = format!("/{path}");

@@ -190,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn a_head_is_as_large_as_its_text_and_its_fields() {
+    fn header_size_counts_text_and_fields() {
         let headers = map(&[("x-a", "12345"), ("x-a", ""), ("x-long", &"x".repeat(1000))]);
         let text = 3 + 5 + 3 + 6 + 1000;
         assert_eq!(size(&Uri::from_static("/v1/a?b=c"), &headers), 9 + text + 3 * FIELD);
@@ -198,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn what_any_line_of_connection_names_is_taken_away() {
+    fn headers_listed_in_any_connection_header_are_removed() {
         let pairs =
             [("Connection", "close"), ("Connection", "x-a, X-B"), ("X-A", "1"), ("X-B", "2")];
         let mut headers = map(&pairs);
@@ -207,7 +207,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_client_may_not_say_is_taken_away() {
+    fn headers_that_a_client_may_not_set_are_removed() {
         let names = [
             "Forwarded",
             "X-Forwarded-Host",
@@ -243,7 +243,7 @@ mod tests {
     }
 
     #[test]
-    fn what_the_server_must_know_is_set_whatever_the_client_said() {
+    fn required_headers_override_those_of_the_client() {
         let mut headers = map(&[
             ("connection", "x-vault-no-request-forwarding"),
             ("x-vault-no-request-forwarding", "0"),
@@ -257,7 +257,7 @@ mod tests {
     }
 
     #[test]
-    fn the_certificate_that_a_client_has_proven_takes_the_place_of_what_he_says() {
+    fn the_verified_client_certificate_replaces_the_clients_header() {
         let certificate =
             (&HeaderName::from_static("client-cert"), &HeaderValue::from_static(":AA==:"));
         let mut headers = map(&[("client-cert", ":BB==:"), ("client-cert", ":CC==:")]);
@@ -266,7 +266,7 @@ mod tests {
     }
 
     #[test]
-    fn the_host_is_where_the_client_has_said_it() {
+    fn the_host_is_taken_from_the_clients_request() {
         let none = HeaderMap::new();
         let said = map(&[("host", "a")]);
         let table = [
@@ -284,7 +284,7 @@ mod tests {
     }
 
     #[test]
-    fn cookies_that_came_one_by_one_are_one_header() {
+    fn separate_cookie_headers_are_merged() {
         let mut headers = map(&[("cookie", "a=1"), ("cookie", "b=2; c=3")]);
         to_server(&mut headers, word(), None);
         let cookies: Vec<_> = headers.get_all("cookie").iter().collect();
@@ -292,7 +292,7 @@ mod tests {
     }
 
     #[test]
-    fn the_client_is_the_last_address_that_is_no_trusted_proxy() {
+    fn the_client_is_the_last_address_that_is_not_a_trusted_proxy() {
         let trusted = [Network::parse("10.0.0.0/8").unwrap()];
         let table = [
             ("10.0.0.1", &[][..], "10.0.0.1"),

@@ -60,7 +60,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_longest_of_the_time_that_is_asked_about_is_told() {
+    fn the_longest_hold_in_the_requested_period_is_reported() {
         let (holds, began) = (Holds::default(), Instant::now());
         let at = |seconds| began + Duration::from_secs(seconds);
         assert_eq!(holds.since(began), Waits::default());

@@ -333,7 +333,7 @@ mod tests {
     }
 
     #[test]
-    fn only_an_active_server_leads() {
+    fn only_an_active_server_is_the_leader() {
         let mut play = Play::new();
         assert_eq!(play.record_health(0, false), None);
         assert_eq!(play.record_health(1, true), Some(1));
@@ -342,7 +342,7 @@ mod tests {
     }
 
     #[test]
-    fn a_server_that_does_not_say_how_it_is_goes_on_as_it_was() {
+    fn a_server_that_does_not_report_health_keeps_its_state() {
         let mut play = Play::new();
         play.record_health(0, true);
         play.tracker.record_health(0, HealthAnswer::Unclear, play.now, play.now);
@@ -351,7 +351,7 @@ mod tests {
     }
 
     #[test]
-    fn of_two_active_servers_the_one_that_began_last_leads() {
+    fn of_two_active_servers_the_more_recent_one_is_the_leader() {
         let mut play = Play::new();
         play.record_health(0, true);
         assert_eq!(play.record_health(1, true), Some(1));
@@ -361,7 +361,7 @@ mod tests {
     }
 
     #[test]
-    fn a_refusal_deposes_until_a_later_poll_says_otherwise() {
+    fn a_refusal_deposes_the_leader_until_a_later_poll_confirms_it() {
         let mut play = Play::new();
         play.record_health(0, true);
         let leader = play.tracker.leader().unwrap();
@@ -373,7 +373,7 @@ mod tests {
     }
 
     #[test]
-    fn a_late_refusal_by_an_earlier_leader_is_nothing_new() {
+    fn a_late_refusal_by_an_earlier_leader_is_ignored() {
         let mut play = Play::new();
         play.record_health(0, true);
         let earlier = play.tracker.leader().unwrap();
@@ -383,7 +383,7 @@ mod tests {
     }
 
     #[test]
-    fn servers_come_and_go_and_one_that_is_gone_does_not_lead() {
+    fn servers_are_added_and_removed_and_a_removed_one_is_not_the_leader() {
         let mut play = Play::new();
         play.tracker.set_servers(4, play.now);
         assert_eq!(play.record_health(3, true), Some(3));
@@ -395,7 +395,7 @@ mod tests {
     }
 
     #[test]
-    fn an_excluded_server_does_not_lead() {
+    fn an_excluded_server_is_not_the_leader() {
         let mut play = Play::new();
         play.record_health(0, true);
         play.tracker.exclude(0, play.now);
@@ -406,7 +406,7 @@ mod tests {
     }
 
     #[test]
-    fn servers_are_asked_in_haste_while_nobody_leads_or_a_change_is_under_way() {
+    fn polling_is_fast_while_there_is_no_leader_or_a_change_is_in_progress() {
         let mut play = Play::new();
         let soon = Duration::from_millis(100);
         assert!(play.tracker.pause(0, play.now) < soon);
@@ -423,7 +423,7 @@ mod tests {
     }
 
     #[test]
-    fn a_server_that_says_nothing_is_asked_in_haste_only_once_it_answers() {
+    fn an_unresponsive_server_is_polled_fast_only_once_it_responds() {
         let mut play = Play::new();
         let later = play.now + Duration::from_secs(60);
         play.tracker.record_health(0, HealthAnswer::Nothing, play.now, play.now);
@@ -437,7 +437,7 @@ mod tests {
     }
 
     #[test]
-    fn what_an_excluded_server_says_still_tells_that_it_can_be_reached() {
+    fn a_response_from_an_excluded_server_still_shows_that_it_is_reachable() {
         let mut play = Play::new();
         play.tracker.record_health(0, HealthAnswer::Nothing, play.now, play.now);
         play.tracker.exclude(0, play.now);

@@ -206,7 +206,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_is_known_to_be_safe_is_sent_once_more() {
+    fn only_requests_known_to_be_safe_are_retried() {
         let not_active =
             r#"{"errors":["local node not active but active cluster node not found"]}"#;
         let table = [
@@ -241,7 +241,7 @@ mod tests {
     }
 
     #[test]
-    fn a_write_that_may_have_been_begun_is_not_sent_again_by_who_loses_his_place() {
+    fn a_write_that_a_deposed_leader_may_have_started_is_not_retried() {
         let not_active =
             r#"{"errors":["local node not active but active cluster node not found"]}"#;
         for attempt in [answered(307, ""), answered(500, not_active)] {
@@ -278,12 +278,12 @@ mod tests {
     }
 
     #[test]
-    fn a_read_that_breaks_connections_is_given_up() {
+    fn a_read_that_keeps_breaking_connections_is_abandoned() {
         assert_eq!(decide(Kind::Read, true, Try::Broken, BREAKS), Decision::Give(None));
     }
 
     #[test]
-    fn reads_that_make_something_count_as_writes() {
+    fn reads_with_side_effects_count_as_writes() {
         let table = [
             ("GET", "/v1/secret/data/hello", Kind::Read),
             ("GET", "/v1/secret/data/creds/sts?version=2", Kind::Read),

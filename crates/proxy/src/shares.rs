@@ -64,14 +64,14 @@ mod tests {
     }
 
     #[test]
-    fn a_client_alone_takes_eight_ninths() {
+    fn a_single_client_gets_eight_ninths() {
         assert_eq!(taken(&mut Shares::new(36), 1), 32);
         assert_eq!(taken(&mut Shares::new(4), 1), 3);
         assert_eq!(taken(&mut Shares::new(1), 1), 1);
     }
 
     #[test]
-    fn what_a_greedy_client_leaves_is_there_for_others() {
+    fn capacity_left_by_a_greedy_client_is_available_to_others() {
         let mut shares = Shares::new(36);
         taken(&mut shares, 1);
         assert_eq!(taken(&mut shares, 2), 3);
@@ -80,7 +80,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_given_back_can_be_taken_again() {
+    fn released_capacity_can_be_reused() {
         let mut shares = Shares::new(2);
         assert!(shares.take(1, 2));
         assert!(!shares.take(2, 1));
@@ -91,7 +91,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn never_more_than_the_capacity_and_the_books_agree(
+        fn usage_never_exceeds_the_capacity_and_the_counters_agree(
             capacity in 1u64..100,
             steps in prop::collection::vec((0u8..6, 1u64..20, any::<bool>()), 0..200),
         ) {

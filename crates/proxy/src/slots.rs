@@ -112,7 +112,7 @@ mod tests {
     }
 
     #[test]
-    fn who_had_a_slot_goes_to_the_front() {
+    fn a_request_that_had_a_slot_goes_to_the_front() {
         let mut slots = Slots::new(1);
         slots.wait('a', 1, 1, QueueEnd::Back);
         slots.wait('a', 2, 2, QueueEnd::Front);
@@ -120,7 +120,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_overtakes_his_own_lane() {
+    fn each_lane_is_first_in_first_out() {
         let mut slots = Slots::new(2);
         slots.wait('a', 1, (), QueueEnd::Back);
         assert!(!slots.take('a'));
@@ -142,7 +142,7 @@ mod tests {
     proptest! {
         /// Every waiter gets a slot once all others release theirs, whatever happened before.
         #[test]
-        fn everybody_is_served(
+        fn every_request_is_served(
             capacity in 1u64..12,
             steps in prop::collection::vec((0u8..4, 0u8..4), 0..120),
         ) {

@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn the_end_is_seen_behind_what_nobody_has_read() {
+    async fn a_close_is_detected_behind_unread_data() {
         let (mut socket, mut client) = pair().await;
         let line = socket.line();
         client.write_all(b"unread").await.unwrap();
@@ -130,7 +130,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_does_not_fit_at_once_is_written_later_and_the_end_follows() {
+    async fn buffered_data_is_written_before_the_close() {
         let (mut socket, mut client) = pair().await;
         let sent = vec![7; 8 << 20];
         let writes = async {

@@ -86,7 +86,7 @@ mod tests {
     }
 
     #[test]
-    fn a_request_that_came_too_early_is_trusted_only_without_any_such_character() {
+    fn a_pipelined_request_with_a_fragment_is_detected() {
         let plain = "GET /v1/a HTTP/1.1\r\nhost: x\r\n\r\n";
         assert_eq!(cut(&[plain, plain]), [false, false]);
         assert_eq!(cut(&[plain, "GET /v1/a#b HTTP/1.1\r\nhost: x\r\n\r\n"]), [false, true]);

@@ -53,14 +53,14 @@ impl Layout {
         tag: Option<&str>,
     ) -> Result<(Descriptor, Bytes), StoreError> {
         let index = self.index().await?;
-        let of = |it: &Descriptor| it.annotations.get(TAG).cloned();
+        let tag_of = |it: &Descriptor| it.annotations.get(TAG).cloned();
         let found = match tag {
-            Some(tag) => index.manifests.iter().find(|it| of(it).as_deref() == Some(tag)),
+            Some(tag) => index.manifests.iter().find(|it| tag_of(it).as_deref() == Some(tag)),
             None => {
                 // Companions have no tag, or one derived from their image's digest.
                 let is_image = |it: &&Descriptor| {
                     it.artifact_type.is_none()
-                        && !of(it).is_some_and(|tag| tag.starts_with("sha256-"))
+                        && !tag_of(it).is_some_and(|tag| tag.starts_with("sha256-"))
                 };
                 let mut images = index.manifests.iter().filter(is_image);
                 let first = images.next();

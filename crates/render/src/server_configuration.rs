@@ -343,7 +343,7 @@ mod tests {
     }
 
     #[test]
-    fn one_server_joins_nobody() {
+    fn a_single_server_has_no_peers_to_join() {
         sample::golden("server-1-of-1.json", &configuration(1, 0));
     }
 
@@ -359,7 +359,7 @@ mod tests {
     }
 
     #[test]
-    fn a_server_with_a_seal_names_the_file_of_its_token_and_joins_when_it_is_told_to() {
+    fn a_server_with_a_seal_references_its_token_file_and_joins_on_request() {
         let mut cluster = sample::cluster(3);
         let layout = sample::layout(&cluster);
         let place = &layout.servers[1];
@@ -376,7 +376,7 @@ mod tests {
     }
 
     #[test]
-    fn whom_a_server_would_join_means_nothing_to_one_that_has_joined() {
+    fn join_targets_do_not_affect_a_server_that_has_joined() {
         let now = configuration(3, 0);
         let mut before: Json = serde_json::from_str(&now).unwrap();
         before["storage"]["raft"][JOIN] = json!([{"leader_api_addr": "https://127.0.0.12:8200"}]);
@@ -451,7 +451,7 @@ mod tests {
     }
 
     #[test]
-    fn what_the_document_adds_lies_under_what_vaultyard_sets() {
+    fn vaultyards_settings_override_those_of_the_document() {
         let mut cluster = sample::cluster(1);
         let added = [
             ("max_lease_ttl", Value::Text("24h".to_owned())),

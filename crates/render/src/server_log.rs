@@ -166,7 +166,7 @@ exit status 2
     }
 
     #[test]
-    fn a_reason_has_an_end() {
+    fn a_reason_has_a_maximum_length() {
         assert_eq!(reason(&"ä".repeat(10_000)).unwrap().chars().count(), LONGEST);
     }
 

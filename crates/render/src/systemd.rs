@@ -31,11 +31,11 @@ pub fn systemd_template(program: &str) -> String {
 fn text(cluster: &str, program: &str, document: &str) -> String {
     format!(
         "\
-# Runs as a user of its own that reads nobody's home. Before the first start copy the document to
+# Runs as a dynamic user that cannot read private home directories. Before the first start, copy the document to
 #   {document}
-# and see that this user may read and run
+# and make sure that this user can read and execute
 #   {program}
-# The state is a new one in /var/lib/vaultyard/{cluster}: stop what has the same addresses.
+# The unit creates its own state in /var/lib/vaultyard/{cluster}. Stop any cluster that uses the same addresses.
 [Unit]
 Description=Vaultyard cluster {cluster}
 After=network-online.target

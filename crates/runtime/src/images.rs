@@ -136,7 +136,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn all_that_google_knows_of_an_image_is_read() {
+    async fn all_of_googles_findings_for_an_image_are_read() {
         let (place, image) = ("europe-docker.pkg.dev/p/vault/openbao", Digest::compute(b"image"));
         let occurrence = |id: &str| {
             json!({

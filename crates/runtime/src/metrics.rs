@@ -99,7 +99,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn conditions_are_told_as_they_are_now() {
+    fn metrics_report_the_current_conditions() {
         let rolled_out = |holds, reason| {
             let message = "the rollout is frozen".to_owned();
             Some(Status {

@@ -155,7 +155,7 @@ impl Stores {
     }
 
     fn store(&self, role: Role) -> Option<&dyn KeyStore> {
-        self.outside.iter().find(|(of, _)| *of == role).map(|(_, store)| &**store)
+        self.outside.iter().find(|(store_role, _)| *store_role == role).map(|(_, store)| &**store)
     }
 
     fn us(&self) -> Result<Instance, KeyStorageError> {

@@ -140,7 +140,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_copy_does_not_speak_for_the_original_nor_write_into_its_buckets() {
+    fn a_copy_does_not_act_as_the_original_or_write_to_its_buckets() {
         let document = json!({"metadata": {"name": "vault"}, "spec": {
             "keys": {"store": {"s3": {}}, "encryption": {"awsKms": {}}},
             "dns": {"zone": "example.com", "provider": {"rfc2136": {}}},

@@ -84,7 +84,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_a_killed_program_left_goes_and_what_is_in_use_stays() {
+    fn leftovers_of_a_killed_process_are_removed_and_directories_in_use_stay() {
         let place = tempfile::tempdir().unwrap();
         let (now, later) = (SystemTime::now(), SystemTime::now() + YOUNG * 2);
         let in_use = TemporaryFolder::make_in(place.path(), now).unwrap();

@@ -21,7 +21,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_all_proxies_have_held_is_said_in_one_sentence() {
+    fn the_holds_of_all_proxies_are_summarised_in_one_sentence() {
         let now = |held, longest_seconds| Waits { held, longest_seconds };
         let all = [(2, now(5, 0.25)), (0, now(1, 1.5))];
         assert_eq!(said(all).unwrap(), "4 requests were held, for 1.50 s at most\n");

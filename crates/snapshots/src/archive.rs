@@ -161,12 +161,12 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn a_whole_archive_says_up_to_where_it_goes() {
+    fn a_complete_archive_reports_its_index() {
         assert_eq!(check(&*whole(b"the state")).unwrap(), Meta { index: 4711, term: 3 });
     }
 
     #[test]
-    fn what_is_missing_foreign_or_changed_is_named() {
+    fn missing_unexpected_or_modified_entries_are_reported() {
         let said = |parts: &[(&str, &[u8])]| check(&*packed(parts)).unwrap_err().to_string();
         let good = sums(b"state");
         let good = good.as_bytes();
@@ -188,7 +188,7 @@ pub(crate) mod tests {
 
     proptest! {
         #[test]
-        fn a_byte_that_was_changed_or_an_end_that_is_missing_is_always_noticed(
+        fn a_changed_byte_or_truncation_is_always_detected(
             state in proptest::collection::vec(any::<u8>(), 0..2_000),
             place in any::<prop::sample::Index>(),
             flip in 1u8..,

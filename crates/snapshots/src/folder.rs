@@ -180,7 +180,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_is_the_second_in_which_it_was_begun() {
+    fn a_snapshot_is_named_after_its_start_time() {
         let at = "2026-11-29T22:56:20.9Z".parse().unwrap();
         assert_eq!(Name::at(at).to_string(), "20261129T225620Z");
         assert_eq!(Name::parse("20261129T225620Z"), Some(Name::at(at)));
@@ -190,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_never_finished_goes_after_a_day_and_the_rest_stays() {
+    fn only_unfinished_files_are_removed_after_a_day() {
         let home = tempfile::tempdir().unwrap();
         let folder = Folder::at(home.path().join("snapshots"));
         let now = Timestamp::now();

@@ -45,7 +45,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_place_that_works_is_left_as_it_was_and_one_that_does_not_is_told() {
+    async fn a_working_store_is_left_unchanged_and_a_failing_one_is_reported() {
         let (place, random) = (FakeSnapshots::default(), SeededRandom::new(1));
         assert_eq!(store(&place, &random).await, Ok(()));
         assert_eq!(place.list().await, Ok(Vec::new()));
@@ -55,7 +55,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_place_that_has_what_nobody_made_is_not_used() {
+    async fn a_store_that_already_has_the_probe_object_is_not_used() {
         let (place, random) = (FakeSnapshots::default(), SeededRandom::new(1));
         let mut id = [0; 16];
         assert!(random.fill(&mut id).is_ok());

@@ -290,7 +290,7 @@ impl SnapshotRepository {
         self.permit(elsewhere, |guest, all| guest.may_remove(all, name)).await?;
         // Remove the snapshot last, so that an interrupted removal can be repeated by name.
         for stored in elsewhere.list().await? {
-            if proof(&stored.name).is_some_and(|(of, _)| of == *name) {
+            if proof(&stored.name).is_some_and(|(snapshot, _)| snapshot == *name) {
                 elsewhere.remove(&stored.name).await?;
             }
         }

@@ -89,7 +89,7 @@ mod tests {
     }
 
     #[test]
-    fn one_is_due_when_the_newest_is_old_or_of_the_future() {
+    fn a_snapshot_is_due_when_the_newest_is_old_or_in_the_future() {
         let hour = Duration::from_secs(3600);
         assert!(is_due(None, hour, at(0)));
         assert!(!is_due(Some(at(100)), hour, at(3699)));
@@ -97,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn a_clock_that_was_set_back_has_one_taken_and_not_one_after_the_other() {
+    fn a_clock_set_back_does_not_cause_continuous_snapshots() {
         let (minute, mut all) = (Duration::from_secs(60), vec![kept(9000, true)]);
         for second in 1..200 {
             if is_due(newest(&all, at(second)), minute, at(second)) {
@@ -108,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn in_a_bucket_only_what_the_own_keys_open_and_lies_there_counts() {
+    fn only_this_clusters_snapshots_in_the_bucket_count() {
         let random = SeededRandom::new(2);
         let ours = Generation { attempt: 1, intent: IntentId::random(&random).unwrap() };
         let all = || {
@@ -129,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn the_last_proof_counts_and_not_one_of_the_future() {
+    fn the_last_restore_test_counts_unless_it_is_in_the_future() {
         let verified_at =
             |second, proof| StoredSnapshot { verified_at: Some(at(proof)), ..kept(second, true) };
         let all = [verified_at(1, 50), verified_at(2, 40), kept(3, true), verified_at(4, 9000)];
@@ -138,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_was_taken_by_itself_is_ever_too_much() {
+    fn only_scheduled_snapshots_are_pruned() {
         let mut all: Vec<_> = [1, 2, 3, 4].map(|second| kept(second, second != 2)).into();
         all.push(StoredSnapshot { header: Err(FileError::Changed), ..kept(0, true) });
         let names = |seconds: &[i64]| -> Vec<_> {

@@ -86,7 +86,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_part_of_a_resource_is_asked_for_as_a_part() {
+    fn a_subresource_is_reviewed_as_a_subresource() {
         let kind = Kind::find("apps/v1", "StatefulSet").unwrap();
         let mut act = Act::on("patch", kind, Some("n"), None);
         act.resource += "/scale";

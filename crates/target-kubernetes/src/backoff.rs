@@ -35,7 +35,7 @@ mod tests {
     use crate::error::Reason;
 
     #[test]
-    fn waits_double_up_to_the_longest_and_begin_anew() {
+    fn delays_double_up_to_the_maximum_and_can_be_reset() {
         let mut backoff = Backoff::default();
         let waits: Vec<_> = (0..8).map(|_| backoff.after(None).as_millis()).collect();
         assert_eq!(waits, [200, 400, 800, 1600, 3200, 6400, 10_000, 10_000]);

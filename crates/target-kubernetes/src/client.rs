@@ -349,7 +349,7 @@ users: [{name: u, user: {token: t}}]
     }
 
     #[tokio::test]
-    async fn a_context_that_is_missing_is_told_with_those_that_are_there() {
+    async fn a_missing_context_is_reported_with_the_available_ones() {
         let folder = tempfile::tempdir().unwrap();
         let paths = written(folder.path(), KUBECONFIG);
         let unknown = error(&paths, Some("there")).await.to_string();
@@ -365,7 +365,7 @@ users: [{name: u, user: {token: t}}]
     }
 
     #[tokio::test]
-    async fn an_api_server_that_is_not_there_is_unreachable() {
+    async fn an_absent_api_server_is_unreachable() {
         let folder = tempfile::tempdir().unwrap();
         let paths = written(folder.path(), KUBECONFIG);
         let api = Api::from_kubeconfig(&paths, None).await.unwrap();

@@ -247,7 +247,7 @@ mod tests {
 
     /// An API server that has seen no change to a kind since it started sends nothing, not even bookmarks.
     #[tokio::test(start_paused = true)]
-    async fn a_watch_in_which_nothing_comes_begins_anew_without_an_error() {
+    async fn an_idle_watch_restarts_without_an_error() {
         let watches = Arc::new(AtomicUsize::new(0));
         let counted = watches.clone();
         let api = Api::answered_by(move |request| {

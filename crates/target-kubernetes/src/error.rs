@@ -280,7 +280,7 @@ mod tests {
     }
 
     #[test]
-    fn the_guard_that_refuses_is_told() {
+    fn the_source_of_a_refusal_is_reported() {
         refused(
             "secrets \"a\" is forbidden: User \"u\" cannot get resource \"secrets\" in API group \"\"",
             Refused::Rights,
@@ -302,7 +302,7 @@ mod tests {
     }
 
     #[test]
-    fn a_missing_object_is_told_from_a_missing_kind() {
+    fn a_missing_object_is_distinguished_from_a_missing_kind() {
         let object = json!({"details": {"name": "a", "kind": "secrets"}, "message": "not found"});
         assert_eq!(reason(404, &object), Reason::NotFound);
         let namespace = json!({"details": {"name": "n", "kind": "namespaces"}});
@@ -313,7 +313,7 @@ mod tests {
     }
 
     #[test]
-    fn a_field_that_the_server_does_not_know_is_no_failure_that_passes() {
+    fn an_unknown_field_is_not_a_transient_error() {
         let message = "failed to create typed patch object (/a; /v1, Kind=ConfigMap): .dta: field not \
             declared in schema";
         let expected = Reason::Invalid { message: message.to_owned() };
@@ -321,7 +321,7 @@ mod tests {
     }
 
     #[test]
-    fn an_eviction_that_a_budget_refuses_is_told_from_a_busy_server() {
+    fn an_eviction_refused_by_a_budget_is_distinguished_from_a_busy_server() {
         let says = "The disruption budget vault needs 2 healthy pods and has 2 currently";
         let body = json!({"message": "Cannot evict pod as it would violate the pod's disruption budget.",
             "details": {"causes": [{"reason": "DisruptionBudget", "message": says}]}});
@@ -343,7 +343,7 @@ mod tests {
     }
 
     #[test]
-    fn what_passes_by_itself_says_when_to_try_again() {
+    fn a_transient_error_has_a_retry_delay() {
         let again = |code, body: Value| {
             ApiError { act: String::new(), reason: reason(code, &body) }.again_after()
         };

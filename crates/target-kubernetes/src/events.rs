@@ -55,7 +55,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn events_are_lines_however_they_are_cut() {
+    fn events_are_parsed_regardless_of_chunk_boundaries() {
         let mut read = BytesMut::from("{\"a\":1}\n{\"b\"");
         assert_eq!(line(&mut read), Ok(Some(json!({"a": 1}))));
         assert_eq!(line(&mut read), Ok(None));

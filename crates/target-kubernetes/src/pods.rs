@@ -127,8 +127,8 @@ fn items(value: &Value) -> &[Value] {
 
 /// Returns the container statuses in startup order.
 fn containers(pod: &Value) -> impl Iterator<Item = &Value> {
-    let of = |list| items(&pod["status"][list]).iter();
-    of("initContainerStatuses").chain(of("containerStatuses"))
+    let statuses = |list| items(&pod["status"][list]).iter();
+    statuses("initContainerStatuses").chain(statuses("containerStatuses"))
 }
 
 fn condition<'a>(pod: &'a Value, name: &str) -> Option<&'a Value> {

@@ -103,7 +103,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_object_is_named_for_people_and_for_the_api() {
+    fn an_object_has_a_display_name_and_an_api_path() {
         let reference = Reference::find("apps/v1", "StatefulSet", Some("n"), "vault").unwrap();
         assert_eq!(reference.to_string(), "the StatefulSet vault in the namespace n");
         assert_eq!(reference.path(), "/apis/apps/v1/namespaces/n/statefulsets/vault");

@@ -123,7 +123,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn values_come_back_as_they_were() {
+    fn values_round_trip() {
         let data = Data::from([("a".to_owned(), Zeroizing::new(vec![0, 255, 7]))]);
         let mut secret = json!({"data": encode(&data)});
         assert!(take_data(&mut secret) == data);

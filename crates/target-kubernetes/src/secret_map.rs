@@ -173,13 +173,13 @@ mod tests {
 
     #[test]
     fn a_secret_that_vaultyard_has_written_is_ours_without_labels_too() {
-        let of = |manager: &str| json!({"metadata": {"managedFields": [{"manager": manager}]}});
-        assert!(foreign(&of("kubectl-create"), "vault").is_some());
-        assert_eq!(foreign(&of("vaultyard-certificates-controller"), "vault"), None);
+        let managed_by = |manager: &str| json!({"metadata": {"managedFields": [{"manager": manager}]}});
+        assert!(foreign(&managed_by("kubectl-create"), "vault").is_some());
+        assert_eq!(foreign(&managed_by("vaultyard-certificates-controller"), "vault"), None);
     }
 
     #[test]
-    fn a_patch_replaces_everything_and_holds_only_for_what_was_read() {
+    fn a_patch_replaces_everything_and_requires_the_version_that_was_read() {
         let secret = json!({"metadata": {"resourceVersion": "7"},
             "data": encode(&data(&[("gone", "1"), ("kept", "2")]))});
         let patch = patch(&contents(secret), &data(&[("kept", "2"), ("new", "3")]));

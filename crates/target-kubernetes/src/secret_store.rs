@@ -182,7 +182,7 @@ mod tests {
     }
 
     #[test]
-    fn a_secret_without_its_bytes_is_no_object() {
+    fn a_secret_without_data_is_not_an_object() {
         assert!(matches!(
             look(secret(&[("a", "x")]), &ObjectName::Keys(1)),
             SecretState::Same(None)
@@ -190,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn what_passes_is_retryable_and_what_lasts_is_fatal() {
+    fn transient_errors_are_retryable_and_permanent_ones_are_fatal() {
         let error = |reason| key_storage(ApiError { act: "read it".to_owned(), reason });
         assert!(error(Reason::TooMany { retry_after: std::time::Duration::ZERO }).is_retryable());
         assert!(

@@ -70,7 +70,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_answer_without_token_or_end_is_none() {
+    fn a_response_without_a_token_or_expiry_is_invalid() {
         let answer = |status: Value| token(json!({"status": status}));
         let end = "2026-11-28T12:00:00Z";
         let made = answer(json!({"token": "a.b.c", "expirationTimestamp": end})).unwrap();

@@ -51,7 +51,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_state_is_told_once_however_often_it_is_read() {
+    fn a_state_is_reported_once_however_often_it_is_read() {
         let object = |version: &str| json!({"metadata": {"resourceVersion": version}});
         let mut last_yield = LastYield::default();
         let mut news = |change| last_yield.news(Ok(change)).unwrap();

@@ -27,7 +27,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_tail_begins_where_it_is_told_to() {
+    fn the_tail_starts_at_the_given_offset() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("log");
         std::fs::write(&path, "0123456789").unwrap();

@@ -85,7 +85,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_second_taker_learns_the_process_id_of_the_first() {
+    fn a_second_locker_gets_the_process_id_of_the_first() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("lock");
         std::fs::write(&path, "99999999\n").unwrap();

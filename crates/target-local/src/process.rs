@@ -315,13 +315,13 @@ mod tests {
     }
 
     #[test]
-    fn a_server_that_ended_well_explains_nothing() {
+    fn a_clean_exit_has_no_reason() {
         let exit = explain(ExitStatus::from_raw(0), &words());
         assert_eq!(exit, Exit { code: Some(0), signal: None, reason: None, no_space: false });
     }
 
     #[test]
-    fn a_server_that_failed_says_why() {
+    fn a_failed_server_reports_the_reason() {
         let exit = explain(ExitStatus::from_raw(2 << 8), &words());
         assert_eq!((exit.code, exit.no_space), (Some(2), true));
         assert_eq!(exit.reason, words().reason);

@@ -173,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_kept_is_read_again_and_what_is_damaged_says_what_to_do() {
+    fn a_stored_release_round_trips_and_a_damaged_one_reports_a_remedy() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("release.json");
         assert_eq!(Record::read(&path).unwrap(), None);
@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn a_version_that_never_ran_is_taken_back_like_a_configuration() {
+    fn a_version_that_never_ran_is_rolled_back_like_a_configuration() {
         let old = Record { ran: true, ..record("2.7.1", "{}") };
         let broken = Record::started_as(Some(old.clone()), release("2.7.2", "{}"));
         assert_eq!(broken.stale(&release("2.7.1", "{}")), Some(Stale::Configuration));

@@ -135,7 +135,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn every_setting_that_a_server_cannot_read_is_named() {
+    async fn every_setting_that_a_server_cannot_parse_is_reported() {
         let says = |settings: &Settings| {
             let mut below_zero = settings.values().filter_map(|value| match value {
                 Value::Integer(value) if *value < 0 => Some(value.to_string()),
@@ -151,13 +151,13 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn settings_that_do_not_fit_together_are_refused_together() {
+    async fn conflicting_settings_are_refused_together() {
         let says = |settings: &Settings| (!settings.is_empty()).then(|| "no".to_owned());
         assert_eq!(refused_of(&[("a", 1), ("b", 2)], says).await, "all: no");
     }
 
     #[tokio::test]
-    async fn a_server_that_does_not_start_without_settings_either_refuses_none() {
+    async fn no_setting_is_refused_if_the_server_also_fails_without_them() {
         assert_eq!(refused_of(&[("a", 1)], |_| Some("no".to_owned())).await, "");
     }
 }

@@ -158,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn the_newest_snapshot_and_the_newest_proven_one_are_told() {
+    fn the_newest_snapshot_and_the_newest_verified_one_are_shown() {
         let now = "2026-11-30T12:00:00Z".parse().unwrap();
         let (old, new) = ("2026-11-30T10:00:00Z", "2026-11-30T11:48:00Z");
         assert_eq!(snapshots(&[], now), "none");

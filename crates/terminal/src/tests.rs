@@ -66,7 +66,7 @@ fn ready(servers: usize, zones: usize) -> Status {
             condition("RootTokenRevoked", "logins work and no token has policy root"),
             condition(
                 "KeyBesideData",
-                "key beside data: for trials. Who copies this disk can open it",
+                "key stored with data: a copy of this disk unseals the cluster",
             ),
         ],
         snapshots: None,
@@ -152,7 +152,7 @@ fn one_sealed_server() {
 }
 
 #[test]
-fn nobody_leads() {
+fn a_cluster_without_a_leader() {
     let answers = vec![Ok(ready(3, 3)), Ok(leaderless(ready(3, 3)))];
     golden("leaderless.txt", &text(&seen(answers), 100, 30));
 }
@@ -175,13 +175,13 @@ fn nine_servers() {
 }
 
 #[test]
-fn up_went_away() {
+fn up_has_exited() {
     let answers = vec![Ok(ready(3, 3)), Err("no `vaultyard up` is running on /s".to_owned())];
     golden("gone.txt", &text(&seen(answers), 80, 24));
 }
 
 #[test]
-fn up_was_never_there() {
+fn up_was_never_running() {
     let answers = vec![Err("no `vaultyard up` is running on /s".to_owned())];
     golden("never.txt", &text(&seen(answers), 60, 8));
 }
@@ -199,7 +199,7 @@ fn every_size_can_be_drawn() {
 }
 
 #[test]
-fn the_leader_is_told_without_colours() {
+fn the_leader_is_identifiable_without_colours() {
     let seen = seen(vec![Ok(leaderless(sealed(ready(3, 3), 1))), Ok(ready(3, 3))]);
     let mut terminal = Terminal::new(TestBackend::new(80, 24)).unwrap();
     let picture = Picture { seen: &seen, now: now(), style: Style { colours: false } };
@@ -218,7 +218,7 @@ fn equal_statuses_have_no_changes() {
 }
 
 #[test]
-fn a_leader_that_ends_is_told_in_order() {
+fn a_leader_failure_is_reported_in_order() {
     let texts = |from: &Status, to: &Status| -> Vec<String> {
         between(from, to).iter().map(Change::to_string).collect()
     };
@@ -253,7 +253,7 @@ fn a_leader_that_moves_is_one_change() {
 }
 
 #[test]
-fn servers_that_come_and_go_are_told() {
+fn added_and_removed_servers_are_reported() {
     let texts = |from: usize, to: usize| -> Vec<String> {
         let changes = between(&ready(from, from), &ready(to, to));
         changes.iter().map(Change::to_string).collect()
@@ -263,14 +263,14 @@ fn servers_that_come_and_go_are_told() {
 }
 
 #[test]
-fn unsealing_is_good_news() {
+fn unsealing_is_shown_as_a_positive_change() {
     let changes = between(&sealed(ready(3, 3), 1), &ready(3, 3));
     assert_eq!(changes[0].to_string(), "vault-1: sealed → unsealed");
     assert!(changes.iter().all(|change| change.tone() == Tone::Good));
 }
 
 #[test]
-fn certificate_vote_and_version_are_told_only_when_both_are_known() {
+fn certificate_vote_and_version_changes_are_reported_only_when_both_values_are_known() {
     let mut after = ready(3, 3);
     after.servers[1].version = Some("2.7.3".to_owned());
     after.servers[1].voter = Some(false);
@@ -293,7 +293,7 @@ fn certificate_vote_and_version_are_told_only_when_both_are_known() {
 }
 
 #[test]
-fn conditions_are_told_when_they_come_change_and_go() {
+fn conditions_are_reported_when_they_appear_change_and_disappear() {
     let mut generated = ready(3, 3);
     generated.conditions[1].status = "False".to_owned();
     generated.conditions[2].kind = "GeneratedRootToken".to_owned();
@@ -306,7 +306,7 @@ fn conditions_are_told_when_they_come_change_and_go() {
 }
 
 #[test]
-fn the_absence_of_up_is_told_once_and_so_is_its_return() {
+fn the_absence_and_return_of_up_are_each_reported_once() {
     let silent = || Err("connection refused".to_owned());
     let seen = seen(vec![Ok(ready(3, 3)), silent(), silent(), Ok(ready(3, 3)), silent()]);
     let changes: Vec<_> = seen.changes.iter().map(|(_, change)| change.clone()).collect();

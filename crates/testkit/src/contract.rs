@@ -213,7 +213,7 @@ mod tests {
     use crate::fake_volume::FakeVolume;
 
     #[tokio::test]
-    async fn the_fakes_keep_the_contracts() {
+    async fn the_fakes_satisfy_the_contracts() {
         super::key_store(&FakeStore::default()).await;
         super::snapshot_store(&FakeSnapshots::default()).await;
         super::volume(&FakeVolume::default()).await;

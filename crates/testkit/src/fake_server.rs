@@ -52,7 +52,7 @@ impl Model {
         one.sealed = true;
         self.serial = serial;
         self.splits.insert(serial, (shares, threshold));
-        self.members.retain(|_, of| *of == serial);
+        self.members.retain(|_, member_serial| *member_serial == serial);
         self.members.insert(name.clone(), serial);
         match how {
             Initialising::LosesAnswer => Err(CallError::NoAnswer("timed out".to_owned())),

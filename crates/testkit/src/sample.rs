@@ -23,12 +23,12 @@ use vaultyard_model::{Cluster, ClusterName, DnsName, Namespace, Software, Value,
 /// Never.
 pub fn observed(replicas: u8) -> Observed {
     let at = Timestamp::from_second(1_800_000_000).unwrap();
-    let of = cluster(1);
+    let declared = cluster(1);
     let server = |ordinal: u8| {
         let state = if ordinal == 0 { State::Active } else { State::Standby };
         let seen = ServerSeen {
             process: ProcessSeen::Running { pid: 100 + u32::from(ordinal), since: at },
-            health: Ok(Health { state, version: Some(of.servers.version.clone()) }),
+            health: Ok(Health { state, version: Some(declared.servers.version.clone()) }),
             raft: Some(LeaderSeen {
                 is_self: ordinal == 0,
                 leader_address: "https://127.0.0.11:8200".to_owned(),
@@ -40,10 +40,10 @@ pub fn observed(replicas: u8) -> Observed {
             free_bytes: Some(1 << 30),
             usage: None,
         };
-        (of.name.server(ordinal), seen)
+        (declared.name.server(ordinal), seen)
     };
     let peer =
-        |ordinal| Peer { server: of.name.server(ordinal), voter: true, leader: ordinal == 0 };
+        |ordinal| Peer { server: declared.name.server(ordinal), voter: true, leader: ordinal == 0 };
     Observed {
         at,
         uptime: Duration::ZERO,

@@ -78,10 +78,10 @@ pub fn findings_of_govulncheck(said: &[u8], path: &str, depth: Depth) -> Finding
         messages.map(|it| it.unwrap()["finding"].take()).filter(Value::is_object).collect();
     let place = |it: &Value, field: &str| text(&it["trace"][0][field]).to_owned();
     // For a function, it names an arbitrary module whose path is a prefix of the package (`PackageGraph.findModule`).
-    let has_function = |of: &Value| {
+    let has_function = |entry: &Value| {
         let mut functions =
-            all.iter().filter(|it| it["osv"] == of["osv"] && !place(it, "function").is_empty());
-        let module = place(of, "module");
+            all.iter().filter(|it| it["osv"] == entry["osv"] && !place(it, "function").is_empty());
+        let module = place(entry, "module");
         functions
             .any(|it| place(it, "module") == module || place(it, "package").starts_with(&module))
     };

@@ -159,7 +159,7 @@ impl Kube {
 }
 
 fn state_of<'a>(pod: &'a Value, container: &str) -> Option<&'a Value> {
-    let of = |list: &str| pod["status"][list].as_array().into_iter().flatten();
-    let mut all = of("initContainerStatuses").chain(of("containerStatuses"));
+    let statuses = |list: &str| pod["status"][list].as_array().into_iter().flatten();
+    let mut all = statuses("initContainerStatuses").chain(statuses("containerStatuses"));
     all.find(|state| state["name"] == container)
 }

@@ -36,7 +36,7 @@ fn is_late(cluster: &Kube, time_limit: &str, flags: &[&str], words: &[&str]) {
 }
 
 #[test]
-fn a_cluster_that_nothing_is_in_the_way_of() {
+fn a_cluster_with_all_prerequisites_met() {
     let _machines = Machines::shared();
     let cluster = Kube::declared("");
     let said = cluster.check(&[]);
@@ -50,7 +50,7 @@ fn a_cluster_that_nothing_is_in_the_way_of() {
 }
 
 #[test]
-fn a_zone_that_no_node_is_in() {
+fn a_zone_without_nodes() {
     let _machines = Machines::shared();
     let cluster = Kube::declared("  servers: {zones: [local-a, local-b, elsewhere]}\n");
     refuses(&cluster, &["the zone elsewhere", "spec.servers.zones", "local-a, local-b, local-c"]);
@@ -58,7 +58,7 @@ fn a_zone_that_no_node_is_in() {
 
 /// Briefly changes cluster-scoped objects, so it needs exclusive use of the nodes.
 #[test]
-fn a_definition_or_a_machine_that_does_not_fit() {
+fn an_incompatible_crd_or_machine() {
     let machines = Machines::own();
     let cluster = Kube::declared("");
 
@@ -105,7 +105,7 @@ fn a_definition_or_a_machine_that_does_not_fit() {
 }
 
 #[test]
-fn objects_of_somebody_else_are_taken_over_only_when_that_is_asked_for() {
+fn foreign_objects_are_adopted_only_on_request() {
     let _machines = Machines::shared();
     let cluster = Kube::declared(SINGLE);
     let name = cluster.name();
@@ -144,7 +144,7 @@ fn objects_of_somebody_else_are_taken_over_only_when_that_is_asked_for() {
 }
 
 #[test]
-fn a_quota_that_has_no_room() {
+fn an_exhausted_quota() {
     let _machines = Machines::shared();
     let cluster = Kube::declared(SINGLE);
     let quota = cluster.allow_no_pods();

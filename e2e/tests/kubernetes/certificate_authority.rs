@@ -15,7 +15,7 @@ fn pods(cluster: &Kube) -> Vec<String> {
 }
 
 #[test]
-fn it_comes_without_a_restart_or_a_failed_request() {
+fn a_new_ca_is_rolled_out_without_a_restart_or_a_failed_request() {
     let _machines = Machines::shared();
     let cluster = Kube::patient();
     let before = pods(&cluster);
@@ -42,7 +42,7 @@ fn it_comes_without_a_restart_or_a_failed_request() {
 }
 
 #[test]
-fn one_of_the_company_stands_above_the_certificates() {
+fn a_company_ca_signs_the_certificates() {
     let _machines = Machines::shared();
     let cluster = Kube::declared(&format!(
         "{SINGLE}  certificates: {{servers: {{existingCa: {{certificate: /company.crt, key: /company.key}}}}}}\n"

@@ -10,7 +10,7 @@ const AFTER_A_KILL: Duration = Duration::from_secs(15);
 /// Timeout for a failover after the Lease is released. The goal is two seconds; the rest allows for a busy machine.
 const IN_ORDER: Duration = Duration::from_secs(10);
 
-pub(crate) fn another_leads_after_a_kill_and_at_once_after_an_orderly_end(cluster: &Kube) {
+pub(crate) fn another_takes_over_after_a_kill_and_at_once_after_a_clean_shutdown(cluster: &Kube) {
     cluster.survives(hand_over_and_come_back);
 }
 

@@ -19,50 +19,50 @@ fn goes_through<Part: FnOnce(&Kube)>(cluster: &Kube, part: Part) {
 }
 
 #[test]
-fn of_a_cluster_under_harm() {
+fn scenarios_with_injected_failures() {
     let _machines = Machines::shared();
     let cluster = Kube::new();
-    goes_through(&cluster, kills::processes_are_killed_and_stand_still_and_pods_are_deleted);
+    goes_through(&cluster, kills::processes_are_killed_and_frozen_and_pods_are_deleted);
     goes_through(
         &cluster,
-        keys::objects_that_are_lost_changed_and_rolled_back_are_told_of_and_nothing_is_wiped,
+        keys::lost_changed_and_rolled_back_objects_are_reported_and_nothing_is_wiped,
     );
 }
 
 #[test]
-fn of_a_single_server() {
+fn scenarios_with_a_single_server() {
     let _machines = Machines::shared();
     let cluster = Kube::declared(SINGLE);
     goes_through(
         &cluster,
-        first_run::what_is_rendered_is_applied_by_kubectl_and_brought_up_afterwards,
+        first_run::rendered_objects_are_applied_by_kubectl_and_then_brought_up,
     );
-    goes_through(&cluster, neighbours::what_is_rendered_is_applied_again_and_nothing_changes);
+    goes_through(&cluster, neighbours::reapplying_rendered_objects_changes_nothing);
     goes_through(
         &cluster,
-        neighbours::an_application_logs_in_with_its_service_account_as_the_guides_say,
+        neighbours::an_application_logs_in_with_its_service_account_as_documented,
     );
     goes_through(
         &cluster,
-        controllers::another_leads_after_a_kill_and_at_once_after_an_orderly_end,
+        controllers::another_takes_over_after_a_kill_and_at_once_after_a_clean_shutdown,
     );
     goes_through(&cluster, safety::a_field_that_was_added_with_kubectl_is_removed);
     goes_through(&cluster, safety::a_deleted_login_is_named_and_repaired);
     goes_through(&cluster, pods::an_audit_file_that_has_grown);
-    goes_through(&cluster, volumes::one_grows_under_its_server);
-    goes_through(&cluster, permissions::what_is_not_needed_is_refused);
-    goes_through(&cluster, first_run::what_was_stopped_or_destroyed_comes_back_with_its_data);
+    goes_through(&cluster, volumes::a_volume_is_expanded_under_its_server);
+    goes_through(&cluster, permissions::unneeded_permissions_are_denied);
+    goes_through(&cluster, first_run::a_stopped_or_destroyed_cluster_restarts_with_its_data);
 }
 
 #[test]
-fn of_the_built_in_document() {
+fn scenarios_with_the_default_document() {
     let _machines = Machines::shared();
     let cluster = Kube::new();
-    goes_through(&cluster, first_run::a_cluster_comes_up_takes_a_secret_and_answers);
+    goes_through(&cluster, first_run::a_cluster_starts_stores_a_secret_and_responds);
     goes_through(
         &cluster,
-        drift::edited_and_deleted_objects_come_back_and_a_wrong_document_changes_none,
+        drift::edited_and_deleted_objects_are_restored_and_an_invalid_document_changes_none,
     );
     goes_through(&cluster, safety::a_leader_that_cannot_write_its_audit_file_hands_over);
-    goes_through(&cluster, first_run::it_goes_without_a_trace);
+    goes_through(&cluster, first_run::destroy_leaves_nothing_behind);
 }

@@ -10,7 +10,7 @@ use vaultyard_render::kubernetes::deletion_policy::MAY_BE_DELETED;
 /// Timeout for reverting a change. The goal is one second; the rest allows for a busy machine.
 const SOON: Duration = Duration::from_secs(10);
 
-pub(crate) fn edited_and_deleted_objects_come_back_and_a_wrong_document_changes_none(
+pub(crate) fn edited_and_deleted_objects_are_restored_and_an_invalid_document_changes_none(
     cluster: &Kube,
 ) {
     let name = cluster.name().to_owned();
@@ -26,7 +26,7 @@ fn edits_and_deletes(cluster: &Kube, name: &str) {
     wait("the StatefulSet has three replicas again", SOON, || {
         (cluster.object(&set)?["spec"]["replicas"] == 3).then_some(())
     });
-    let told = cluster.wait_for("told", |status| status.holds("DriftCorrected") == Some(true));
+    let told = cluster.wait_for("reported", |status| status.holds("DriftCorrected") == Some(true));
     let condition = told.conditions.iter().find(|it| it.kind == "DriftCorrected").unwrap();
     let what = "the StatefulSet";
     assert!(condition.message.contains(what), "{}", condition.message);
@@ -71,7 +71,7 @@ fn a_lost_authority(cluster: &Kube, name: &str) {
     let meant = format!("{MAY_BE_DELETED}=true");
     let _ = cluster.kubectl_in(&operations, &["annotate", "secret", &secret, &meant]);
     let _ = cluster.kubectl_in(&operations, &["delete", "secret", &secret]);
-    let status = cluster.wait_for("told", |status| status.reason.contains("is missing or empty"));
+    let status = cluster.wait_for("reported", |status| status.reason.contains("is missing or empty"));
     assert_eq!(status.phase, "Degraded", "{status:#?}");
     let backup = json!({
         "apiVersion": "v1", "kind": "Secret", "type": kept["type"], "data": kept["data"],

@@ -9,7 +9,7 @@ use vaultyard_e2e::kubernetes::Kube;
 use crate::questions;
 
 /// Expects a cluster with the built-in document.
-pub(crate) fn a_cluster_comes_up_takes_a_secret_and_answers(cluster: &Kube) {
+pub(crate) fn a_cluster_starts_stores_a_secret_and_responds(cluster: &Kube) {
     let status = cluster.wait_until_ready();
     assert_eq!(status.target, "kubernetes");
     let mut zones: Vec<_> = status.servers.iter().flat_map(|server| &server.zone).collect();
@@ -36,11 +36,11 @@ pub(crate) fn a_cluster_comes_up_takes_a_secret_and_answers(cluster: &Kube) {
     assert!(again.stderr.contains("objects are up to date"), "{}", again.stderr);
     assert_eq!(cluster.faults_of(&journal), []);
     questions::are_answered_for_each_server(cluster);
-    questions::keys_are_verified_and_handed_to_people(cluster);
+    questions::keys_are_verified_and_exported(cluster);
 }
 
 /// Covers users who review the manifests first or apply them with their own tools.
-pub(crate) fn what_is_rendered_is_applied_by_kubectl_and_brought_up_afterwards(cluster: &Kube) {
+pub(crate) fn rendered_objects_are_applied_by_kubectl_and_then_brought_up(cluster: &Kube) {
     let rendered = cluster.render();
     let apply = |what: &str| {
         let file = cluster.write("rendered.yaml", what);
@@ -58,7 +58,7 @@ pub(crate) fn what_is_rendered_is_applied_by_kubectl_and_brought_up_afterwards(c
 }
 
 /// `destroy` deletes everything except objects of other owners and the namespace that contains them.
-pub(crate) fn it_goes_without_a_trace(cluster: &Kube) {
+pub(crate) fn destroy_leaves_nothing_behind(cluster: &Kube) {
     let name = cluster.name().to_owned();
     let claim = format!("data-{name}-7");
     let theirs = json!({
@@ -90,7 +90,7 @@ pub(crate) fn it_goes_without_a_trace(cluster: &Kube) {
     assert_eq!(again.code, Some(2), "{again:#?}");
 }
 
-pub(crate) fn what_was_stopped_or_destroyed_comes_back_with_its_data(cluster: &Kube) {
+pub(crate) fn a_stopped_or_destroyed_cluster_restarts_with_its_data(cluster: &Kube) {
     let writing = cluster.start_writing();
     writing.wait_for(30);
     let journal = writing.stop();

@@ -38,13 +38,13 @@ fn write_advisory_of_crates(cluster: &Kube) -> String {
 }
 
 #[test]
-fn servers_run_from_the_mirror_and_an_image_with_a_known_flaw_does_not() {
+fn servers_run_from_the_mirror_and_a_vulnerable_image_is_refused() {
     let _machines = Machines::shared();
     let (old, new) = (server_image("openbao", "2.6.2"), server_image("openbao", "2.7.2"));
     let host = new.split('/').next().unwrap();
-    let spec = |version: &str, of: &str| {
+    let spec = |version: &str, path: &str| {
         format!(
-            "  servers: {{replicas: 1, version: {version}}}\n  images: {{mirror: \"{host}/{of}\", policy: {{}}}}\n"
+            "  servers: {{replicas: 1, version: {version}}}\n  images: {{mirror: \"{host}/{path}\", policy: {{}}}}\n"
         )
     };
     let cluster = Kube::declared("");
@@ -92,7 +92,7 @@ fn servers_run_from_the_mirror_and_an_image_with_a_known_flaw_does_not() {
 }
 
 #[test]
-fn a_new_advisory_for_what_runs_is_told_with_the_image_that_fixes_it() {
+fn a_new_advisory_for_a_running_image_is_reported_with_the_fixed_image() {
     let _machines = Machines::shared();
     let (old, new) = (server_image("openbao", "2.7.1"), server_image("openbao", "2.7.2"));
     let (cluster, files) = (Kube::declared(""), Files::serve());

@@ -4,7 +4,7 @@ use vaultyard_e2e::Home;
 use vaultyard_e2e::kubernetes::{Kube, Machines};
 
 #[test]
-fn a_snapshot_of_another_cluster_becomes_one_of_ours_and_a_forced_one_is_undone() {
+fn a_foreign_snapshot_is_imported_and_a_forced_restore_is_undone() {
     let _machines = Machines::shared();
     let (home, other) = (Home::new(), Home::new());
     let (ours, others) = (home.set_up_by_hand(), other.set_up_by_hand());
@@ -33,7 +33,7 @@ fn a_snapshot_of_another_cluster_becomes_one_of_ours_and_a_forced_one_is_undone(
     let name = cluster.vaultyard(&["snapshot", "take"]).done().trim().to_owned();
     let _ =
         bao(&format!("bao operator raft snapshot restore -force {}", others.snapshot.display()));
-    let _ = cluster.wait_for("told", |status| status.reason.contains("vaultyard snapshot restore"));
+    let _ = cluster.wait_for("reported", |status| status.reason.contains("vaultyard snapshot restore"));
     let restored = cluster.vaultyard(&["snapshot", "restore", &name, "--yes", cluster.name()]);
     assert_eq!(restored.code, Some(0), "{restored:#?}\n{}", cluster.all_there_is());
     assert!(cluster.wait_until_ready().is_ready());

@@ -15,7 +15,7 @@ const ENDED: Duration = Duration::from_secs(120);
 pub(crate) const OF_NGINX: &str = "  ingress:\n    className: nginx\n    proxy: {hold: 4m}\n";
 
 /// Expects a cluster declared with [`PATIENT`] and [`OF_NGINX`], and leaves it with only the former.
-pub(crate) fn requests_through_an_ingress_outlast_leaders_and_the_patience_of_nginx(
+pub(crate) fn requests_through_an_ingress_survive_leader_changes_and_nginx_timeouts(
     cluster: &Kube,
 ) {
     let front = cluster.front();
@@ -51,7 +51,7 @@ pub(crate) fn requests_through_an_ingress_outlast_leaders_and_the_patience_of_ng
 /// The controller may write GKE's Ingress, its related objects and Google's monitoring objects, and they route to the
 /// proxies.
 #[test]
-fn what_google_is_told_stands_there_and_leads_to_the_proxies() {
+fn google_resources_are_created_and_route_to_the_proxies() {
     let _machines = Machines::shared();
     let cluster = Kube::declared(
         "  servers: {replicas: 1}\n  ingress: {className: gce}\n  \

@@ -33,14 +33,14 @@ fn stays_sealed(cluster: &Kube, harm: impl FnOnce(&Kube, &[Value; 3]), reasons: 
     harm(cluster, &objects);
     let standby = cluster.standby();
     cluster.delete_pods(&[&standby]);
-    let of = |status: &Status| -> Server {
+    let standby_in = |status: &Status| -> Server {
         status.servers.iter().find(|it| it.name == standby).unwrap().clone()
     };
-    let told = cluster.wait_for("told why it stays sealed", |status| {
-        let why = of(status).why.join(" ");
-        of(status).sealed == Some(true) && reasons.iter().any(|reason| why.contains(reason))
+    let told = cluster.wait_for("reporting why it stays sealed", |status| {
+        let why = standby_in(status).why.join(" ");
+        standby_in(status).sealed == Some(true) && reasons.iter().any(|reason| why.contains(reason))
     });
-    assert_eq!(of(&told).initialized, Some(true), "its data was not touched");
+    assert_eq!(standby_in(&told).initialized, Some(true), "its data was not touched");
     writing.wait_for(30);
     for object in &objects {
         put(cluster, object);
@@ -67,7 +67,7 @@ fn delete(cluster: &Kube, object: &Value) {
 }
 
 /// Runs the scenarios in sequence. The last one replaces the cluster.
-pub(crate) fn objects_that_are_lost_changed_and_rolled_back_are_told_of_and_nothing_is_wiped(
+pub(crate) fn lost_changed_and_rolled_back_objects_are_reported_and_nothing_is_wiped(
     cluster: &Kube,
 ) {
     // The volume of the first initialised server records that keys existed.

@@ -22,8 +22,8 @@ fn survives(cluster: &Kube, harm: impl FnOnce(&Kube)) {
 }
 
 /// Runs the scenarios in sequence.
-pub(crate) fn processes_are_killed_and_stand_still_and_pods_are_deleted(cluster: &Kube) {
-    for harm in [servers_one_by_one_and_all_at_once, a_leader_that_stands_still, unsealers_alone] {
+pub(crate) fn processes_are_killed_and_frozen_and_pods_are_deleted(cluster: &Kube) {
+    for harm in [servers_one_by_one_and_all_at_once, a_frozen_leader, unsealers_alone] {
         survives(cluster, harm);
     }
     pods::are_deleted_with_and_without_their_volumes(cluster);
@@ -40,7 +40,7 @@ fn servers_one_by_one_and_all_at_once(cluster: &Kube) {
 }
 
 /// Freezes the leader, which its unsealer then kills.
-fn a_leader_that_stands_still(cluster: &Kube) {
+fn a_frozen_leader(cluster: &Kube) {
     let leader = cluster.leader();
     cluster.recovers_from(&[&leader], |cluster| {
         cluster.signal(&leader, Container::Server, Signal::STOP);

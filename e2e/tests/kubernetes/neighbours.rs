@@ -7,7 +7,7 @@ use vaultyard_e2e::kubernetes::{Kube, Machines, SINGLE, image};
 use vaultyard_e2e::{Said, wait};
 
 /// Follows the upstream guide: only the API server address and a role, for a ServiceAccount in any namespace.
-pub(crate) fn an_application_logs_in_with_its_service_account_as_the_guides_say(cluster: &Kube) {
+pub(crate) fn an_application_logs_in_with_its_service_account_as_documented(cluster: &Kube) {
     let (name, shop) = (cluster.name(), format!("{}-shop", cluster.name()));
     let _ = cluster.kubectl(&["create", "namespace", &shop]);
     let _ = cluster.kubectl_in(&shop, &["create", "serviceaccount", "web"]);
@@ -27,7 +27,7 @@ pub(crate) fn an_application_logs_in_with_its_service_account_as_the_guides_say(
 }
 
 /// Reapplies the manifests, as Flux and Argo CD do.
-pub(crate) fn what_is_rendered_is_applied_again_and_nothing_changes(cluster: &Kube) {
+pub(crate) fn reapplying_rendered_objects_changes_nothing(cluster: &Kube) {
     let file = cluster.write("again.yaml", &cluster.render());
     let kubectl = |words: &[&str]| {
         Said::from_command(Command::new("kubectl").args(words).args(["--server-side", "-f", &file]))
@@ -39,7 +39,7 @@ pub(crate) fn what_is_rendered_is_applied_again_and_nothing_changes(cluster: &Ku
 }
 
 #[test]
-fn who_lives_in_the_namespace_goes_on_and_is_left_alone_in_the_end() {
+fn other_workloads_in_the_namespace_keep_running_and_survive_destroy() {
     let _machines = Machines::shared();
     let cluster = Kube::declared(SINGLE);
     let name = cluster.name().to_owned();
@@ -79,7 +79,7 @@ fn who_lives_in_the_namespace_goes_on_and_is_left_alone_in_the_end() {
 }
 
 #[test]
-fn the_namespace_that_is_asked_for_counts_for_a_document_too() {
+fn the_requested_namespace_also_applies_to_a_document() {
     let _machines = Machines::shared();
     let cluster = Kube::declared(SINGLE);
     let team = format!("{}-team", cluster.name());
@@ -98,7 +98,7 @@ fn the_namespace_that_is_asked_for_counts_for_a_document_too() {
 
 /// A Kubernetes administrator applies the prerequisites once and grants a team its two namespaces.
 #[test]
-fn the_role_admin_in_two_namespaces_is_enough_for_a_cluster_that_was_prepared() {
+fn the_admin_role_in_two_namespaces_is_enough_for_a_prepared_cluster() {
     let _machines = Machines::shared();
     let cluster = Kube::declared(SINGLE);
     let (name, operations) = (cluster.name().to_owned(), cluster.operations());
@@ -130,7 +130,7 @@ fn the_role_admin_in_two_namespaces_is_enough_for_a_cluster_that_was_prepared() 
 
 /// Deleting the CRD deletes every VaultCluster.
 #[test]
-fn all_clusters_are_declared_again_by_the_up_of_one_and_none_loses_a_server_to_a_cordoned_node() {
+fn one_up_redeclares_all_clusters_and_none_loses_a_server_to_a_cordoned_node() {
     let machines = Machines::own();
     let up = || {
         let cluster = Kube::declared(SINGLE);

@@ -30,7 +30,7 @@ fn while_clients_write(cluster: &Kube, words: &[&str]) -> String {
 }
 
 #[test]
-fn snapshots_are_taken_and_put_back_and_new_shares_open_every_server() {
+fn snapshots_are_taken_and_restored_and_new_shares_unseal_every_server() {
     let _machines = Machines::shared();
     // A rekey is refused during a leader election.
     let cluster = Kube::patient();
@@ -50,13 +50,13 @@ fn snapshots_are_taken_and_put_back_and_new_shares_open_every_server() {
     let status = cluster.vaultyard(&["status"]).done();
     assert!(status.contains("the newest restore-tested one is"), "{status}");
     assert_eq!(throw_away(&cluster), None, "nothing is left of it");
-    a_death_in_a_proof_leaves_nothing(
+    a_crash_during_a_restore_test_leaves_nothing(
         &cluster,
         Container::Unsealer,
         "running the operation exited",
     );
     // The temporary server dies with the prover, and a request to it may fail first.
-    a_death_in_a_proof_leaves_nothing(&cluster, Container::Prover, "Error: ");
+    a_crash_during_a_restore_test_leaves_nothing(&cluster, Container::Prover, "Error: ");
 
     let rekey = ["keys", "rekey", "--yes", cluster.name(), "--key-shares", "3", "--key-threshold"];
     let _ = cluster.wait_until_ready();
@@ -69,7 +69,7 @@ fn snapshots_are_taken_and_put_back_and_new_shares_open_every_server() {
     let all: Vec<_> = all.iter().map(String::as_str).collect();
     cluster.survives(|cluster| cluster.delete_pods(&all));
 
-    a_root_token_is_made_and_told_of(&cluster);
+    a_root_token_is_generated_and_reported(&cluster);
     let other = cluster.vaultyard(&["snapshot", "take"]).done().trim().to_owned();
     let _ = cluster.vaultyard(&["snapshot", "delete", &other, "--yes", cluster.name()]).done();
     let gone = cluster.vaultyard(&["snapshot", "delete", &other, "--yes", cluster.name()]);
@@ -88,7 +88,7 @@ fn snapshots_are_taken_and_put_back_and_new_shares_open_every_server() {
 }
 
 #[test]
-fn a_snapshot_is_restored_by_schedule_and_the_status_says_which() {
+fn a_scheduled_restore_test_is_reported_in_the_status() {
     let _machines = Machines::shared();
     let cluster = Kube::declared_up(
         "  servers: {replicas: 1}\n  snapshots: {interval: 10s, restoreTest: {interval: 10s}}\n",
@@ -103,13 +103,13 @@ fn a_snapshot_is_restored_by_schedule_and_the_status_says_which() {
 }
 
 #[track_caller]
-fn a_root_token_is_made_and_told_of(cluster: &Kube) {
+fn a_root_token_is_generated_and_reported(cluster: &Kube) {
     let token = cluster.vaultyard(&["keys", "generate-root", "--yes", cluster.name()]).done();
     let root = cluster.access().with_token(token.trim());
     assert_eq!(journal::policies(&root), serde_json::json!(["root"]));
-    cluster.wait_for("told of", |status| status.holds("RootTokenRevoked") == Some(false));
+    cluster.wait_for("reported", |status| status.holds("RootTokenRevoked") == Some(false));
     journal::revoke(&root);
-    cluster.wait_for("told of no more", |status| status.holds("RootTokenRevoked") == Some(true));
+    cluster.wait_for("no longer reported", |status| status.holds("RootTokenRevoked") == Some(true));
 }
 
 /// Returns a server whose pod has a temporary server.
@@ -123,11 +123,11 @@ fn throw_away(cluster: &Kube) -> Option<String> {
 }
 
 #[track_caller]
-fn a_death_in_a_proof_leaves_nothing(cluster: &Kube, of: Container, told: &str) {
+fn a_crash_during_a_restore_test_leaves_nothing(cluster: &Kube, container: Container, told: &str) {
     let said = std::thread::scope(|scope| {
         let proving = scope.spawn(|| cluster.vaultyard(&["snapshot", "verify", "--restore"]));
         let at = wait("a temporary server", PROOF, || throw_away(cluster));
-        cluster.signal(&at, of, Signal::KILL);
+        cluster.signal(&at, container, Signal::KILL);
         proving.join().unwrap()
     });
     assert_eq!(said.code, Some(1), "{said:#?}");

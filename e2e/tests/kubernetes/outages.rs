@@ -50,7 +50,7 @@ pub(crate) fn with_a_node_cut_off(machines: &Machines, cluster: &Kube, outage: D
         let node = cluster.node_of(&leader);
         machines.cut(&node);
         let began = Instant::now();
-        let _ = cluster.wait_for("led by another", |status| {
+        let _ = cluster.wait_for("under a new leader", |status| {
             status.leader().is_some_and(|other| other != leader)
         });
         println!("the leader's node cut off: another leads {:?} later", began.elapsed());

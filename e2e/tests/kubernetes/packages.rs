@@ -20,7 +20,7 @@ fn repository() -> String {
 }
 
 #[track_caller]
-fn nobody_has_the_rights_of_an_administrator_any_more(cluster: &Kube, binding: &str) {
+fn no_account_keeps_administrator_permissions(cluster: &Kube, binding: &str) {
     assert_eq!(cluster.object(&["clusterrolebinding", binding]), None);
 }
 
@@ -41,12 +41,12 @@ fn helm_installs_changes_and_removes_a_cluster_and_its_data_stay() {
     assert_ne!(refused.code, Some(0), "{refused:#?}");
     let said = refused.stdout + &refused.stderr;
     assert!(said.contains("spec.servers.replica") && said.contains("replicas"), "{said}");
-    nobody_has_the_rights_of_an_administrator_any_more(&cluster, &binding);
+    no_account_keeps_administrator_permissions(&cluster, &binding);
 
     let one = ["--set", "servers.replicas=1"];
     let installed = install(&one);
     assert_eq!(installed.code, Some(0), "{installed:#?}\n{}", cluster.all_there_is());
-    nobody_has_the_rights_of_an_administrator_any_more(&cluster, &binding);
+    no_account_keeps_administrator_permissions(&cluster, &binding);
     let _ = cluster.wait_until_ready();
     let writing = cluster.start_writing();
     writing.wait_for(20);
@@ -63,7 +63,7 @@ fn helm_installs_changes_and_removes_a_cluster_and_its_data_stay() {
     let kept = "The servers' volumes, the unseal keys and the certificate authority are kept";
     assert!((removed.stdout.clone() + &removed.stderr).contains(kept), "{removed:#?}");
     assert_eq!(cluster.pods(), Some(Vec::new()));
-    nobody_has_the_rights_of_an_administrator_any_more(&cluster, &binding);
+    no_account_keeps_administrator_permissions(&cluster, &binding);
 
     let again = install(&one);
     assert_eq!(again.code, Some(0), "{again:#?}\n{}", cluster.all_there_is());
@@ -71,7 +71,7 @@ fn helm_installs_changes_and_removes_a_cluster_and_its_data_stay() {
 }
 
 #[test]
-fn one_manifest_brings_a_cluster_up_and_gives_its_rights_back() {
+fn one_manifest_installs_a_cluster_and_then_drops_its_permissions() {
     let _machines = Machines::shared();
     let cluster = Kube::declared(SINGLE);
     let name = cluster.name();
@@ -88,7 +88,7 @@ fn one_manifest_brings_a_cluster_up_and_gives_its_rights_back() {
             let job = cluster.object_in("vaultyard-installer", &["job", "vaultyard"]);
             job.is_none().then_some(())
         });
-        nobody_has_the_rights_of_an_administrator_any_more(&cluster, "vaultyard-installer");
+        no_account_keeps_administrator_permissions(&cluster, "vaultyard-installer");
     };
     apply();
     let _ = cluster.wait_until_ready();

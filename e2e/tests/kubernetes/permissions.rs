@@ -9,7 +9,7 @@ use std::process::Command;
 
 use vaultyard_e2e::kubernetes::{Container, Kube};
 
-pub(crate) fn what_is_not_needed_is_refused(cluster: &Kube) {
+pub(crate) fn unneeded_permissions_are_denied(cluster: &Kube) {
     refused::every_account(cluster);
     policy::workloads_that_are_not_vaultyards(cluster);
     policy::pods_with_the_servers_account(cluster);

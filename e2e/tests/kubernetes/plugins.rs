@@ -19,7 +19,7 @@ pub(crate) fn give_login(cluster: &Kube, registry: &Registry) {
 }
 
 #[test]
-fn a_seal_and_a_login_come_to_2_7_as_plugins_and_need_their_registry_once() {
+fn a_seal_and_an_auth_method_become_plugins_in_2_7_and_need_their_registry_once() {
     let _machines = Machines::shared();
     let (registry, radius) = (plugins::registry(BRIDGE.into()), Radius::start(BRIDGE.into()));
     let spec = |plugins: &str| {
@@ -78,7 +78,7 @@ fn a_seal_and_a_login_come_to_2_7_as_plugins_and_need_their_registry_once() {
     let ((), answers) = logging_in(&access, || {
         let tells =
             |it: &Server| it.why.iter().any(|why| why.contains("the plugin auth/radius v2.0.0"));
-        let _ = cluster.wait_for("telling why", |status| status.servers.iter().any(tells));
+        let _ = cluster.wait_for("reporting the reason", |status| status.servers.iter().any(tells));
         let _ = cluster.vaultyard(&["rollback", "--yes"]).done();
     });
     assert_eq!(answers, ["v1.0.0"]);

@@ -63,7 +63,7 @@ fn provide_files(cluster: &Kube, authority: &Authority) {
 }
 
 #[test]
-fn a_name_and_its_certificate_come_by_themselves() {
+fn a_dns_record_and_its_certificate_are_created_automatically() {
     let _machines = Machines::shared();
     let authority = Authority::start(BRIDGE.into());
     let cluster = Kube::declared(&format!(
@@ -121,7 +121,7 @@ fn write_theirs(cluster: &Kube, name: &str) {
 }
 
 #[test]
-fn a_certificate_that_somebody_else_renews_is_served() {
+fn an_externally_renewed_certificate_is_served() {
     let _machines = Machines::shared();
     let secret = "{existing: {secretName: theirs}}";
     let cluster = Kube::declared(&format!(
@@ -154,7 +154,7 @@ fn lead_to_the_proxies(cluster: &Kube, port: u16) {
 }
 
 #[test]
-fn the_proxies_answer_an_authority_that_comes_to_port_80() {
+fn the_proxies_answer_acme_challenges_on_port_80() {
     let _machines = Machines::shared();
     let authority = Authority::start(BRIDGE.into());
     let cluster = Kube::declared(&format!(

@@ -50,7 +50,7 @@ pub(crate) fn are_answered_for_each_server(cluster: &Kube) {
 
 /// Uses the caller's own permissions.
 #[track_caller]
-pub(crate) fn keys_are_verified_and_handed_to_people(cluster: &Kube) {
+pub(crate) fn keys_are_verified_and_exported(cluster: &Kube) {
     let verified = cluster.vaultyard(&["keys", "verify", "--output", "json"]).done();
     let verified: Value = serde_json::from_str(&verified).unwrap();
     assert_eq!((&verified["shares"], &verified["threshold"]), (&json!(5), &json!(3)));

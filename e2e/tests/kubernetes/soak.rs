@@ -48,13 +48,13 @@ type Part = fn(&Machines<'static>, &Kube);
 /// Exclusive use of the nodes blocks all other tests, so these scenarios share one cluster.
 const PARTS: [(&str, Part); 4] = [
     ("nodes are drained", drains::nodes_one_after_the_other),
-    ("a pod of higher priority", drains::a_leader_whose_place_is_taken),
+    ("a pod of higher priority", drains::a_preempted_leader),
     ("a node that takes no pods", pods::a_node_that_cannot_hold_its_pod),
     ("a kubelet is restarted", outages::a_kubelet_is_restarted),
 ];
 
 #[test]
-fn a_cluster_lives_through_what_becomes_of_its_machines() {
+fn a_cluster_survives_node_failures() {
     let machines = Machines::own();
     let cluster = Kube::patient();
     for (what, part) in PARTS {
@@ -73,10 +73,10 @@ fn measured(what: &str, part: impl FnOnce()) {
 }
 
 #[test]
-fn a_cluster_without_rights_asks_for_each_that_it_has() {
+fn a_cluster_needs_each_permission_that_it_is_granted() {
     measured(
         "each right was asked for and given",
-        needed::a_cluster_without_rights_asks_for_each_that_it_has,
+        needed::a_cluster_needs_each_permission_that_it_is_granted,
     );
 }
 
@@ -91,10 +91,10 @@ fn the_transit_engine_of_another_cluster_by_a_token() {
 
 /// The regular tests cover this on a single machine.
 #[test]
-fn a_configuration_comes_to_one_server_after_another_and_one_that_does_not_run_goes_again() {
+fn a_configuration_is_rolled_out_and_a_broken_one_is_rolled_back() {
     measured(
-        "a configuration, one that does not run, and the way back",
-        rollouts::a_configuration_comes_and_one_that_does_not_run_goes_again,
+        "a configuration, a broken one, and its rollback",
+        rollouts::a_configuration_is_rolled_out_and_a_broken_one_is_rolled_back,
     );
 }
 
@@ -112,30 +112,30 @@ fn a_single_server_becomes_three_and_one_again() {
 }
 
 #[test]
-fn servers_come_and_go_and_another_document_comes_in_the_middle() {
+fn scaling_handles_a_document_change_midway() {
     measured(
         "1, 3, 1, 3, 1 and 3 servers, two halfway",
-        scale::another_document_comes_in_the_middle,
+        scale::the_document_changes_while_scaling,
     );
 }
 
 #[test]
-fn a_server_in_a_zone_that_is_given_up_joins_anew_in_another() {
+fn a_server_in_a_removed_zone_rejoins_in_another() {
     measured(
         "another zone, and a new volume",
-        zones::a_server_in_one_that_is_given_up_joins_anew_in_another,
+        zones::a_server_in_a_removed_zone_rejoins_in_another,
     );
 }
 
 #[test]
-fn a_cluster_comes_back_of_which_only_keys_and_a_snapshot_are_left() {
+fn a_cluster_is_recovered_from_only_its_keys_and_a_snapshot() {
     measured("all volumes lost, and brought back", || {
         key_stores::only_keys_and_a_snapshot_are_left_in_a_bucket(false)
     });
 }
 
 #[test]
-fn one_with_auto_unseal_comes_back_too() {
+fn an_auto_unseal_cluster_is_recovered_too() {
     let _machines = Machines::shared();
     key_stores::only_keys_and_a_snapshot_are_left_in_a_bucket(true);
 }
@@ -144,7 +144,7 @@ fn one_with_auto_unseal_comes_back_too() {
 fn vault_in_place_of_openbao() {
     measured(
         "new shares, a snapshot that is proven, another version and back",
-        vault::it_is_kept_given_new_shares_and_changed_there_and_back_without_a_failed_request,
+        vault::vault_is_managed_rekeyed_upgraded_and_rolled_back_without_a_failed_request,
     );
 }
 
@@ -154,7 +154,7 @@ fn servers_of_vault_share_a_bucket() {
 }
 
 #[test]
-fn the_api_server_is_away_for_a_minute() {
+fn the_api_server_is_down_for_a_minute() {
     let machines = Machines::own();
     outages::without_the_api_server(&machines, &Kube::patient(), Duration::from_secs(60));
 }
@@ -210,7 +210,7 @@ fn comes_up_although(point: &str) {
 }
 
 #[test]
-fn controllers_that_are_killed_again_and_again_still_bring_a_cluster_up() {
+fn repeatedly_killed_controllers_still_bring_a_cluster_up() {
     let _machines = Machines::shared();
     let cluster = Kube::declared("");
     let began = Instant::now();

@@ -30,7 +30,7 @@ fn refuses(content: &str, words: &[&str]) {
 }
 
 #[test]
-fn yaml_that_is_none() {
+fn invalid_yaml() {
     refuses("kind: [", &["cluster.yaml"]);
 }
 
@@ -43,7 +43,7 @@ fn a_document_of_another_kind() {
 }
 
 #[test]
-fn a_misspelt_key_and_the_right_word_for_it() {
+fn a_misspelt_key_gets_a_suggestion() {
     let content = document("spec:\n  servers:\n    replica: 3\n");
     refuses(&content, &["cluster.yaml:6", "spec.servers", "replica", "replicas"]);
 }
@@ -55,7 +55,7 @@ fn a_key_given_twice() {
 }
 
 #[test]
-fn all_faults_at_once() {
+fn all_violations_are_reported_at_once() {
     let content = document(
         "spec:\n  servers: {replicas: 2, version: two}\n  keys: {shares: 3, threshold: 4}\n",
     );
@@ -63,7 +63,7 @@ fn all_faults_at_once() {
 }
 
 #[test]
-fn numbers_of_servers_that_form_no_majority() {
+fn invalid_replica_counts() {
     for replicas in ["0", "2", "4", "11", "-1", "three"] {
         let content = document(&format!("spec: {{servers: {{replicas: {replicas}}}}}\n"));
         refuses(&content, &["spec.servers.replicas", "1, 3, 5, 7"]);
@@ -78,7 +78,7 @@ fn thresholds_that_protect_nothing_or_cannot_be_met() {
 }
 
 #[test]
-fn what_a_later_version_will_do() {
+fn features_of_a_later_version() {
     let content = document("spec: {keys: {store: {azureBlob: {}}}}\n");
     refuses(&content, &["azureBlob", "not supported by this version on target local"]);
     let content = document("spec: {keys: {encryption: {azureKeyVault: {}}}}\n");
@@ -114,13 +114,13 @@ fn flags_that_make_no_sense() {
 }
 
 #[test]
-fn a_version_that_is_not_there() {
+fn an_unavailable_version() {
     let content = document("spec: {servers: {version: 9.9.9}}\n");
     refuses(&content, &["9.9.9", "spec.servers.version", "2.7.2"]);
 }
 
 #[test]
-fn a_binary_that_is_none_of_that_version() {
+fn a_binary_of_the_wrong_version() {
     let home = Home::new();
     for (says, missing) in [("OpenBao v2.6.1", "2.6.1"), ("hello", "hello")] {
         let fake = home.write("fake-bao", &format!("#!/bin/sh\necho '{says}'\n"));

@@ -61,7 +61,7 @@ fn deaf(home: &Home, version: &str) {
 
 /// Asserts that a rollout stalls for `reason` at the first server, and is rolled back without a failed request.
 #[track_caller]
-fn comes_to_one_and_goes_again(
+fn reaches_one_server_and_is_rolled_back(
     from: &str,
     to: &str,
     harm: fn(&Home, &str),
@@ -96,20 +96,20 @@ fn comes_to_one_and_goes_again(
 }
 
 #[test]
-fn one_that_serves_but_lags() {
+fn a_version_that_serves_but_lags() {
     let back = ["upgrade", "--to", "2.7.2"];
-    comes_to_one_and_goes_again("2.7.2", "2.7.1", deaf, "it has not caught up", &back);
+    reaches_one_server_and_is_rolled_back("2.7.2", "2.7.1", deaf, "it has not caught up", &back);
 }
 
 /// A minor upgrade can be rolled back until a server of the new version has been the leader.
 #[test]
-fn one_that_does_not_run() {
-    comes_to_one_and_goes_again("2.6.2", "2.7.1", broken, BROKEN, &["rollback"]);
+fn a_version_that_does_not_run() {
+    reaches_one_server_and_is_rolled_back("2.6.2", "2.7.1", broken, BROKEN, &["rollback"]);
 }
 
 /// An election winner has every acknowledged write, but an old server cannot read what a newer minor version wrote
 /// as the leader.
-pub(crate) fn an_old_server_that_is_elected_after_a_new_one_has_led_loses_nothing() {
+pub(crate) fn an_old_server_elected_after_a_new_leader_loses_nothing() {
     let (mut cluster, _) = cluster_of("2.6.2");
     let old = cluster.leader();
     let new = SERVERS.into_iter().rfind(|server| *server != old).unwrap();
@@ -138,7 +138,7 @@ pub(crate) fn an_old_server_that_is_elected_after_a_new_one_has_led_loses_nothin
 
 /// Once a new minor version has been the leader, old servers win elections but cannot become active. Losing the last
 /// new server would leave the cluster without a leader permanently.
-pub(crate) fn where_only_old_servers_are_left_one_of_them_becomes_new_and_leads() {
+pub(crate) fn one_server_is_upgraded_and_becomes_leader_when_only_old_ones_remain() {
     let home = Home::new();
     ["2.6.2", "2.7.1"].iter().for_each(|version| home.has_fetched(version));
     let five = |home: &Home, version| document(home, version, ", replicas: 5");
@@ -176,7 +176,7 @@ pub(crate) fn where_only_old_servers_are_left_one_of_them_becomes_new_and_leads(
 
     std::fs::write(&gone, "").unwrap();
     cluster.kill(&["vault-4"]);
-    cluster.wait_for("another new one leads", |_, status| {
+    cluster.wait_for("another upgraded server is leader", |_, status| {
         let leader = status.servers.iter().find(|server| server.role == "leader");
         leader.is_some_and(|it| it.name != "vault-4" && it.version.as_deref() == Some("2.7.1"))
     });

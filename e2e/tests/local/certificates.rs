@@ -49,7 +49,7 @@ fn servers_serve_new_certificates_without_a_restart_or_a_failed_write() {
 }
 
 #[test]
-fn another_authority_comes_without_a_restart_or_a_failed_write_and_old_snapshots_stay_good() {
+fn a_ca_rotation_needs_no_restart_fails_no_write_and_keeps_old_snapshots_valid() {
     let mut cluster = Cluster::new();
     cluster.wait_until_ready();
     let home = cluster.home();
@@ -108,7 +108,7 @@ fn company(home: &Home) -> String {
 }
 
 #[test]
-fn an_authority_of_the_company_stands_above_the_certificates_and_is_replaced() {
+fn a_company_ca_signs_the_certificates_and_is_replaced() {
     let home = Home::new();
     let root = company(&home);
     let folder = home.folder().display().to_string();

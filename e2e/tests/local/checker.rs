@@ -4,7 +4,7 @@ use vaultyard_e2e::verdict::Fault;
 use vaultyard_e2e::{Cluster, journal};
 
 #[test]
-fn a_planted_loss_and_a_planted_double_are_found() {
+fn an_injected_loss_and_an_injected_duplicate_are_detected() {
     let cluster = Cluster::new();
     let writing = cluster.start_writing();
     writing.wait_for(10);

@@ -6,7 +6,7 @@ const HOUR: i64 = 3_600;
 const DAY: i64 = 24 * HOUR;
 
 #[test]
-fn a_clock_before_or_behind_the_authority_is_refused_by_name_and_nothing_is_changed() {
+fn a_clock_outside_the_cas_validity_is_refused_and_nothing_is_changed() {
     let home = Cluster::new().stop();
     for wrong_by in [-30 * DAY, 20 * 365 * DAY] {
         let before = contents(&home.state());
@@ -24,7 +24,7 @@ fn a_clock_before_or_behind_the_authority_is_refused_by_name_and_nothing_is_chan
 }
 
 #[test]
-fn a_clock_that_jumps_ends_no_server_and_loses_no_request() {
+fn a_clock_jump_stops_no_server_and_loses_no_request() {
     // The CA is a day old, so that it is still valid when the clock is two hours behind.
     let home = Home::new();
     home.set_clock(-DAY);
@@ -38,7 +38,7 @@ fn a_clock_that_jumps_ends_no_server_and_loses_no_request() {
         cluster.wait_until_ready();
     }
     cluster.home().set_clock(-30 * DAY);
-    let status = cluster.wait_for("told of the clock", |_, status| status.phase == "Degraded");
+    let status = cluster.wait_for("reporting the clock problem", |_, status| status.phase == "Degraded");
     assert!(status.reason.contains("the current time is"), "{status:#?}");
     writing.wait_for(100);
     cluster.home().set_clock(0);

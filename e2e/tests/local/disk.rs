@@ -4,11 +4,11 @@ use vaultyard_e2e::journal::Journal;
 use vaultyard_e2e::{Cluster, Disk, Home, SERVERS};
 
 #[test]
-fn a_server_is_not_initialised_while_its_disk_is_small_and_goes_on_when_there_is_room() {
+fn initialisation_waits_until_there_is_enough_disk_space() {
     let home = Home::new();
     let disk = home.put_on_a_disk(&home.state(), 90);
     let mut cluster = Cluster::starting(home, &[]);
-    let status = cluster.wait_for("held back for want of room", |home, _| {
+    let status = cluster.wait_for("blocked by the full disk", |home, _| {
         home.run(&["why", "vault-0"]).stdout.contains("MiB free; initialisation requires")
     });
     assert!(status.servers.iter().all(|server| server.initialized != Some(true)), "{status:#?}");
@@ -63,12 +63,12 @@ fn keeps_everything(cluster: Cluster, journal: &Journal) {
 }
 
 #[test]
-fn a_leader_whose_data_disk_is_full_says_so_while_the_others_go_on() {
+fn a_leader_with_a_full_data_disk_is_reported_while_the_others_continue() {
     let (mut cluster, disks) = on_disks("data");
     let writing = cluster.start_writing();
     writing.wait_for(20);
     let (full, disk) = fill_the_leaders(&mut cluster, &disks);
-    cluster.wait_for("led by another, and aware of the full disk", |home, status| {
+    cluster.wait_for("under a new leader, and reporting the full disk", |home, status| {
         write_much(home);
         let led = status.leader().is_some_and(|leader| leader != full);
         led && home.run(&["why", &full]).stdout.contains("free up space")
@@ -82,7 +82,7 @@ fn a_leader_whose_data_disk_is_full_says_so_while_the_others_go_on() {
 }
 
 /// If there is space for the raft log but not for the data, the server panics, and again after each unseal.
-pub(crate) fn a_server_that_panics_for_want_of_room_says_so_and_nothing_is_wiped() {
+pub(crate) fn a_server_that_panics_on_a_full_disk_is_reported_and_nothing_is_wiped() {
     let home = Cluster::new().stop();
     let disks = put_on_disks(&home, "data");
     let _ = put_on_disks(&home, "data/raft");
@@ -90,7 +90,7 @@ pub(crate) fn a_server_that_panics_for_want_of_room_says_so_and_nothing_is_wiped
     let writing = cluster.start_writing();
     writing.wait_for(20);
     let (full, disk) = fill_the_leaders(&mut cluster, &disks);
-    cluster.wait_for("aware of how it ended", |home, _| {
+    cluster.wait_for("reporting the exit reason", |home, _| {
         write_much(home);
         home.run(&["why", &full]).stdout.contains("no space left")
     });
@@ -110,8 +110,8 @@ fn a_leader_whose_audit_disk_is_full_is_reported_and_hands_over() {
     writing.wait_for(20);
     let (full, disk) = fill_the_leaders(&mut cluster, &disks);
     let about_room = format!("{full}: its disk is nearly full");
-    cluster.wait_for("aware of the full disk", |_, status| status.reason.contains(&about_room));
-    cluster.wait_for("led by another", |_, status| status.leader().is_some_and(|it| it != full));
+    cluster.wait_for("reporting the full disk", |_, status| status.reason.contains(&about_room));
+    cluster.wait_for("under a new leader", |_, status| status.leader().is_some_and(|it| it != full));
     writing.wait_for(20);
 
     disk.empty();

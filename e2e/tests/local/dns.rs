@@ -31,7 +31,7 @@ fn addresses_with_role(status: &Status, role: &str) -> Vec<String> {
 }
 
 #[test]
-fn every_name_is_answered_and_the_leader_has_one_that_follows_it() {
+fn every_name_resolves_and_the_leader_name_follows_the_leader() {
     let mut cluster = Cluster::new();
     let status = cluster.wait_until_ready();
     let proxy = cluster.home().address().to_string();
@@ -44,7 +44,7 @@ fn every_name_is_answered_and_the_leader_has_one_that_follows_it() {
 
     let old = cluster.leader();
     cluster.kill(&[&old]);
-    let status = cluster.wait_for("led by another", |_, status| {
+    let status = cluster.wait_for("under a new leader", |_, status| {
         status.leader().is_some_and(|leader| leader != old)
     });
     let began = Instant::now();
@@ -57,7 +57,7 @@ fn every_name_is_answered_and_the_leader_has_one_that_follows_it() {
 }
 
 #[test]
-fn what_is_not_there_is_denied_with_authority() {
+fn a_missing_name_gets_an_authoritative_negative_answer() {
     let cluster = Cluster::new();
     let absent = dig(&cluster, "nobody.vault.test A").done();
     assert!(absent.contains("status: NXDOMAIN") && absent.contains("SOA"), "{absent}");
@@ -69,7 +69,7 @@ fn what_is_not_there_is_denied_with_authority() {
 }
 
 #[test]
-fn it_speaks_tcp_and_names_itself() {
+fn the_dns_server_supports_tcp_and_resolves_its_own_name() {
     let cluster = Cluster::new();
     let start = dig(&cluster, "+tcp vault.test SOA").done();
     assert!(start.contains("flags: qr aa") && start.contains("ANSWER: 1"), "{start}");

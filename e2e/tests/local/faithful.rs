@@ -73,7 +73,7 @@ fn understood(mut asked: Asked, at: usize) -> Asked {
 }
 
 #[test]
-fn a_real_server_answers_alike_through_the_proxy_and_past_it() {
+fn a_real_server_responds_identically_with_and_without_the_proxy() {
     let (_cluster, access, past) = one_server();
     runtime().block_on(async {
         let mount = json!({"type": "kv", "options": {"version": "2"}});
@@ -93,12 +93,12 @@ fn a_real_server_answers_alike_through_the_proxy_and_past_it() {
         let mut monitor = One(access.tls("http/1.1", None).await);
         monitor.write("GET /v1/sys/health HTTP/1.0\r\n\r\n").await;
         assert_eq!(monitor.answer().await.0, 200);
-        half_of_a_request_is_not_carried_out(&access).await;
-        a_token_has_the_rights_that_were_asked_for(&access).await;
+        a_partial_request_is_not_executed(&access).await;
+        a_token_has_the_requested_permissions(&access).await;
     });
 }
 
-async fn half_of_a_request_is_not_carried_out(access: &Access) {
+async fn a_partial_request_is_not_executed(access: &Access) {
     let two = Two::over(access.tls("h2", None).await).await;
     let mut client = Client::new(access);
     let resets = prop::sample::select(vec![Reason::NO_ERROR, Reason::CANCEL]);
@@ -125,7 +125,7 @@ async fn half_of_a_request_is_not_carried_out(access: &Access) {
 }
 
 /// Regression test: if the body reaches the server empty, the token inherits the caller's policies.
-async fn a_token_has_the_rights_that_were_asked_for(access: &Access) {
+async fn a_token_has_the_requested_permissions(access: &Access) {
     let body = json!({"policies": ["default"], "no_parent": true, "ttl": "5m"}).to_string();
     let asked = Asked {
         method: Method::POST,

@@ -14,7 +14,7 @@ fn proposed(said: &str) -> String {
 }
 
 #[test]
-fn what_up_proposes_works_word_for_word_and_the_secret_survives_a_restart() {
+fn the_commands_that_up_suggests_work_verbatim_and_the_secret_survives_a_restart() {
     let mut cluster = Cluster::new();
     let commands = proposed(&cluster.up().said());
     for word in ["vaultyard status", "vaultyard login", "bao kv put"] {
@@ -29,7 +29,7 @@ fn what_up_proposes_works_word_for_word_and_the_secret_survives_a_restart() {
 }
 
 #[test]
-fn status_tells_programs_everything_that_the_readme_promises() {
+fn json_status_has_everything_that_the_readme_promises() {
     let mut cluster = Cluster::new();
     let status = cluster.wait_until_ready();
 
@@ -55,7 +55,7 @@ fn status_tells_programs_everything_that_the_readme_promises() {
 }
 
 #[test]
-fn an_interrupt_before_it_is_ready_ends_it_with_130_and_the_next_up_works() {
+fn an_interrupt_before_ready_exits_with_130_and_the_next_up_works() {
     let home = Home::new();
     let mut up = home.up(&[]);
     let processes = home.processes();
@@ -90,7 +90,7 @@ fn an_interrupt_while_followers_join_does_not_keep_the_next_up_from_working() {
 }
 
 #[test]
-fn a_second_interrupt_stops_at_once_whatever_is_under_way() {
+fn a_second_interrupt_stops_everything_at_once() {
     let mut cluster = Cluster::new();
     let writing = cluster.start_writing();
     writing.wait_for(20);
@@ -107,7 +107,7 @@ fn a_second_interrupt_stops_at_once_whatever_is_under_way() {
 }
 
 #[test]
-fn detached_it_returns_when_ready_and_down_stops_it() {
+fn a_detached_up_returns_when_ready_and_down_stops_it() {
     let home = Home::new();
     let mut up = home.up(&["--detach"]);
     assert_eq!(up.wait(Duration::from_secs(120)).code(), Some(0), "{}", up.said());

@@ -3,7 +3,7 @@
 use vaultyard_e2e::{Cluster, Home};
 
 #[test]
-fn a_snapshot_of_another_cluster_becomes_one_of_ours() {
+fn a_snapshot_of_another_cluster_is_imported() {
     let home = Home::new();
     let _ = home.set_up_by_hand();
     let address = home.address().to_string();
@@ -50,7 +50,7 @@ fn keys_are_read_from_the_json_that_operator_init_prints() {
 }
 
 #[test]
-fn a_cluster_that_was_given_another_ones_snapshot_by_force_is_led_back() {
+fn a_cluster_recovers_from_a_forced_restore_of_a_foreign_snapshot() {
     let other = Home::new();
     let old = other.set_up_by_hand().snapshot.display().to_string();
     let mut cluster = Cluster::new();
@@ -61,7 +61,7 @@ fn a_cluster_that_was_given_another_ones_snapshot_by_force_is_led_back() {
     let _ = cluster.home().shell(&line(&restore)).done();
 
     let _ =
-        cluster.wait_for("told", |_, status| status.reason.contains("vaultyard snapshot restore"));
+        cluster.wait_for("reported", |_, status| status.reason.contains("vaultyard snapshot restore"));
     let audit = cluster.home().state().join("servers/vault-1/audit.log");
     let written = std::fs::metadata(&audit).unwrap().len();
     let restored = cluster.home().run(&["snapshot", "restore", &name, "--yes", "vault"]);

@@ -23,7 +23,7 @@ fn waits_for_a_person(home: &Home, harm: &str, words: &[&str]) {
 
 /// No data may be lost: the cluster works again once the keys and the key file are restored.
 #[test]
-fn damaged_lost_and_rolled_back_keys_are_told_and_no_server_is_wiped() {
+fn damaged_lost_and_rolled_back_keys_are_reported_and_no_server_is_wiped() {
     let cluster = Cluster::new();
     let writing = cluster.start_writing();
     writing.wait_for(5);
@@ -54,7 +54,7 @@ fn damaged_lost_and_rolled_back_keys_are_told_and_no_server_is_wiped() {
 fn a_root_token_from_the_shares_is_shown_until_it_is_revoked() {
     let mut cluster = Cluster::new();
     let token = cluster.home().run(&["keys", "generate-root", "--yes", "vault"]).done();
-    cluster.wait_for("aware of the root token", |_, status| {
+    cluster.wait_for("reporting the root token", |_, status| {
         status.holds("RootTokenRevoked") == Some(false)
     });
 
@@ -67,7 +67,7 @@ fn a_root_token_from_the_shares_is_shown_until_it_is_revoked() {
 }
 
 #[test]
-fn a_root_token_can_be_made_when_logins_are_lost() {
+fn a_root_token_can_be_generated_when_auth_methods_are_lost() {
     let cluster = Cluster::new();
     let lose = "eval \"$(vaultyard env)\"; vaultyard login; bao auth disable cert";
     let _ = cluster.home().shell(lose).done();
@@ -83,7 +83,7 @@ fn a_root_token_can_be_made_when_logins_are_lost() {
 
 /// The shares must work without Vaultyard, which may be unavailable when they are needed.
 #[test]
-fn shares_that_were_handed_to_people_unseal_a_server_by_hand() {
+fn exported_shares_unseal_a_server_manually() {
     let cluster = Cluster::new();
     let export = "for n in 1 2 3; do age-keygen -o person-$n 2>/dev/null; \
                   people=\"$people --recipient $(age-keygen -y person-$n)\"; done; \

@@ -48,7 +48,7 @@ fn a_killed_leader() {
 }
 
 #[test]
-fn a_leader_that_is_told_to_end() {
+fn a_terminated_leader() {
     survives(leader, |cluster, leader| cluster.signal(leader[0], Signal::TERM));
 }
 
@@ -63,7 +63,7 @@ fn all_killed_at_once() {
 }
 
 #[test]
-fn a_leader_that_stands_still() {
+fn a_frozen_leader() {
     survives(leader, |cluster, leader| cluster.signal(leader[0], Signal::STOP));
 }
 
@@ -77,7 +77,7 @@ fn a_standby_that_loses_its_data() {
 }
 
 #[test]
-fn a_leader_that_loses_its_whole_folder() {
+fn a_leader_that_loses_its_whole_directory() {
     survives(leader, |cluster, leader| {
         let folder = cluster.home().processes().folder_of(leader[0]);
         std::fs::remove_dir_all(folder).expect("the folder is there and can be removed");

@@ -9,7 +9,7 @@ use vaultyard_e2e::{Cluster, Home};
 fn is_told(home: Home, harm: &str, words: &str) -> Home {
     let _ = home.shell(&format!("cd state/servers; {harm}")).done();
     let mut cluster = Cluster::starting(home, &[]);
-    cluster.wait_for("led, and aware of what is wrong", |home, status| {
+    cluster.wait_for("under a leader, and reporting the problem", |home, status| {
         status.leader().is_some() && home.run(&["why", "vault-1"]).stdout.contains(words)
     });
     assert_eq!(cluster.home().processes().server("vault-1"), None);
@@ -17,7 +17,7 @@ fn is_told(home: Home, harm: &str, words: &str) -> Home {
 }
 
 #[test]
-fn a_server_with_the_data_of_another_or_half_of_its_own_is_not_started() {
+fn a_server_with_foreign_or_partial_data_is_not_started() {
     let cluster = Cluster::new();
     let writing = cluster.start_writing();
     writing.wait_for(5);

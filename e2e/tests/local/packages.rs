@@ -98,7 +98,7 @@ fn every_package_has_the_sum_that_is_listed() {
 
 /// The digests in the SBOM and the provenance must match the package.
 #[test]
-fn a_package_comes_with_what_it_holds_and_what_it_was_made_of() {
+fn a_package_has_an_sbom_and_provenance() {
     let read = |ending: &str| -> Value {
         serde_json::from_slice(&std::fs::read(package(ending)).unwrap()).unwrap()
     };
@@ -118,7 +118,7 @@ fn a_package_comes_with_what_it_holds_and_what_it_was_made_of() {
 }
 
 #[test]
-fn a_signature_of_a_package_is_one_for_openssl_too() {
+fn a_package_signature_verifies_with_openssl() {
     let home = Home::new();
     let package = package(".deb").display().to_string();
     let said = home.shell(&format!(

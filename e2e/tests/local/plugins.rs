@@ -52,7 +52,7 @@ fn refused(said: &Said, code: i32, words: &str) {
 }
 
 #[test]
-fn a_seal_and_a_login_come_to_2_7_as_plugins_and_no_login_fails() {
+fn a_seal_and_an_auth_method_become_plugins_in_2_7_and_no_login_fails() {
     let ip = Ipv4Addr::LOCALHOST.into();
     let (registry, radius, home) = (plugins::registry(ip), Radius::start(ip), Home::new());
     let logins = home.write("auth.json", &plugins::login_at(&registry)).display().to_string();
@@ -99,7 +99,7 @@ fn a_seal_and_a_login_come_to_2_7_as_plugins_and_no_login_fails() {
 }
 
 #[test]
-fn another_version_of_a_plugin_is_rolled_out_or_back_and_one_that_nobody_needs_goes() {
+fn a_plugin_version_is_rolled_out_or_back_and_an_unused_one_is_removed() {
     let (home, radius) = (Home::new(), Radius::start(Ipv4Addr::LOCALHOST.into()));
     home.has_fetched("2.6.2");
     let engine = backend("secret", "notes", "v1.0.0", "");
@@ -166,7 +166,7 @@ fn a_seal_whose_new_plugin_does_not_start_costs_one_server_until_it_is_rolled_ba
     let (home, before) = (cluster.home(), cluster.home().processes().servers());
     declare(home, "replicas: 3", &[&kms("v2.0.0", "backend")], &seal);
     refused(&run(home, "apply --yes --timeout 1s"), 4, "the rollout continues");
-    cluster.wait_for("telling why", |_, status| {
+    cluster.wait_for("reporting the reason", |_, status| {
         SERVERS.iter().filter_map(|it| status.last_end(it)).any(|it| it.reason.contains("plugin"))
     });
     let home = cluster.home();

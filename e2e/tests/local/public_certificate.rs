@@ -50,7 +50,7 @@ fn zone(cluster: &Cluster, authority: &Authority) -> String {
 }
 
 #[track_caller]
-fn a_client_who_knows_nothing_of_the_cluster_is_served(cluster: &Cluster, authority: &Authority) {
+fn a_client_without_cluster_configuration_is_served(cluster: &Cluster, authority: &Authority) {
     let access = Access::named(address(cluster, authority), HOST, &authority.pebble.root(), "");
     let mut client = Client::new(&access);
     let answer = tokio::runtime::Runtime::new().unwrap().block_on(client.send(
@@ -62,10 +62,10 @@ fn a_client_who_knows_nothing_of_the_cluster_is_served(cluster: &Cluster, author
 }
 
 #[test]
-fn with_a_proof_in_the_zone_a_name_and_its_certificate_come_by_themselves() {
+fn acme_with_dns01_creates_a_record_and_its_certificate_automatically() {
     let authority = Authority::start(IpAddr::V4(Ipv4Addr::LOCALHOST));
     let cluster = brought_up(&authority, "dns-01", true);
-    a_client_who_knows_nothing_of_the_cluster_is_served(&cluster, &authority);
+    a_client_without_cluster_configuration_is_served(&cluster, &authority);
     // A client that connects by IP address still gets the certificate from the private CA.
     let _ = cluster.home().shell("eval \"$(vaultyard env)\"; bao status").done();
 
@@ -94,7 +94,7 @@ fn with_a_proof_in_the_zone_a_name_and_its_certificate_come_by_themselves() {
     wait("it is served again", Duration::from_secs(20), || {
         (cluster.status()?.holds("PublicCertificate") == Some(true)).then_some(())
     });
-    a_client_who_knows_nothing_of_the_cluster_is_served(&cluster, &authority);
+    a_client_without_cluster_configuration_is_served(&cluster, &authority);
     assert!(orders(&cluster) == before, "another certificate was ordered");
 
     // `destroy` removes all of the cluster's records.
@@ -113,7 +113,7 @@ fn write_existing(home: &Home) -> Vec<u8> {
 }
 
 #[test]
-fn a_certificate_that_somebody_else_renews_is_served_and_each_new_one() {
+fn an_externally_renewed_certificate_is_served_after_each_renewal() {
     let home = Home::new();
     let first = write_existing(&home);
     let (folder, address) = (home.folder().display().to_string(), home.address());
@@ -155,16 +155,16 @@ fn a_name_is_published_at_powerdns() {
 }
 
 #[test]
-fn with_a_proof_on_port_80_the_name_comes_first() {
+fn acme_with_http01_publishes_the_record_first() {
     let authority = Authority::start(IpAddr::V4(Ipv4Addr::LOCALHOST));
     let cluster = brought_up(&authority, "http-01", false);
-    a_client_who_knows_nothing_of_the_cluster_is_served(&cluster, &authority);
+    a_client_without_cluster_configuration_is_served(&cluster, &authority);
     let port = SocketAddr::new(cluster.home().address().into(), authority.pebble.http_port);
     assert!(std::net::TcpStream::connect(port).is_err(), "the port is open only for a proof");
 }
 
 #[test]
-fn with_a_proof_that_a_person_has_written_no_access_to_the_zone_is_needed() {
+fn acme_with_a_manual_challenge_record_needs_no_zone_access() {
     let authority = Authority::start(IpAddr::V4(Ipv4Addr::LOCALHOST));
     let home = Home::new();
     let document = format!(
@@ -179,7 +179,7 @@ fn with_a_proof_that_a_person_has_written_no_access_to_the_zone_is_needed() {
         let message = &status.conditions.iter().find(|it| it.kind == "PublicCertificate")?.message;
         message.rsplit('"').nth(1).filter(|it| it.contains("; accounturi=")).map(str::to_owned)
     };
-    let status = cluster.wait_for("told", |_, status| told(status).is_some());
+    let status = cluster.wait_for("reported", |_, status| told(status).is_some());
     authority.bind.write(&format!("_validation-persist.{HOST}"), &told(&status).unwrap());
     cluster.wait_for("served", |_, status| status.holds("PublicCertificate") == Some(true));
     let shown = Access::named(

@@ -23,7 +23,7 @@ fn number_of_rekeys(home: &Home) -> usize {
 }
 
 #[test]
-fn new_shares_open_every_server_and_no_request_fails() {
+fn new_shares_unseal_every_server_and_no_request_fails() {
     let mut cluster = Cluster::new();
     let refused = [
         (&["keys", "rekey"][..], 5),
@@ -63,7 +63,7 @@ fn new_shares_open_every_server_and_no_request_fails() {
 }
 
 #[test]
-fn a_snapshot_of_before_brings_the_shares_of_its_time_back() {
+fn restoring_an_older_snapshot_reinstates_its_shares() {
     let cluster = Cluster::new();
     let writing = cluster.start_writing();
     writing.wait_for(5);
@@ -96,7 +96,7 @@ fn a_snapshot_of_before_brings_the_shares_of_its_time_back() {
 
 /// Replaces the local key-encryption key, which is meant for evaluation, with age, then drops the former encryption.
 #[test]
-fn the_same_shares_are_encrypted_by_something_else() {
+fn rewrap_encrypts_the_same_shares_with_another_key() {
     let home = Home::new();
     let _ = home.write("vaultyard.yaml", ALONE);
     let cluster = Cluster::from_parts(home, &[]);
@@ -150,7 +150,7 @@ fn declared_in_vain(home: &Home, document: &str, words: &str) {
 
 /// The server is unsealed whichever shares are valid after the crash, and the next rekey succeeds.
 #[test]
-fn a_rekey_that_died_anywhere_costs_nothing() {
+fn a_rekey_survives_a_crash_at_any_step() {
     let home = Home::new();
     let _ = home.write("vaultyard.yaml", ALONE);
     dies_at_each_step(Cluster::from_parts(home, &[]));
@@ -182,7 +182,7 @@ pub(crate) fn dies_at_each_step(mut cluster: Cluster) {
 
 /// The newest stored keys are not valid at that point, and a joining server does not report that.
 #[test]
-fn a_server_that_lost_its_data_joins_while_a_rekey_is_unsettled() {
+fn a_server_that_lost_its_data_joins_during_an_unfinished_rekey() {
     let mut cluster = Cluster::new();
     let dies = "VAULTYARD_FAULT=rekey/store-keys/after vaultyard keys rekey --yes vault || exit $?";
     let said = cluster.home().shell(dies);

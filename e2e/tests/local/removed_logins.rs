@@ -10,7 +10,7 @@ fn as_administrator(cluster: &Cluster, line: &str) {
 }
 
 #[test]
-fn a_version_without_the_logins_that_are_used_is_refused_until_they_are_gone() {
+fn a_version_that_removes_auth_methods_is_refused_while_they_are_in_use() {
     let (mut cluster, _) = cluster_of("2.6.2");
     as_administrator(
         &cluster,

@@ -56,7 +56,7 @@ pub(crate) fn follows(cluster: &mut Cluster, version: &str, servers: &str) {
 }
 
 #[test]
-fn a_new_minor_comes_without_a_failed_request_and_its_way_back_is_a_snapshot() {
+fn a_minor_upgrade_fails_no_request_and_is_rolled_back_from_a_snapshot() {
     let (mut cluster, file) = cluster_of("2.6.2");
     let planned = document(cluster.home(), "2.7.2", "");
     let plan = cluster.home().run(&["plan", "-f", &planned, "--detailed-exitcode"]);
@@ -83,7 +83,7 @@ fn a_new_minor_comes_without_a_failed_request_and_its_way_back_is_a_snapshot() {
 
 /// Another snapshot can be taken until a server of the new version becomes the leader.
 #[test]
-fn a_snapshot_that_is_cut_in_the_middle_is_made_up_for_before_the_new_version_leads() {
+fn an_interrupted_snapshot_is_retaken_before_the_new_version_becomes_leader() {
     let (mut cluster, back) = cluster_of("2.6.2");
     let text = std::fs::read_to_string(&back).unwrap();
     let file = document(cluster.home(), "2.7.2", "");
@@ -106,7 +106,7 @@ fn a_snapshot_that_is_cut_in_the_middle_is_made_up_for_before_the_new_version_le
 }
 
 #[test]
-fn a_patch_release_and_a_configuration_come_and_go() {
+fn a_patch_release_and_a_configuration_are_rolled_out_and_back() {
     let (mut cluster, file) = cluster_of("2.7.1");
     let nothing = cluster.home().run(&["rollback", "-f", &file, "--yes"]);
     assert_eq!(nothing.code, Some(2), "{nothing:#?}");
@@ -146,7 +146,7 @@ fn a_patch_release_and_a_configuration_come_and_go() {
 
 /// A log level reaches all running servers, survives a restart, and can be reset.
 #[test]
-fn a_level_is_taken_over_without_a_restart() {
+fn a_log_level_is_reloaded_without_a_restart() {
     let (mut cluster, _) = cluster_of("2.7.2");
     assert_eq!(journal::log_level(&cluster.access()), "info");
     let before = cluster.home().processes().servers();
@@ -205,7 +205,7 @@ fn snapshots(home: &Home) -> Vec<String> {
 
 /// The servers are killed with Vaultyard. Each restarts with the version it had, and the rollout resumes.
 #[test]
-fn a_rollout_goes_on_where_it_was_when_vaultyard_was_killed() {
+fn a_rollout_resumes_after_vaultyard_is_killed() {
     let (mut cluster, _) = cluster_of("2.7.1");
     let file = document(cluster.home(), "2.7.2", "");
     let late = cluster.home().run(&["apply", "-f", &file, "--yes", "--timeout", "1s"]);
@@ -253,7 +253,7 @@ fn fault_points(home: &Home, steps: &[&str]) -> Vec<String> {
 
 /// The soak tests cover the other fault points.
 #[test]
-fn the_fault_points_of_a_server_that_is_replaced_lead_to_what_is_declared() {
+fn a_server_replacement_converges_after_a_crash_at_each_fault_point() {
     let (cluster, _) = cluster_of("2.7.1");
     let home = cluster.stop();
     let points = fault_points(&home, &["take-snapshot", "renew"]);
@@ -263,15 +263,15 @@ fn the_fault_points_of_a_server_that_is_replaced_lead_to_what_is_declared() {
     assert_eq!(versions(&cluster.wait_until_ready()), ["2.7.2"; 3].map(str::to_owned));
 }
 
-pub(crate) fn every_fault_point_leads_to_what_is_declared() {
+pub(crate) fn a_rollout_converges_after_a_crash_at_every_fault_point() {
     let (cluster, _) = cluster_of("2.7.1");
     let mut home = cluster.stop();
     let points = home.run(&["fault-points", "--of", "rollout"]).done();
-    let of = |steps: &[&str]| fault_points(&home, steps);
+    let step_points = |steps: &[&str]| fault_points(&home, steps);
     // A crash usually changes the leader, so each of these points needs its own rollout.
-    let drain = of(&["drain"]);
+    let drain = step_points(&["drain"]);
     let (version, fewer, more) =
-        (of(&["take-snapshot", "renew"]), of(&["remove-peer", "remove"]), of(&["add"]));
+        (step_points(&["take-snapshot", "renew"]), step_points(&["remove-peer", "remove"]), step_points(&["add"]));
     let all = version.len() + drain.len() + fewer.len() + more.len();
     assert_eq!(all, points.lines().count(), "{points}");
     for (points, version) in

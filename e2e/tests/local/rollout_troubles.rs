@@ -28,7 +28,7 @@ fn stay(home: &Home, before: &[u32]) -> usize {
 }
 
 #[test]
-fn a_leader_that_is_killed_in_the_middle_costs_no_acknowledged_write() {
+fn a_leader_killed_during_a_rollout_loses_no_acknowledged_write() {
     let mut cluster = Cluster::new();
     let before = cluster.home().processes().servers();
     let writing = cluster.start_writing();
@@ -38,14 +38,14 @@ fn a_leader_that_is_killed_in_the_middle_costs_no_acknowledged_write() {
     let leader = cluster.leader();
     cluster.kill(&[&leader]);
     cluster
-        .wait_for("done all the same", |home, status| is_done(status) && stay(home, &before) == 0);
+        .wait_for("done despite the failure", |home, status| is_done(status) && stay(home, &before) == 0);
     writing.wait_for(20);
     assert_eq!(cluster.faults_of(&writing.stop()), []);
 }
 
 /// A process that has decrypted the keys once can still unseal servers with them.
 #[test]
-fn servers_are_changed_while_nobody_decrypts_keys() {
+fn servers_are_changed_while_key_decryption_is_unavailable() {
     let google = Google::start(Ipv4Addr::LOCALHOST.into());
     let home = Home::new().with_environment(google.environment());
     let keys = google.keys();
@@ -80,7 +80,7 @@ fn no_server_is_touched_while_the_disk_of_another_is_full() {
     writing.wait_for(20);
     let full = cluster.standby();
     let disk = fill(&disks, &full);
-    cluster.wait_for("aware of the full disk", |home, _| {
+    cluster.wait_for("reporting the full disk", |home, _| {
         write_much(home);
         home.run(&["why", &full]).stdout.contains("free up space")
     });
@@ -95,7 +95,7 @@ fn no_server_is_touched_while_the_disk_of_another_is_full() {
     assert_eq!(others(&cluster), before);
 
     disk.empty();
-    cluster.wait_for("done once there is room", |home, status| {
+    cluster.wait_for("done once space is free", |home, status| {
         is_done(status) && stay(home, &before) == 0
     });
     let journal = writing.stop();

@@ -3,7 +3,7 @@
 use vaultyard_e2e::Home;
 
 #[test]
-fn the_command_finds_a_cluster_and_its_exit_code_is_the_answer() {
+fn the_command_gets_a_cluster_and_its_exit_code_is_returned() {
     let home = Home::new();
     let said = home.shell(
         "vaultyard run -- sh -c 'bao kv put secret/x a=1 && bao kv get -field=a secret/x; exit 7'",
@@ -14,7 +14,7 @@ fn the_command_finds_a_cluster_and_its_exit_code_is_the_answer() {
 }
 
 #[test]
-fn a_command_that_is_not_there_is_wrong_usage() {
+fn a_missing_command_is_a_usage_error() {
     let home = Home::new();
     let said = home.run(&["run", "--", "no-such-command"]);
     assert_eq!(said.code, Some(2), "{said:#?}");
@@ -23,7 +23,7 @@ fn a_command_that_is_not_there_is_wrong_usage() {
 }
 
 #[test]
-fn what_kills_the_command_is_told_as_a_shell_tells_it() {
+fn a_fatal_signal_is_reported_as_a_shell_reports_it() {
     let said = Home::new().run(&["run", "--", "sh", "-c", "kill -9 $$"]);
     assert_eq!(said.code, Some(137), "{said:#?}");
 }

@@ -90,7 +90,7 @@ fn a_single_server_becomes_three_and_one_again_with_another_configuration() {
 /// The previous servers start first, and the current document is applied afterwards. That does not interrupt
 /// cluster-wide tasks such as a restore test.
 #[test]
-fn what_was_interrupted_goes_on() {
+fn interrupted_scaling_resumes() {
     const TESTED: &str = "}, snapshots: {restoreTest: {interval: 168h}";
     let home = Home::new();
     let file = document(&home, 3, TESTED);
@@ -119,7 +119,7 @@ fn what_was_interrupted_goes_on() {
 }
 
 #[test]
-fn a_taken_address_is_told_before_anything_happens() {
+fn an_address_in_use_is_reported_before_any_change() {
     let home = Home::new();
     let file = document(&home, 3, "");
     let mut cluster = Cluster::from_parts(home, &["-f", &file]);
@@ -135,7 +135,7 @@ fn a_taken_address_is_told_before_anything_happens() {
 
 /// Such a server responds normally, but receives no more writes.
 #[test]
-fn a_server_that_somebody_takes_out_of_raft_joins_anew() {
+fn a_server_removed_from_raft_externally_rejoins() {
     let mut cluster = Cluster::new();
     let standby = cluster.standby();
     let writing = cluster.start_writing();
@@ -144,7 +144,7 @@ fn a_server_that_somebody_takes_out_of_raft_joins_anew() {
         "eval \"$(vaultyard env)\"; vaultyard login > /dev/null 2>&1 && bao operator raft remove-peer {standby}"
     );
     // A server that has just become a voter may be added back automatically.
-    let _ = cluster.wait_for("told", |home, _| {
+    let _ = cluster.wait_for("reported", |home, _| {
         let _ = home.shell(&line).done();
         home.run(&["why", &standby]).stdout.contains("it is not in the raft configuration")
     });

@@ -59,7 +59,7 @@ impl Other {
 }
 
 #[test]
-fn servers_with_a_seal_become_ready_open_themselves_and_have_recovery_keys() {
+fn servers_with_a_seal_unseal_automatically_and_have_recovery_keys() {
     let other = Other::start();
     let mut cluster = Cluster::from_parts(other.opens(), &[]);
     let status = cluster.wait_until_ready();
@@ -98,7 +98,7 @@ fn servers_with_a_seal_become_ready_open_themselves_and_have_recovery_keys() {
 
 /// The snapshot predates both a rekey and the current CA.
 #[test]
-fn servers_with_a_seal_that_have_lost_all_data_come_back_from_a_snapshot() {
+fn servers_with_a_seal_recover_from_a_snapshot_after_losing_all_data() {
     let other = Other::start();
     let cluster = Cluster::from_parts(other.opens(), &[]);
     let _ = with_token(&cluster, "bao secrets enable -path=notes kv; bao write notes/before it=is")
@@ -121,7 +121,7 @@ fn servers_with_a_seal_that_have_lost_all_data_come_back_from_a_snapshot() {
 
 /// The unseal keys become recovery keys.
 #[test]
-fn servers_that_had_none_come_to_a_seal_one_after_another() {
+fn servers_migrate_to_a_seal_one_at_a_time() {
     let other = Other::start();
     let home = other.opens();
     let document = std::fs::read_to_string(home.folder().join("vaultyard.yaml")).unwrap();
@@ -182,7 +182,7 @@ fn give_it_up(cluster: Cluster) {
 }
 
 #[test]
-fn a_death_while_a_server_with_a_seal_is_initialised_ends_in_one_working_cluster() {
+fn a_crash_while_initialising_with_a_seal_ends_in_one_working_cluster() {
     let other = Other::start();
     std::thread::scope(|scope| {
         for step in ["request", "store-keys", "join"] {

@@ -44,7 +44,7 @@ fn destroy_asks_for_the_name_and_then_leaves_nothing() {
 }
 
 #[test]
-fn one_that_still_fetches_says_so_and_can_be_stopped() {
+fn an_up_that_is_still_fetching_reports_it_and_can_be_stopped() {
     let home = Home::new();
     let silent_index = TcpListener::bind((home.address(), 0)).unwrap();
     let index = format!("http://{}/simple", silent_index.local_addr().unwrap());
@@ -69,7 +69,7 @@ fn one_that_still_fetches_says_so_and_can_be_stopped() {
 }
 
 #[test]
-fn check_refuses_what_the_existing_cluster_cannot_follow() {
+fn check_refuses_changes_that_the_existing_cluster_does_not_support() {
     let home = Cluster::new().stop();
     let _ = home.run(&["check"]).done();
     for (changed, words) in [

@@ -63,7 +63,7 @@ fn no_token_is_in_a_file_an_argument_or_an_environment() {
 }
 
 #[test]
-fn nobody_else_can_read_what_is_kept() {
+fn stored_files_are_readable_only_by_their_owner() {
     let home = used().stop();
     for path in everything(&home.state()).into_iter().chain([token_file(&home)]) {
         let mode = fs::symlink_metadata(&path).expect("it is there").permissions().mode();

@@ -8,7 +8,7 @@ use serde_json::Value;
 use vaultyard_e2e::{Cluster, Google, Home, SERVERS, wait};
 
 #[test]
-fn a_snapshot_is_kept_encrypted_and_one_that_was_changed_is_told() {
+fn a_snapshot_is_stored_encrypted_and_a_modified_one_is_reported() {
     let cluster = Cluster::new();
     let home = cluster.home();
     let none = home.run(&["snapshot", "verify"]);
@@ -74,7 +74,7 @@ fn names(home: &Home) -> Vec<String> {
 }
 
 /// Returns the first scheduled snapshot and a manual one taken after it.
-fn one_by_itself_and_one_asked_for(home: &Home) -> (String, String) {
+fn one_scheduled_and_one_requested(home: &Home) -> (String, String) {
     let first = wait("one is taken", Duration::from_secs(60), || names(home).first().cloned());
     // Snapshot names have a resolution of one second.
     let asked = wait("another second has begun", Duration::from_secs(5), || {
@@ -86,14 +86,14 @@ fn one_by_itself_and_one_asked_for(home: &Home) -> (String, String) {
 
 /// A manual snapshot is kept until it is deleted manually.
 #[test]
-fn snapshots_are_taken_by_themselves_and_of_those_the_oldest_go() {
+fn snapshots_are_taken_on_schedule_and_the_oldest_are_pruned() {
     let home = Home::new();
     let document = "apiVersion: vaultyard.dev/v1alpha1\nkind: VaultCluster\nmetadata: {name: vault}\n\
                     spec: {servers: {replicas: 1}, snapshots: {interval: 10s, retain: 1}}\n";
     let _ = home.write("vaultyard.yaml", document);
     let mut cluster = Cluster::from_parts(home, &[]);
     let home = cluster.home();
-    let (first, asked) = one_by_itself_and_one_asked_for(home);
+    let (first, asked) = one_scheduled_and_one_requested(home);
     let left = wait("the first is removed", Duration::from_secs(60), || {
         let names = names(home);
         (!names.contains(&first)).then_some(names)
@@ -113,7 +113,7 @@ fn snapshots_are_taken_by_themselves_and_of_those_the_oldest_go() {
 }
 
 #[test]
-fn a_snapshot_is_restored_by_schedule_and_one_that_was_changed_is_told() {
+fn a_scheduled_restore_test_runs_and_reports_a_modified_snapshot() {
     let home = Home::new();
     let document = "apiVersion: vaultyard.dev/v1alpha1\nkind: VaultCluster\nmetadata: {name: vault}\n\
                     spec: {servers: {replicas: 1}, snapshots: {restoreTest: {interval: 10s}}}\n";
@@ -152,7 +152,7 @@ fn files(home: &Home) -> usize {
 }
 
 #[test]
-fn snapshots_in_a_bucket_are_proven_put_in_place_and_removed_from_there() {
+fn snapshots_in_a_bucket_are_verified_restored_and_deleted() {
     let google = Google::start(Ipv4Addr::LOCALHOST.into());
     let home = Home::new().with_environment(google.environment());
     let document = format!(
@@ -166,7 +166,7 @@ fn snapshots_in_a_bucket_are_proven_put_in_place_and_removed_from_there() {
     assert!(checked.contains(works), "{checked}");
     let mut cluster = Cluster::from_parts(home, &[]);
     let home = cluster.home();
-    let (first, asked) = one_by_itself_and_one_asked_for(home);
+    let (first, asked) = one_scheduled_and_one_requested(home);
     let listed = home.run(&["snapshot", "list"]).done();
     assert!(listed.contains("bucket gs://vault-keys/vault/snapshots"), "{listed}");
     let _ = home.run(&["snapshot", "verify", "--restore", &asked]).done();
@@ -202,7 +202,7 @@ pub(crate) fn with_token(cluster: &Cluster, line: &str) -> vaultyard_e2e::Said {
 }
 
 #[test]
-fn a_restored_cluster_has_the_data_of_its_snapshot_and_goes_on() {
+fn a_restored_cluster_has_the_data_of_its_snapshot_and_keeps_working() {
     let mut cluster = Cluster::new();
     let _ = with_token(&cluster, "bao kv put secret/before it=is").done();
     let name = cluster.home().run(&["snapshot", "take"]).done().trim().to_owned();
@@ -244,7 +244,7 @@ pub(crate) fn lost(cluster: Cluster, more: &str) -> Home {
 }
 
 #[test]
-fn a_cluster_of_which_only_keys_and_a_snapshot_are_left_comes_back() {
+fn a_cluster_is_recovered_from_only_its_keys_and_a_snapshot() {
     let mut cluster = Cluster::new();
     let _ = with_token(&cluster, "bao kv put secret/before it=is").done();
     let name = cluster.home().run(&["snapshot", "take"]).done().trim().to_owned();

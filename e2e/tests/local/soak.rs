@@ -15,8 +15,8 @@ fn every_fault_point_alone_leads_to_a_working_cluster() {
 }
 
 #[test]
-fn every_fault_point_of_a_rollout_leads_to_what_is_declared() {
-    crate::rollout::every_fault_point_leads_to_what_is_declared();
+fn a_rollout_converges_after_a_crash_at_every_fault_point() {
+    crate::rollout::a_rollout_converges_after_a_crash_at_every_fault_point();
 }
 
 #[test]
@@ -25,28 +25,28 @@ fn a_follower_with_data_under_other_keys_is_replaced_whenever_vaultyard_dies() {
 }
 
 #[test]
-fn an_old_server_that_is_elected_after_a_new_one_has_led_loses_nothing() {
-    crate::bad_versions::an_old_server_that_is_elected_after_a_new_one_has_led_loses_nothing();
+fn an_old_server_elected_after_a_new_leader_loses_nothing() {
+    crate::bad_versions::an_old_server_elected_after_a_new_leader_loses_nothing();
 }
 
 #[test]
-fn where_only_old_servers_are_left_one_of_them_becomes_new_and_leads() {
-    crate::bad_versions::where_only_old_servers_are_left_one_of_them_becomes_new_and_leads();
+fn one_server_is_upgraded_and_becomes_leader_when_only_old_ones_remain() {
+    crate::bad_versions::one_server_is_upgraded_and_becomes_leader_when_only_old_ones_remain();
 }
 
 #[test]
-fn a_server_that_panics_for_want_of_room_says_so_and_nothing_is_wiped() {
-    crate::disk::a_server_that_panics_for_want_of_room_says_so_and_nothing_is_wiped();
+fn a_server_that_panics_on_a_full_disk_is_reported_and_nothing_is_wiped() {
+    crate::disk::a_server_that_panics_on_a_full_disk_is_reported_and_nothing_is_wiped();
 }
 
 #[test]
-fn a_patch_release_of_vault_comes_and_goes_without_a_failed_request() {
-    crate::vault::a_patch_release_of_it_comes_and_goes_without_a_failed_request();
+fn a_vault_patch_release_is_rolled_out_and_back_without_a_failed_request() {
+    crate::vault::a_vault_patch_release_is_rolled_out_and_back_without_a_failed_request();
 }
 
 #[test]
 fn servers_that_share_a_bucket_change_their_version_without_a_failed_request() {
-    crate::shared_storage::they_change_their_version_without_a_failed_request();
+    crate::shared_storage::servers_change_their_version_without_a_failed_request();
 }
 
 #[test]
@@ -58,7 +58,7 @@ fn three_servers_restore_and_roll_back_700_mib_under_write_load() {
 
 /// Upgrades Vaultyard itself on one machine: the released binary is replaced, and `restart` switches to the new one.
 #[test]
-fn the_released_program_gives_way_to_this_one_while_clients_write() {
+fn the_released_binary_is_upgraded_to_this_one_while_clients_write() {
     let released = std::env::var_os("VAULTYARD_RELEASED_BIN");
     let released = PathBuf::from(released.expect("`cargo xtask soak --faults` builds it"));
     let home = Home::new();

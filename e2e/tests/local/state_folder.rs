@@ -25,29 +25,29 @@ fn refuses(file: &str, text: &str, words: &[&str]) {
 }
 
 #[test]
-fn one_with_something_else_in_it() {
+fn a_state_directory_with_foreign_files() {
     refuses("letter.txt", "dear", &["letter.txt"]);
 }
 
 #[test]
-fn one_of_a_newer_vaultyard() {
+fn a_state_directory_of_a_newer_vaultyard() {
     refuses("state.json", r#"{"format": 99, "vaultyard": "7.0.0"}"#, &["7.0.0", "99"]);
 }
 
 #[test]
-fn one_whose_record_is_damaged() {
+fn a_state_directory_with_a_damaged_record() {
     refuses("state.json", r#"{"format": 1, "clus"#, &["state.json", "damaged"]);
 }
 
 #[test]
-fn one_of_another_cluster() {
+fn a_state_directory_of_another_cluster() {
     let record = r#"{"format": 1, "cluster": "other", "created": "2026-01-01T00:00:00Z",
                      "vaultyard": "0.1.0"}"#;
     refuses("state.json", record, &["other", "vault"]);
 }
 
 #[test]
-fn places_where_nothing_can_be_written() {
+fn unwritable_state_directories() {
     let home = Home::new();
     let file = home.write("file", "").display().to_string();
     for place in [format!("{file}/state"), file, "/proc/vaultyard-state".to_owned()] {

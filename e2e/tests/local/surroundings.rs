@@ -10,7 +10,7 @@ fn last_command(said: &str) -> &str {
 }
 
 #[test]
-fn printed_commands_work_as_they_stand_whatever_is_in_the_path_and_the_environment() {
+fn printed_commands_work_verbatim_with_any_path_and_environment() {
     let set = [
         ("TMPDIR", "/not/there"),
         ("VAULTYARD_TARGET", ""),

@@ -5,7 +5,7 @@ use std::time::Duration;
 use vaultyard_e2e::Cluster;
 
 #[test]
-fn another_vaultyard_goes_on_with_the_servers_and_without_a_failed_request() {
+fn a_new_vaultyard_process_takes_over_the_servers_without_a_failed_request() {
     let mut cluster = Cluster::new();
     let servers = cluster.home().processes().servers();
     let writing = cluster.start_writing();

@@ -36,7 +36,7 @@ fn wait_until_told(cluster: &mut Cluster, reason: &str, words: &str) {
 }
 
 #[test]
-fn a_new_advisory_for_the_server_that_runs_is_told_with_the_version_that_mends_it() {
+fn a_new_advisory_for_the_running_server_is_reported_with_the_fixed_version() {
     let home = Home::new();
     let _ = home.write("vaultyard.yaml", DOCUMENT);
     let mut cluster = Cluster::from_parts(home, &[]);

@@ -22,15 +22,15 @@ pub(crate) const TOOLS: [Tool; 10] = [
     Tool {
         packages: &[CURL],
         tests: &[
-            ("dns/providers", "a_disabled_record_of_powerdns"),
-            ("e2e/local", "certificates::an_authority_of_the_company"),
+            ("dns/providers", "a_disabled_powerdns_record"),
+            ("e2e/local", "certificates::a_company_ca"),
         ],
     },
     Tool {
         packages: &[OPENSSL],
         tests: &[
             ("certificates/it", "authority::openssl_accepts"),
-            ("e2e/local", "packages::a_signature_of_a_package"),
+            ("e2e/local", "packages::a_package_signature"),
             ("e2e/local", "safety::lock_outs::a_ca_is_verified"),
             ("e2e/local", "safety::lock_outs::a_certificate_that_is_not_valid_yet"),
         ],
@@ -41,33 +41,33 @@ pub(crate) const TOOLS: [Tool; 10] = [
     Tool {
         packages: &[AGE],
         tests: &[
-            ("e2e/local", "keys::shares_that_were_handed"),
-            ("e2e/local", "rekeys::the_same_shares_are_encrypted"),
+            ("e2e/local", "keys::exported_shares"),
+            ("e2e/local", "rekeys::rewrap_encrypts"),
         ],
     },
     Tool { packages: &[SOFTHSM], tests: &[("keys/module", "")] },
     Tool {
         packages: &[BIND, DIG],
         tests: &[
-            ("dns/providers", "a_zone_of_bind"),
+            ("dns/providers", "a_bind_zone"),
             ("dns/providers", "a_server_that_"),
-            ("dns/providers", "proofs_of_a_wildcard"),
+            ("dns/providers", "challenges_for_a_wildcard"),
             ("dns/take_over", ""),
-            ("e2e/local", "public_certificate::with_a_proof_"),
+            ("e2e/local", "public_certificate::acme_with_"),
             ("e2e/local", "safety::ownership::clusters_with_the_same_name"),
         ],
     },
     Tool {
         packages: &[POWERDNS, POWERDNS_ZONES, DIG],
         tests: &[
-            ("dns/providers", "a_zone_of_powerdns"),
-            ("dns/providers", "a_disabled_record_of_powerdns"),
+            ("dns/providers", "a_powerdns_zone"),
+            ("dns/providers", "a_disabled_powerdns_record"),
             ("e2e/local", "public_certificate::a_name_is_published_at_powerdns"),
         ],
     },
     Tool {
         packages: &[REGISTRY, SKOPEO],
-        tests: &[("registry/registries", ""), ("e2e/local", "plugins::a_seal_and_a_login")],
+        tests: &[("registry/registries", ""), ("e2e/local", "plugins::a_seal_and_an_auth_method")],
     },
 ];
 

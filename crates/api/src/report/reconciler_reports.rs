@@ -83,7 +83,7 @@ mod tests {
 
     /// Uses the format of unsealers at commit 6dde5c0.
     #[test]
-    fn what_another_version_tells_is_read_as_far_as_it_is_known() {
+    fn known_fields_of_another_versions_report_are_read() {
         let reconciler = |waiting: Option<&str>| json!({"lastSuccess": null, "waiting": waiting, "stuck": false, "begun": true});
         let reported = json!({"access": reconciler(None), "schedule": reconciler(Some("no room")), "later": 1});
         let reported: ReconcilerReports = serde_json::from_value(reported).unwrap();
@@ -94,7 +94,7 @@ mod tests {
     }
 
     #[test]
-    fn every_field_is_told_that_an_earlier_controller_needs() {
+    fn a_report_has_every_field_that_an_older_controller_needs() {
         let reported = serde_json::to_value(ReconcilerReports::from(&Reports::default())).unwrap();
         for field in ["unsealer", "access", "logins", "custody", "certificates"] {
             assert_eq!(reported[field]["begun"], false, "{field}");

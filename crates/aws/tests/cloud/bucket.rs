@@ -5,7 +5,7 @@ use vaultyard_testkit::contract;
 use crate::emulator::Emulator;
 
 #[tokio::test]
-async fn a_bucket_keeps_the_contract_of_a_key_store() {
+async fn a_bucket_satisfies_the_key_store_contract() {
     let emulator = Emulator::start().await;
     // The contract test is meaningful only if the emulator supports conditional writes.
     let url = format!("{}/{BUCKET}/by-hand", emulator.url());
@@ -21,7 +21,7 @@ async fn a_bucket_keeps_the_contract_of_a_key_store() {
 }
 
 #[tokio::test]
-async fn a_bucket_keeps_the_contract_of_a_place_for_snapshots() {
+async fn a_bucket_satisfies_the_snapshot_store_contract() {
     let emulator = Emulator::start().await;
     let inner = emulator.store(BUCKET, "clusters/vault/inner");
     assert!(matches!(inner.create(&ObjectName::Keys(1), b"1").await, Ok(Create::Created(_))));
@@ -29,7 +29,7 @@ async fn a_bucket_keeps_the_contract_of_a_place_for_snapshots() {
 }
 
 #[tokio::test]
-async fn two_folders_of_a_bucket_are_apart() {
+async fn two_prefixes_of_a_bucket_are_isolated() {
     let emulator = Emulator::start().await;
     let (one, other) = (emulator.store(BUCKET, "one"), emulator.store(BUCKET, "one/more"));
     assert_eq!(one.create(&ObjectName::Keys(1), b"1").await, Ok(Create::Created(1)));
@@ -39,7 +39,7 @@ async fn two_folders_of_a_bucket_are_apart() {
 }
 
 #[tokio::test]
-async fn a_bucket_that_is_not_there_is_an_error_and_not_an_empty_one() {
+async fn a_missing_bucket_is_an_error_and_not_an_empty_store() {
     let emulator = Emulator::start().await;
     let store = emulator.store("no-such-bucket", "vault");
     let fatal = |result: Result<(), KeyStorageError>| {
@@ -52,7 +52,7 @@ async fn a_bucket_that_is_not_there_is_an_error_and_not_an_empty_one() {
 }
 
 #[tokio::test]
-async fn a_store_that_does_not_answer_may_do_so_later() {
+async fn an_unresponsive_store_is_a_retryable_error() {
     let emulator = Emulator::start().await;
     let store = emulator.store(BUCKET, "vault");
     drop(emulator);

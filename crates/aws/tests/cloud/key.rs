@@ -10,7 +10,7 @@ fn data_key() -> Secret {
 }
 
 #[tokio::test]
-async fn a_key_of_kms_keeps_the_contract_of_a_key_encryption() {
+async fn a_kms_key_satisfies_the_key_encryption_contract() {
     let emulator = Emulator::start().await;
     let key = emulator.key(&emulator.new_key().await);
     contract::key_encryption(&key).await;
@@ -18,7 +18,7 @@ async fn a_key_of_kms_keeps_the_contract_of_a_key_encryption() {
 }
 
 #[tokio::test]
-async fn what_an_alias_encrypted_opens_when_it_names_another_key() {
+async fn ciphertext_still_decrypts_after_its_alias_moves_to_another_key() {
     let emulator = Emulator::start().await;
     let (old, new) = (emulator.new_key().await, emulator.new_key().await);
     let name = json!({"AliasName": "alias/vault", "TargetKeyId": old});
@@ -31,7 +31,7 @@ async fn what_an_alias_encrypted_opens_when_it_names_another_key() {
 }
 
 #[tokio::test]
-async fn a_key_that_is_missing_is_said() {
+async fn a_missing_key_is_reported() {
     let emulator = Emulator::start().await;
     let missing = emulator.key("alias/none").wrap_key(&data_key(), b"c").await;
     let Err(KeyStorageError::Fatal(text)) = missing else { panic!("{missing:?}") };
@@ -39,7 +39,7 @@ async fn a_key_that_is_missing_is_said() {
 }
 
 #[tokio::test]
-async fn a_service_that_does_not_answer_may_do_so_later() {
+async fn an_unresponsive_service_is_a_retryable_error() {
     let emulator = Emulator::start().await;
     let key = emulator.key(&emulator.new_key().await);
     drop(emulator);

@@ -43,7 +43,7 @@ fn key(at: &Service) -> AwsKms {
 }
 
 #[tokio::test]
-async fn what_passes_of_a_bucket_is_retryable_and_what_lasts_is_fatal() {
+async fn transient_bucket_errors_are_retryable_and_permanent_ones_are_fatal() {
     for (status, code, retryable) in [
         (503, "SlowDown", true),
         (500, "InternalError", true),
@@ -63,7 +63,7 @@ async fn what_passes_of_a_bucket_is_retryable_and_what_lasts_is_fatal() {
 }
 
 #[tokio::test]
-async fn a_reader_who_may_not_see_the_bucket_cannot_take_an_object_for_missing() {
+async fn a_reader_without_bucket_access_does_not_treat_an_object_as_missing() {
     let answer = |request: Request<Bytes>| match *request.method() {
         Method::HEAD => xml(403, ""),
         _ => xml(404, "NoSuchKey"),
@@ -75,7 +75,7 @@ async fn a_reader_who_may_not_see_the_bucket_cannot_take_an_object_for_missing()
 }
 
 #[tokio::test]
-async fn an_object_is_created_on_the_condition_that_there_is_none() {
+async fn an_object_is_created_only_if_it_does_not_exist() {
     let answer = |request: Request<Bytes>| {
         let condition = request.headers().get("if-none-match");
         assert_eq!(condition.map(|value| value.as_bytes()), Some(b"*".as_slice()));
@@ -89,7 +89,7 @@ async fn an_object_is_created_on_the_condition_that_there_is_none() {
 }
 
 #[tokio::test]
-async fn what_passes_of_a_key_is_retryable_and_what_lasts_is_fatal() {
+async fn transient_key_errors_are_retryable_and_permanent_ones_are_fatal() {
     for (status, code, retryable) in [
         (400, "ThrottlingException", true),
         (500, "KMSInternalException", true),
@@ -108,7 +108,7 @@ async fn what_passes_of_a_key_is_retryable_and_what_lasts_is_fatal() {
 }
 
 #[tokio::test]
-async fn a_service_that_used_another_key_is_not_believed() {
+async fn a_response_for_another_key_is_rejected() {
     let answer = json!({"KeyId": format!("{ARN}5"), "Plaintext": "AAAA"});
     let service = Service::serve(move |_| json(200, &answer)).await;
     let wrapped = WrappedKey { key_id: ARN.to_owned(), bytes: vec![1] };
@@ -183,7 +183,7 @@ fn locks(request: &Request<Bytes>) -> Option<Response<Full<Bytes>>> {
 }
 
 #[tokio::test]
-async fn a_bucket_that_locks_its_objects_is_given_their_checksums() {
+async fn uploads_include_checksums_for_buckets_with_object_lock() {
     let answer = |request: Request<Bytes>| {
         let sum = request.headers().get("content-md5").cloned();
         // The MD5 of `{}`.
@@ -197,7 +197,7 @@ async fn a_bucket_that_locks_its_objects_is_given_their_checksums() {
 
 /// S3 may send status 200 before it knows the outcome.
 #[tokio::test]
-async fn an_object_of_parts_is_there_when_it_is_seen_and_not_when_its_answer_began_well() {
+async fn a_multipart_upload_succeeds_only_when_the_object_is_visible() {
     for (listed, expected) in [(vec![("a", PIECE as u64 + 1)], true), (vec![("a", 1)], false)] {
         let answer = move |request: Request<Bytes>| {
             let query = request.uri().query().unwrap_or_default().to_owned();

@@ -78,8 +78,8 @@ pub fn hold(record: &Record, directory: &str, names: &[DnsName], now: Timestamp)
 }
 
 /// Returns the backoff after `count` consecutive failures of one kind.
-fn pause(of: Failed, count: usize) -> SignedDuration {
-    let (first, most): (i64, i64) = match of {
+fn pause(kind: Failed, count: usize) -> SignedDuration {
+    let (first, most): (i64, i64) = match kind {
         // Usually transient.
         Failed::Service | Failed::Own => (5, 600),
         Failed::Proof => (30, 3_600),
@@ -159,14 +159,14 @@ mod tests {
     }
 
     #[test]
-    fn an_authority_is_left_alone_as_long_as_it_says() {
+    fn the_delay_that_the_acme_server_requests_is_respected() {
         let not_before = Some(at(7_200));
         let rate_limited = Outcome::Failed { of: Failed::RateLimited, not_before };
         assert_eq!(until(&record(&[(0, rate_limited)]), "https://a.example/", 700), Some(7_200));
     }
 
     #[test]
-    fn the_last_order_that_an_authority_allows_is_left_for_a_person() {
+    fn the_last_order_within_the_rate_limit_is_reserved_for_an_operator() {
         let day = 86_400;
         let issued: Vec<_> = (0..4).map(|it| (it * day, Outcome::Issued)).collect();
         assert_eq!(until(&record(&issued), LETS_ENCRYPT, 4 * day), Some(7 * day));

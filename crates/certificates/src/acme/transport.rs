@@ -146,7 +146,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn other_chains_are_named_by_links() {
+    fn alternate_chains_are_read_from_link_headers() {
         let mut headers = HeaderMap::new();
         let kind = "application/pem-certificate-chain; charset=utf-8";
         headers.insert(CONTENT_TYPE, kind.parse().unwrap());
@@ -164,7 +164,7 @@ mod tests {
     }
 
     #[test]
-    fn how_long_to_wait_is_said_in_seconds_or_as_a_date() {
+    fn retry_after_is_parsed_as_seconds_or_a_date() {
         let now = Timestamp::from_second(784_111_777).unwrap();
         for (value, seconds) in [
             ("120", Some(120)),

@@ -92,11 +92,11 @@ mod tests {
     fn entries() -> Entries {
         let data = [("a.crt", "one"), ("b.crt", "two")];
         let text = |text: &str| Zeroizing::new(text.as_bytes().to_vec());
-        Entries::new("Secret s", data.map(|(name, of)| (name.to_owned(), text(of))).into())
+        Entries::new("Secret s", data.map(|(name, content)| (name.to_owned(), text(content))).into())
     }
 
     #[test]
-    fn only_another_text_counts_as_a_change() {
+    fn only_different_content_counts_as_a_change() {
         let mut entries = entries();
         entries.write("a.crt", b"one", Access::Public).unwrap();
         assert!(!entries.changed());
@@ -106,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn a_copy_knows_whether_something_was_left_out() {
+    fn a_copy_that_omits_entries_counts_as_changed() {
         assert!(!entries().copy_of(|_| true).changed());
         let fewer = entries().copy_of(|name| name == "a.crt");
         assert!(fewer.changed());

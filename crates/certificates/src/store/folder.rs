@@ -87,7 +87,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_folder_is_made_private_also_when_it_was_open() {
+    fn an_existing_directory_is_made_private() {
         let temporary = tempfile::tempdir().unwrap();
         let path = temporary.path().join("a/b");
         let mut folder = Folder::new(&path);

@@ -30,7 +30,7 @@ fn refused(damage: impl FnOnce(&Scene)) -> AuthorityError {
 }
 
 #[test]
-fn the_files_are_private_and_a_second_opening_changes_nothing() {
+fn the_files_are_private_and_reopening_changes_nothing() {
     let scene = Scene::new();
     scene.authority();
     let first = contents(&scene);
@@ -48,7 +48,7 @@ fn the_files_are_private_and_a_second_opening_changes_nothing() {
 }
 
 #[test]
-fn each_authority_signs_for_one_usage() {
+fn each_ca_signs_for_one_usage() {
     let scene = Scene::new();
     let authority = scene.authority();
     let [root, servers, clients] = authority.certificates();
@@ -67,7 +67,7 @@ fn each_authority_signs_for_one_usage() {
 }
 
 #[test]
-fn a_certificate_lost_in_a_crash_is_made_for_the_key_that_is_there() {
+fn a_certificate_lost_in_a_crash_is_reissued_for_the_existing_key() {
     for lost in ["root.crt", "servers.crt", "clients.crt"] {
         let scene = Scene::new();
         scene.authority();
@@ -88,7 +88,7 @@ fn a_certificate_lost_in_a_crash_is_made_for_the_key_that_is_there() {
 }
 
 #[test]
-fn a_key_that_is_gone_is_named() {
+fn a_missing_key_is_reported() {
     let error = refused(|scene| fs::remove_file(scene.path("ca/clients.key")).unwrap());
     assert!(matches!(&error, AuthorityError::KeyMissing { key, .. }
         if key.to_string().ends_with("/ca/clients.key")));
@@ -111,7 +111,7 @@ fn a_damaged_file_is_named() {
 }
 
 #[test]
-fn a_key_of_another_certificate_is_named() {
+fn a_mismatched_key_is_reported() {
     let error = refused(|scene| {
         fs::copy(scene.path("ca/clients.key"), scene.path("ca/servers.key")).unwrap();
     });
@@ -120,7 +120,7 @@ fn a_key_of_another_certificate_is_named() {
 }
 
 #[test]
-fn a_leaf_is_no_authority() {
+fn a_leaf_is_not_accepted_as_a_ca() {
     let error = refused(|scene| {
         let (leaf, _) = scene.ensure("vault-0", &wanted(Usage::Server));
         fs::copy(leaf.certificate_file(), scene.path("ca/servers.crt")).unwrap();
@@ -130,7 +130,7 @@ fn a_leaf_is_no_authority() {
 }
 
 #[test]
-fn an_authority_below_another_root_is_named() {
+fn a_ca_under_another_root_is_reported() {
     let other = Scene::new();
     other.authority();
     let error = refused(|scene| {
@@ -152,7 +152,7 @@ fn a_lost_root_is_not_replaced_by_a_second_one() {
 }
 
 #[test]
-fn an_authority_outside_its_validity_issues_nothing() {
+fn a_ca_outside_its_validity_period_issues_nothing() {
     let scene = Scene::new();
     let authority = scene.authority();
     for now in [scene.after(-1), scene.after(6 * 366)] {
@@ -187,7 +187,7 @@ fn openssl_verify(scene: &Scene, folder: &str, ca: &str, options: &[&str]) -> (b
 }
 
 #[test]
-fn openssl_accepts_the_chains_for_what_they_are_good_for_and_nothing_else() {
+fn openssl_accepts_the_chains_only_for_their_intended_purpose() {
     let scene = Scene::new();
     scene.ensure("server", &wanted(Usage::Server));
     scene.ensure("client", &wanted(Usage::Client));

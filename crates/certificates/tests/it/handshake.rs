@@ -65,7 +65,7 @@ impl Drop for Serving {
 }
 
 #[tokio::test]
-async fn the_handshake_shows_each_certificate_as_soon_as_it_is_served() {
+async fn the_handshake_presents_each_certificate_as_soon_as_it_is_served() {
     let scene = Scene::new();
     let (old, new) = (leaf(&scene, "old", Usage::Server), leaf(&scene, "new", Usage::Server));
     let resolver = Arc::new(Swappable::new(&old.pair().unwrap()).unwrap());
@@ -86,7 +86,7 @@ async fn the_handshake_shows_each_certificate_as_soon_as_it_is_served() {
 }
 
 #[tokio::test]
-async fn what_is_not_trusted_or_has_another_name_is_refused() {
+async fn an_untrusted_or_misnamed_certificate_is_refused() {
     let (scene, other) = (Scene::new(), Scene::new());
     let resolver = Swappable::new(&leaf(&scene, "s", Usage::Server).pair().unwrap()).unwrap();
     let serving = Serving::open(Arc::new(resolver)).await;
@@ -100,7 +100,7 @@ async fn what_is_not_trusted_or_has_another_name_is_refused() {
 }
 
 #[tokio::test]
-async fn a_client_leaf_proves_no_server() {
+async fn a_client_leaf_cannot_authenticate_a_server() {
     let scene = Scene::new();
     let mut wanted = wanted(Usage::Client);
     wanted.dns_names = crate::scene::wanted(Usage::Server).dns_names;
@@ -151,7 +151,7 @@ async fn only_a_client_leaf_logs_in() {
 }
 
 #[tokio::test]
-async fn a_server_that_says_nothing_is_given_up_after_the_deadline() {
+async fn a_silent_server_times_out_at_the_deadline() {
     let scene = Scene::new();
     let silent = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = silent.local_addr().unwrap();

@@ -22,7 +22,7 @@ fn a_leaf_is_issued_once_and_kept() {
 }
 
 #[test]
-fn a_name_that_is_wanted_twice_is_no_reason_for_another_leaf() {
+fn a_duplicate_host_name_does_not_cause_a_reissue() {
     let scene = Scene::new();
     let mut wanted = wanted(Usage::Server);
     wanted.dns_names.extend(wanted.dns_names.clone());
@@ -32,7 +32,7 @@ fn a_name_that_is_wanted_twice_is_no_reason_for_another_leaf() {
 }
 
 #[test]
-fn the_key_is_for_its_owner_alone_and_the_chain_leads_to_the_root() {
+fn the_key_is_private_and_the_chain_ends_at_the_root() {
     let scene = Scene::new();
     let (leaf, _) = scene.ensure("vault-0", &wanted(Usage::Client));
     let key = fs::metadata(leaf.key_file()).unwrap();
@@ -47,7 +47,7 @@ fn the_key_is_for_its_owner_alone_and_the_chain_leads_to_the_root() {
 }
 
 #[test]
-fn it_is_renewed_at_two_thirds_of_its_lifetime_with_another_serial_and_key() {
+fn a_leaf_is_renewed_at_two_thirds_of_its_lifetime_with_a_new_serial_and_key() {
     let scene = Scene::new();
     let (old, _) = scene.ensure("vault-0", &wanted(Usage::Server));
     let ensure_after = |days| scene.ensure_at("vault-0", &wanted(Usage::Server), scene.after(days));
@@ -61,7 +61,7 @@ fn it_is_renewed_at_two_thirds_of_its_lifetime_with_another_serial_and_key() {
 }
 
 #[test]
-fn it_is_issued_anew_when_the_files_do_not_fit_each_other() {
+fn a_leaf_is_reissued_when_its_files_do_not_match() {
     let scene = Scene::new();
     scene.ensure("one", &wanted(Usage::Server));
     scene.ensure("two", &wanted(Usage::Server));
@@ -77,7 +77,7 @@ fn it_is_issued_anew_when_the_files_do_not_fit_each_other() {
 }
 
 #[test]
-fn it_is_issued_anew_when_another_authority_issued_it() {
+fn a_leaf_from_another_ca_is_reissued() {
     let (scene, other) = (Scene::new(), Scene::new());
     other.authority();
     other.ensure("vault-0", &wanted(Usage::Server));
@@ -88,7 +88,7 @@ fn it_is_issued_anew_when_another_authority_issued_it() {
 }
 
 #[test]
-fn when_none_can_be_issued_the_old_one_stays() {
+fn the_old_leaf_stays_when_issuing_fails() {
     let scene = Scene::new();
     let (old, _) = scene.ensure("vault-0", &wanted(Usage::Server));
     let failed = scene.ensure_at("vault-0", &wanted(Usage::Server), scene.after(6 * 366));
@@ -97,7 +97,7 @@ fn when_none_can_be_issued_the_old_one_stays() {
 }
 
 #[test]
-fn there_is_none_in_an_empty_folder() {
+fn an_empty_directory_has_no_leaf() {
     let scene = Scene::new();
     assert!(matches!(Leaf::load(&scene.path("nowhere")), Err(LeafError::None { .. })));
 }

@@ -56,7 +56,7 @@ fn leaves_are_issued_once_and_then_nothing_changes() {
 }
 
 #[test]
-fn only_the_leaf_that_is_no_longer_right_is_issued_anew() {
+fn only_the_outdated_leaf_is_reissued() {
     let scene = Scene::new();
     let content = content(&scene, &["a", "b"]);
     let mut data = run(&scene, Data::new(), &content, scene.now).entries.into_data();
@@ -72,7 +72,7 @@ fn only_the_leaf_that_is_no_longer_right_is_issued_anew() {
 }
 
 #[test]
-fn entries_that_nobody_asks_for_are_left_out_and_another_root_is_put_right() {
+fn unwanted_entries_are_dropped_and_a_wrong_root_is_corrected() {
     let scene = Scene::new();
     let two = content(&scene, &["a", "b"]);
     let mut data = run(&scene, Data::new(), &two, scene.now).entries.into_data();
@@ -88,7 +88,7 @@ fn entries_that_nobody_asks_for_are_left_out_and_another_root_is_put_right() {
 }
 
 #[test]
-fn the_first_leaf_that_is_due_says_when_and_is_renewed_then_and_not_before() {
+fn the_earliest_due_leaf_sets_the_renewal_time() {
     let scene = Scene::new();
     let mut content = content(&scene, &["long", "short"]);
     content.leaves.get_mut("short").unwrap().lifetime /= 10;
@@ -110,7 +110,7 @@ fn without_a_leaf_nothing_is_ever_due() {
 }
 
 #[test]
-fn an_authority_that_has_expired_is_an_error() {
+fn an_expired_ca_is_an_error() {
     let scene = Scene::new();
     let done = attempt(&scene, Data::new(), &content(&scene, &["a"]), scene.after(6 * 366));
     assert!(matches!(done, Err(LeafError::Issue(_))));

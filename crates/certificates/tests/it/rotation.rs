@@ -43,10 +43,10 @@ impl PemStore for Dying<'_> {
         self.0.write(name, bytes, access)
     }
 
-    fn write_pair(&mut self, key: (&str, &[u8]), of: (&str, &[u8])) -> Result<(), FileError> {
+    fn write_pair(&mut self, key: (&str, &[u8]), certificate: (&str, &[u8])) -> Result<(), FileError> {
         // The two files are renamed one after the other.
         self.write(key.0, key.1, Access::Private)?;
-        self.write(of.0, of.1, Access::Public)
+        self.write(certificate.0, certificate.1, Access::Public)
     }
 
     fn remove(&mut self, name: &str) -> Result<(), FileError> {
@@ -80,7 +80,7 @@ fn believed(authority: &Authority) -> [usize; 2] {
 }
 
 #[test]
-fn both_are_believed_until_the_old_one_is_withdrawn() {
+fn both_cas_are_trusted_until_the_old_one_is_withdrawn() {
     let scene = Scene::new();
     let old = scene.authority();
     let (word, secret) = (old.word("w"), old.conceal("c", b"plain", &scene.random).unwrap());

@@ -41,14 +41,14 @@ fn keeps_the_contract(store: &mut dyn PemStore) {
 }
 
 #[test]
-fn a_folder_and_entries_keep_the_same_contract() {
+fn a_directory_and_entries_satisfy_the_same_contract() {
     let scene = Scene::new();
     keeps_the_contract(&mut Folder::new(scene.path("store")));
     keeps_the_contract(&mut Entries::new(TITLE, BTreeMap::new()));
 }
 
 #[test]
-fn an_authority_in_entries_is_made_once_and_then_the_same() {
+fn a_ca_in_entries_is_created_once_and_then_reused() {
     let scene = Scene::new();
     let mut entries = filled(&scene);
     let names: Vec<_> = entries.data().keys().map(String::as_str).collect();
@@ -61,7 +61,7 @@ fn an_authority_in_entries_is_made_once_and_then_the_same() {
 }
 
 #[test]
-fn what_is_wrong_in_entries_is_named_with_their_holder_and_nothing_is_changed() {
+fn invalid_entries_are_reported_with_their_holder_and_left_unchanged() {
     let scene = Scene::new();
     let refused = |damage: fn(&mut BTreeMap<String, zeroize::Zeroizing<Vec<u8>>>)| {
         let mut data = filled(&scene).into_data();

@@ -59,13 +59,13 @@ fn answer(asked: &str, address: SocketAddr, fault: &str) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn it_is_left_alone_for_as_long_as_it_says_and_by_what_is_wrong() {
+async fn the_retry_delay_depends_on_retry_after_and_the_kind_of_error() {
     let limited =
         "{\"type\": \"urn:ietf:params:acme:error:rateLimited\", \"detail\": \"too many\"}";
     let refused = "{\"type\": \"urn:ietf:params:acme:error:externalAccountRequired\"}";
     let limited = format!("429 Too Many Requests\r\nRetry-After: 7200\r\n\r\n{limited}");
     let refused = format!("403 Forbidden\r\n\r\n{refused}");
-    for (fault, of, seconds) in [
+    for (fault, expected, seconds) in [
         (limited, Failed::RateLimited, 7_200),
         ("503 Service Unavailable\r\nRetry-After: 60\r\n\r\nbusy".to_owned(), Failed::Service, 60),
         ("500 Internal Server Error\r\n\r\n".to_owned(), Failed::Service, 5),
@@ -84,7 +84,7 @@ async fn it_is_left_alone_for_as_long_as_it_says_and_by_what_is_wrong() {
         let new_order = CertificateOrder { names: &names, replaces: None };
         let way = (Challenge::Dns01, &Nowhere as &dyn Challenges);
         let error = acme.obtain(new_order, way, &memory, now).await.err().unwrap();
-        assert_eq!(error.of, of, "{error}");
+        assert_eq!(error.of, expected, "{error}");
         let record = Record::load(&memory).await.unwrap();
         let until = |after| now + SignedDuration::from_secs(after);
         let held = hold(&record, &directory, &names, until(seconds - 1)).unwrap();

@@ -68,7 +68,7 @@ async fn obtained(acme: &Acme, memory: &Remembered, replaces: Option<&str>) -> S
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn it_says_when_a_certificate_is_to_be_renewed_and_takes_others_in_its_place() {
+async fn the_acme_server_reports_the_renewal_window_and_accepts_replacements() {
     let pebble = Pebble::credulous(IpAddr::V4(Ipv4Addr::LOCALHOST)).await;
     let (acme, memory) = (client(&pebble, None), Remembered::default());
     let first = obtained(&acme, &memory, None).await;
@@ -83,7 +83,7 @@ async fn it_says_when_a_certificate_is_to_be_renewed_and_takes_others_in_its_pla
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn of_several_chains_the_preferred_one_is_taken() {
+async fn the_preferred_chain_is_selected() {
     let pebble = Pebble::credulous(IpAddr::V4(Ipv4Addr::LOCALHOST)).await;
     let roots = [0, 1].map(|which| Certificate::from_pem(&pebble.roots(which)).unwrap());
     assert_ne!(roots[0].subject, roots[1].subject);
@@ -101,7 +101,7 @@ async fn of_several_chains_the_preferred_one_is_taken() {
 /// The `Certificate` must request the key type that Vaultyard generates, and the Secret must name its issuer. Both are
 /// documented in docs/certificates.md.
 #[tokio::test(flavor = "multi_thread")]
-async fn cert_manager_takes_over_what_was_issued() {
+async fn cert_manager_adopts_an_issued_certificate() {
     let pebble = Pebble::credulous(IpAddr::V4(Ipv4Addr::LOCALHOST)).await;
     let memory = Remembered::default();
     let names = [DnsName::new("vault.example.test").unwrap()];

@@ -258,7 +258,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_the_cluster_serves_without_hinders_nobody() {
+    fn a_refused_optional_object_does_not_block_the_cluster() {
         let tls = vaultyard_model::cluster::FrontTls::OwnCertificate;
         let cluster = behind(3, ingress("gce"), tls, Some(PLAIN));
         let refused = |object: Object| ManagedObject {

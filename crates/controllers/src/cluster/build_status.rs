@@ -159,7 +159,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_optional_object_that_is_refused_is_told_in_the_words_of_who_refuses_it() {
+    fn a_refused_optional_object_is_reported_with_the_refusal_message() {
         let refused =
             optional_objects(&["cannot apply the Rules vault: no label namespace".into()]);
         assert!(!refused.holds && refused.message.contains("no label namespace"), "{refused:?}");

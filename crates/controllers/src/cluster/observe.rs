@@ -65,7 +65,7 @@ pub(super) fn workloads(api: &Api, names: &Names, scene: &Scene<'_>) -> SelectAl
     let deployment = Kind::find("apps/v1", "Deployment");
     let proxies = deployment.map(|kind| watch(Workload::Proxies, within(kind, &names.proxy())));
     let set = within(STATEFUL_SET, names.stateful_set());
-    let lease = |of: &Controller| Reference::within(LEASE, names.operations(), &of.objects(names));
+    let lease = |controller: &Controller| Reference::within(LEASE, names.operations(), &controller.objects(names));
     let others =
         [watch(Workload::Servers, set), watch(Workload::Certificates, lease(&CERTIFICATES))];
     let images = (IMAGES.wanted)(scene.cluster).then(|| watch(Workload::Images, lease(&IMAGES)));
@@ -269,7 +269,7 @@ mod tests {
     }
 
     #[test]
-    fn a_server_that_comes_back_is_not_taken_for_one_that_cannot_run() {
+    fn a_restarting_server_is_not_treated_as_unable_to_run() {
         let ended = json!({"terminated": {"exitCode": 137, "finishedAt": "2026-11-29T22:56:20Z"}});
         assert_eq!(times(&pod(ended, 4)), Some(1));
         let waits = |reason: &str| json!({"waiting": {"reason": reason}});
@@ -282,7 +282,7 @@ mod tests {
     }
 
     #[test]
-    fn what_answers_runs_unless_its_pod_goes() {
+    fn a_responding_server_is_running_unless_its_pod_is_terminating() {
         let mut pod = pod(json!({"waiting": {"reason": "CrashLoopBackOff"}}), 2);
         assert_eq!(process(Some(&pod), true), ProcessSeen::Elsewhere);
         pod["metadata"]["deletionTimestamp"] = json!("2026-11-29T22:56:20Z");

@@ -143,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn it_may_not_have_begun_yet_and_then_says_nothing_any_more() {
+    fn a_controller_is_reported_when_it_never_starts_or_stops_renewing() {
         let mut scene = Scene::new();
         assert_eq!(scene.reason(30), None);
         let silent = scene.reason(31).unwrap();
@@ -156,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn it_has_been_silent_for_long_when_it_is_first_looked_at() {
+    fn a_long_silent_controller_is_reported_at_the_first_observation() {
         let mut scene = Scene::new();
         scene.take("1", None, 0, 31);
         assert!(scene.reason(0).is_some());
@@ -165,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn what_it_says_is_told_when_it_has_said_so_twice() {
+    fn an_error_is_reported_once_it_is_seen_twice() {
         let mut scene = Scene::new();
         let gone = Some("the authority is gone");
         scene.take("1", gone, 0, 0);
@@ -186,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn who_may_not_look_says_so() {
+    fn missing_read_permission_is_reported() {
         let mut scene = Scene::new();
         scene.take("1", None, 0, 0);
         let error = ApiError { act: "watch the Lease".to_owned(), reason: Reason::Expired };

@@ -88,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pod_of_another_revision_is_stale_and_one_that_goes_is_not_there() {
+    fn a_pod_of_another_revision_is_stale_and_a_terminating_one_is_absent() {
         let expected = [
             "vault-0 of new",
             "vault-1 of old, another Configuration",
@@ -98,7 +98,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_known_while_the_stateful_set_is_not_what_is_declared() {
+    fn revisions_are_unknown_while_the_stateful_set_differs_from_the_declaration() {
         for (set, declared) in [((4, 4), 3), ((3, 2), 3), ((3, 3), 4)] {
             assert_eq!(outdated_of(set, declared), None);
         }

@@ -30,7 +30,7 @@ impl Advisories {
             let all = update(folder, &feeds, now).await?;
             return all.into_iter().try_for_each(|(_, updated)| updated.map(drop));
         };
-        let known = self.export.take().filter(|(of, _)| of == export).map(|(_, tag)| tag);
+        let known = self.export.take().filter(|(cached, _)| cached == export).map(|(_, tag)| tag);
         let tag = update_from_export(folder, export.as_str(), known, now).await?;
         self.export = tag.map(|tag| (export.clone(), tag));
         Ok(())

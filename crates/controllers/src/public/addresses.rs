@@ -89,7 +89,7 @@ pub(super) fn records_for_targets(
     name: &RecordName,
     resource: &str,
 ) -> Vec<Wanted> {
-    let of = |kind: RecordKind| {
+    let record = |kind: RecordKind| {
         let fits = |text: &&String| match text.parse::<IpAddr>() {
             Ok(IpAddr::V4(_)) => kind == RecordKind::A,
             Ok(IpAddr::V6(_)) => kind == RecordKind::Aaaa,
@@ -99,8 +99,8 @@ pub(super) fn records_for_targets(
         let (name, resource) = (name.clone(), resource.to_owned());
         (!values.is_empty()).then_some(Wanted { name, kind, ttl: None, values, resource })
     };
-    let addresses: Vec<_> = [RecordKind::A, RecordKind::Aaaa].into_iter().filter_map(of).collect();
-    if addresses.is_empty() { of(RecordKind::Cname).into_iter().collect() } else { addresses }
+    let addresses: Vec<_> = [RecordKind::A, RecordKind::Aaaa].into_iter().filter_map(record).collect();
+    if addresses.is_empty() { record(RecordKind::Cname).into_iter().collect() } else { addresses }
 }
 
 #[cfg(test)]
@@ -118,7 +118,7 @@ mod tests {
     /// The formats of Service and Ingress (<https://kubernetes.io/docs/reference/kubernetes-api/service-resources/>)
     /// and of Gateway (<https://gateway-api.sigs.k8s.io/reference/spec/>).
     #[test]
-    fn each_kind_of_object_tells_its_address_in_its_own_way() {
+    fn the_address_is_read_from_each_kind_of_object() {
         let service =
             json!({"spec": {"clusterIP": "10.96.0.7", "clusterIPs": ["10.96.0.7", "fd00::7"]}});
         let both = vec![
@@ -135,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn an_empty_status_says_nothing() {
+    fn an_empty_status_has_no_address() {
         for object in [
             json!({}),
             json!({"status": {"loadBalancer": {}}}),

@@ -193,7 +193,7 @@ mod tests {
     }
 
     #[test]
-    fn an_ingress_asks_for_its_hosts_at_its_load_balancer() {
+    fn an_ingress_requests_records_that_point_its_hosts_to_its_load_balancer() {
         let mut ingress = json!({
             "metadata": {"namespace": "shop", "name": "web", "annotations": {
                 "external-dns.alpha.kubernetes.io/hostname": "more.example.com, other.org",
@@ -222,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn of_two_prefixes_the_newer_one_counts() {
+    fn the_newer_annotation_prefix_takes_precedence() {
         let service = json!({
             "metadata": {"namespace": "shop", "name": "db", "annotations": {
                 "external-dns.alpha.kubernetes.io/hostname": "old.example.com",
@@ -240,7 +240,7 @@ mod tests {
     }
 
     #[test]
-    fn a_route_leads_to_its_gateway() {
+    fn a_route_resolves_to_its_gateway() {
         let route = json!({
             "metadata": {"namespace": "shop", "name": "api"},
             "spec": {"hostnames": ["*.api.example.com"], "parentRefs": [{"name": "edge"}]},

@@ -174,7 +174,7 @@ impl Seen {
             Some(CachedSource { says: SourceContent::Addresses(addresses), .. }) => &addresses[..],
             _ => &[],
         };
-        let of = |kept: &CachedSource| match &kept.says {
+        let source_records = |kept: &CachedSource| match &kept.says {
             SourceContent::Asks(asked) => {
                 asked.iter().flat_map(|it| it.records(&gateway)).collect()
             }
@@ -183,7 +183,7 @@ impl Seen {
         let host = vaultyard_model::port::zone::RecordName::from_host(&cluster.dns.host);
         // Sources cannot claim the cluster's own host name.
         let records: Vec<Wanted> =
-            self.objects.values().flat_map(of).filter(|one| one.name != host).collect();
+            self.objects.values().flat_map(source_records).filter(|one| one.name != host).collect();
         Desired { records, lacks: self.lacks.values().next().cloned(), leaving: false }
     }
 

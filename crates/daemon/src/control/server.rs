@@ -132,7 +132,7 @@ async fn answer(request: Request<Incoming>, desk: &Desk) -> Response<Full<Bytes>
             None => plain(StatusCode::SERVICE_UNAVAILABLE),
         },
         (&Method::POST, AUTHORITY) => match &desk.authority {
-            Some(of) => replace_authority(request, of, &desk.end).await,
+            Some(known) => replace_authority(request, known, &desk.end).await,
             None => plain(StatusCode::SERVICE_UNAVAILABLE),
         },
         (&Method::POST, CHANGE) => match &desk.change {

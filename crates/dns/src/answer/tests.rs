@@ -84,7 +84,7 @@ fn an_answer_carries_the_addresses_of_the_names_in_it() {
 }
 
 #[test]
-fn the_header_says_who_answers_and_repeats_the_question() {
+fn the_response_header_has_the_right_flags_and_repeats_the_question() {
     let reply = ask_udp(&request("Vault-0.VAULT.test.", RecordType::A));
     let Metadata { id, message_type, recursion_desired, recursion_available, .. } = reply.metadata;
     assert_eq!((id, message_type), (4711, MessageType::Response));
@@ -96,7 +96,7 @@ fn the_header_says_who_answers_and_repeats_the_question() {
 }
 
 #[test]
-fn what_is_not_there_is_denied_with_the_soa_and_its_ttl() {
+fn a_negative_answer_has_the_soa_and_its_ttl() {
     for (name, kind, code) in [
         ("vault-9.vault.test.", RecordType::A, ResponseCode::NXDomain),
         ("x.active.vault.test.", RecordType::A, ResponseCode::NXDomain),
@@ -113,7 +113,7 @@ fn what_is_not_there_is_denied_with_the_soa_and_its_ttl() {
 }
 
 #[test]
-fn without_a_leader_there_is_no_address_now() {
+fn the_leader_name_has_no_address_without_a_leader() {
     let zone = Zone::new(Records::new(&Facts { leader: None, ..facts() }).unwrap(), 2026);
     let reply = ask_zone(&zone, &request("active.vault.test.", RecordType::A), Transport::Udp);
     assert_eq!(reply.metadata.response_code, ResponseCode::NoError);
@@ -122,14 +122,14 @@ fn without_a_leader_there_is_no_address_now() {
 }
 
 #[test]
-fn a_question_for_any_gets_one_set() {
+fn an_any_query_gets_one_record_set() {
     let reply = ask_udp(&request("vault.test.", RecordType::ANY));
     assert_eq!(reply.answers.len(), 1);
     assert!(matches!(reply.answers[0].data, RData::SOA(_)));
 }
 
 #[test]
-fn others_names_classes_and_transfers_are_refused() {
+fn other_zones_classes_and_transfers_are_refused() {
     let mut chaos = request("version.bind.", RecordType::TXT);
     chaos.queries[0].set_query_class(DNSClass::CH);
     for message in [
@@ -163,7 +163,7 @@ fn edns_is_answered_with_edns() {
 }
 
 #[test]
-fn a_later_edns_is_told_which_one_is_spoken() {
+fn a_newer_edns_version_gets_the_supported_version_in_reply() {
     let mut message = with_edns(request("active.vault.test.", RecordType::A), 1232);
     message.edns.as_mut().unwrap().set_version(1);
     let reply = ask_udp(&message);
@@ -183,7 +183,7 @@ fn nine(zone: &str) -> (Zone, Message) {
 }
 
 #[test]
-fn what_is_too_large_for_a_datagram_comes_over_tcp() {
+fn an_answer_too_large_for_a_datagram_is_sent_over_tcp() {
     let (zone, question) = nine(&["a".repeat(60), "b".repeat(60)].join("."));
     let whole = ask_zone(&zone, &question, Transport::Tcp);
     assert_eq!((whole.answers.len(), whole.additionals.len()), (9, 9));
@@ -214,7 +214,7 @@ fn additional_records_are_left_out_before_anything_is_truncated() {
 }
 
 #[test]
-fn what_is_no_question_is_an_error() {
+fn a_malformed_query_is_an_error() {
     let mut two = request("vault.test.", RecordType::A);
     two.add_query(two.queries[0].clone());
     let mut none = two.clone();
@@ -245,7 +245,7 @@ fn other_operations_are_not_implemented() {
 }
 
 #[test]
-fn what_is_no_request_gets_no_answer() {
+fn a_message_that_is_not_a_request_gets_no_answer() {
     let mut response = request("vault.test.", RecordType::A);
     response.metadata.message_type = MessageType::Response;
     for bytes in [response.to_bytes().unwrap(), Vec::new(), vec![0; 11]] {
@@ -271,7 +271,7 @@ fn labels() -> impl Strategy<Value = Vec<Vec<u8>>> {
 
 proptest! {
     #[test]
-    fn no_bytes_crash_it_and_every_answer_can_be_read(
+    fn arbitrary_bytes_never_cause_a_panic_and_every_answer_parses(
         bytes in prop_oneof![almost_requests(), prop::collection::vec(any::<u8>(), 0..600)],
     ) {
         for (transport, limit) in [(Transport::Udp, 1_232), (Transport::Tcp, 65_535)] {
@@ -284,7 +284,7 @@ proptest! {
     }
 
     #[test]
-    fn a_request_with_one_byte_changed_does_not_crash_it(at in 0_usize..40, byte: u8) {
+    fn a_request_with_one_changed_byte_never_causes_a_panic(at in 0_usize..40, byte: u8) {
         let message = with_edns(request("active.vault.test.", RecordType::A), 1232);
         let mut bytes = message.to_bytes().unwrap();
         let at = at % bytes.len();

@@ -97,7 +97,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn encrypted_records_are_kept_with_their_key_alone() {
+    async fn encrypted_records_are_managed_only_with_their_key() {
         let (zone, keys) = (Arc::default(), [1, 2].map(|it| TextKey::parse(&[it; 32]).unwrap()));
         kept(&zone, "10.0.0.1", Some(&keys[0])).await;
         let first = text(&zone).await;
@@ -115,7 +115,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_text_in_clear_is_encrypted_when_its_record_changes() {
+    async fn a_plaintext_ownership_record_is_encrypted_when_its_record_changes() {
         let (zone, key) = (Arc::default(), TextKey::parse(&[1; 32]).unwrap());
         kept(&zone, "10.0.0.1", None).await;
         assert_eq!(kept(&zone, "10.0.0.1", Some(&key)).await, Plan::default());

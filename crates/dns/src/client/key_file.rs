@@ -55,7 +55,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wrong_is_said_without_the_secret() {
+    fn errors_do_not_include_the_secret() {
         for (text, why) in [
             ("", "does not begin"),
             ("key a { secret \"c2VjcmV0\"; };", "`algorithm` is missing"),

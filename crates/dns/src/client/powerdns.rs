@@ -178,8 +178,8 @@ impl PowerDns {
             return Ok(());
         };
         Err(self.refused(&format!(
-            "cannot change {} {}: it has a disabled record, which Vaultyard never overwrites; ask \
-             who disabled it, or choose another name",
+            "cannot change {} {}: it has a disabled record, which Vaultyard never overwrites; find \
+             out why it was disabled, or choose another name",
             set.name, set.kind
         )))
     }

@@ -90,7 +90,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn sets_go_and_come_back_as_they_were() {
+    fn record_sets_round_trip() {
         let set = |name: &str, kind, values: &[&str]| RecordSet {
             name: RecordName::new(name).unwrap(),
             kind,

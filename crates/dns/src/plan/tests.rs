@@ -75,7 +75,7 @@ fn after(records: &[RecordSet], plan: &Plan) -> Vec<RecordSet> {
 }
 
 #[test]
-fn a_new_record_comes_with_its_owner_and_then_nothing_changes() {
+fn a_new_record_is_created_with_its_ownership_record_and_is_then_stable() {
     let want = [wanted("vault.ex.com", RecordKind::A, "10.0.0.1")];
     let first = planned(&[], &want, DnsPolicy::CreateOnly);
     assert_eq!(shown(&first), ["+vault.ex.com A"]);
@@ -85,7 +85,7 @@ fn a_new_record_comes_with_its_owner_and_then_nothing_changes() {
 }
 
 #[test]
-fn policies_mean_what_they_mean_in_external_dns() {
+fn policies_match_those_of_external_dns() {
     let zone = [
         set("old.ex.com", RecordKind::A, "10.0.0.1"),
         owned("a-old.ex.com", "us"),
@@ -108,7 +108,7 @@ fn policies_mean_what_they_mean_in_external_dns() {
 }
 
 #[test]
-fn what_others_keep_is_never_touched() {
+fn records_of_other_owners_are_never_modified() {
     let zone = [
         set("mail.ex.com", RecordKind::A, "10.0.0.1"),
         set("vault.ex.com", RecordKind::A, "10.0.0.1"),
@@ -126,7 +126,7 @@ fn what_others_keep_is_never_touched() {
 }
 
 #[test]
-fn a_change_of_kind_is_one_step_or_none() {
+fn a_record_type_change_is_atomic() {
     let zone = [set("vault.ex.com", RecordKind::A, "10.0.0.1"), owned("a-vault.ex.com", "us")];
     let want = [wanted("vault.ex.com", RecordKind::Cname, "lb.example.net")];
     let all = planned(&zone, &want, DnsPolicy::Sync);
@@ -137,7 +137,7 @@ fn a_change_of_kind_is_one_step_or_none() {
 }
 
 #[test]
-fn records_of_the_former_form_are_ours_too() {
+fn records_in_the_legacy_format_are_owned_too() {
     let zone = [set("vault.ex.com", RecordKind::A, "10.0.0.1"), owned("vault.ex.com", "us")];
     let update =
         planned(&zone, &[wanted("vault.ex.com", RecordKind::A, "10.0.0.2")], DnsPolicy::UpsertOnly);
@@ -147,7 +147,7 @@ fn records_of_the_former_form_are_ours_too() {
 }
 
 #[test]
-fn many_deletions_wait_for_a_person_and_nothing_else_does() {
+fn only_mass_deletions_wait_for_approval() {
     let names: Vec<_> = (0..12).map(|it| format!("h{it}.ex.com")).collect();
     let zone: Vec<_> = names
         .iter()
@@ -164,7 +164,7 @@ fn many_deletions_wait_for_a_person_and_nothing_else_does() {
 }
 
 #[test]
-fn a_name_that_cannot_be_owned_keeps_no_other_waiting() {
+fn a_name_that_cannot_be_owned_does_not_block_others() {
     let long = format!("{}.ex.com", "a".repeat(60));
     let want = [
         wanted(&long, RecordKind::Cname, "lb.example.net"),

@@ -113,7 +113,7 @@ mod tests {
 
     /// The file holds plaintexts and their output from `EncryptText` in external-dns 0.21, built with Go 1.26.
     #[test]
-    fn texts_are_encrypted_to_the_bit_as_external_dns_does_it() {
+    fn encryption_matches_external_dns_bit_for_bit() {
         let all: Vec<(String, String)> =
             serde_json::from_str(include_str!("encryption/external-dns.json")).unwrap();
         for (text, encrypted) in all {
@@ -125,14 +125,14 @@ mod tests {
 
     proptest! {
         #[test]
-        fn what_is_encrypted_is_read_again(text in "(.{0,9}[a-c]{0,30}){0,20}", nonce: [u8; 12]) {
+        fn encrypted_text_round_trips(text in "(.{0,9}[a-c]{0,30}){0,20}", nonce: [u8; 12]) {
             let encrypted = key().encrypt_with(&text, nonce).unwrap();
             prop_assert_eq!(plain(&format!("\"{encrypted}\""), Some(&key())), Ok(text));
         }
     }
 
     #[test]
-    fn a_key_is_taken_as_external_dns_takes_it() {
+    fn a_key_is_parsed_as_external_dns_parses_it() {
         let sealed = key().encrypt_with("text", [1; 12]).unwrap();
         for same in [&SECRET[..], b"MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY=\n"] {
             assert_eq!(plain(&sealed, TextKey::parse(same).ok().as_ref()).as_deref(), Ok("text"));
@@ -143,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn why_a_text_is_not_read_is_said() {
+    fn unreadable_text_is_reported_with_the_reason() {
         let sealed = key().encrypt_with("text", [1; 12]).unwrap();
         assert_eq!(plain(&sealed, None), Err(Unread::NoKey));
         let other = TextKey::parse(&[7; KEY]).unwrap();

@@ -157,8 +157,8 @@ mod tests {
 
     /// Expected names are those that external-dns' `AffixNameMapper.ToTXTName` gives.
     #[test]
-    fn ownership_records_are_called_as_external_dns_calls_them() {
-        for (prefix, suffix, wildcard, of, kind, expected) in [
+    fn ownership_records_are_named_as_in_external_dns() {
+        for (prefix, suffix, wildcard, host, kind, expected) in [
             ("", "", "", "app.example.com", RecordKind::A, "a-app.example.com"),
             ("", "", "", "app.example.com", RecordKind::Cname, "cname-app.example.com"),
             ("Own-", "", "", "app.example.com", RecordKind::A, "own-a-app.example.com"),
@@ -176,7 +176,7 @@ mod tests {
             ("", "", "", "example", RecordKind::A, "a-example"),
         ] {
             let naming = Naming::new(prefix, suffix, wildcard).unwrap();
-            assert_eq!(naming.registry_record_name(&name(of), kind).unwrap().as_str(), expected);
+            assert_eq!(naming.registry_record_name(&name(host), kind).unwrap().as_str(), expected);
         }
         assert_eq!(Naming::new("a", "b", "").unwrap_err(), NamingError);
     }
@@ -201,9 +201,9 @@ mod tests {
     }
 
     #[test]
-    fn former_names_have_no_kind_and_are_not_taken_for_others() {
+    fn legacy_names_have_no_record_type_and_are_unambiguous() {
         let naming = Naming::new("own-", "", "").unwrap();
-        let former = |of: &str, kind| naming.former(&name(of), kind).map(|it| it.to_string());
+        let former = |host: &str, kind| naming.former(&name(host), kind).map(|it| it.to_string());
         assert_eq!(former("app.ex.com", RecordKind::A).as_deref(), Some("own-app.ex.com"));
         assert_eq!(former("app.ex.com", RecordKind::Aaaa), None);
         assert_eq!(former("a-app.ex.com", RecordKind::A), None);

@@ -79,7 +79,7 @@ async fn udp_and_tcp_give_the_same_answer() {
 }
 
 #[tokio::test]
-async fn a_connection_takes_one_question_after_the_other_also_without_waiting() {
+async fn a_connection_accepts_sequential_and_pipelined_queries() {
     let running = Running::start().await;
     let mut connection = Connection::open(running.address).await;
     let ask = question("active.vault.test.", RecordType::A).to_bytes().unwrap();
@@ -120,7 +120,7 @@ async fn a_port_in_use_is_named() {
 }
 
 #[tokio::test]
-async fn what_is_no_request_ends_the_connection_and_nothing_else() {
+async fn an_invalid_request_closes_only_its_connection() {
     let running = Running::start().await;
     for rubbish in [&b"short"[..], &[0; 5_000]] {
         let mut connection = Connection::open(running.address).await;
@@ -136,7 +136,7 @@ async fn what_is_no_request_ends_the_connection_and_nothing_else() {
 }
 
 #[tokio::test]
-async fn connections_that_say_nothing_make_room_for_others() {
+async fn idle_connections_are_closed_to_make_room_for_others() {
     let running = Running::start().await;
     let mut idle = Vec::new();
     // Some of these wait in the listen backlog until earlier ones time out.

@@ -52,7 +52,7 @@ impl Scene {
 }
 
 #[tokio::test]
-async fn a_version_comes_after_a_snapshot_to_one_server_after_another() {
+async fn a_version_is_rolled_out_one_server_at_a_time_after_a_snapshot() {
     let mut scene = Scene::new(Stale::Version);
     scene.rounds().await;
     let replace = |ordinal, leads| Asked::Replace(name(ordinal), leads);
@@ -61,7 +61,7 @@ async fn a_version_comes_after_a_snapshot_to_one_server_after_another() {
 }
 
 #[tokio::test]
-async fn another_number_of_servers_is_come_to_one_at_a_time() {
+async fn scaling_changes_one_server_at_a_time() {
     let cluster = sample::cluster(5);
     let port = FakeRollout::new(cluster.servers.version.clone(), cluster.wanted(), [].into());
     let mut scene = Scene::with(port);
@@ -79,7 +79,7 @@ async fn another_number_of_servers_is_come_to_one_at_a_time() {
 
 /// An instance that resumes a rollout does not report it as done early.
 #[tokio::test]
-async fn who_resumes_waits_for_what_was_brought() {
+async fn a_resumed_rollout_waits_for_servers_that_were_already_updated() {
     let cluster = sample::cluster(3);
     let port = FakeRollout::new(cluster.servers.version.clone(), cluster.wanted(), [].into());
     let mut scene = Scene::with(port);
@@ -92,7 +92,7 @@ async fn who_resumes_waits_for_what_was_brought() {
 }
 
 #[tokio::test]
-async fn what_was_seen_before_a_server_was_replaced_does_not_count_after_it() {
+async fn observations_from_before_a_replacement_are_ignored_after_it() {
     let mut scene = Scene::new(Stale::Configuration);
     scene.reconcile(Duration::from_secs(1)).await;
     for _ in 0..5 {
@@ -106,7 +106,7 @@ async fn what_was_seen_before_a_server_was_replaced_does_not_count_after_it() {
 
 /// The watcher keeps running while a server is replaced.
 #[tokio::test]
-async fn looks_that_end_while_a_server_is_replaced_do_not_count_either() {
+async fn observations_that_finish_during_a_replacement_are_ignored() {
     let mut scene = Scene::new(Stale::Configuration);
     scene.reconcile(Duration::from_secs(1)).await;
     scene.seen.uptime += Duration::from_secs(9);
@@ -136,7 +136,7 @@ async fn the_last_server_is_waited_for_too() {
 }
 
 #[tokio::test]
-async fn who_goes_on_with_a_rollout_that_another_began_freezes_it_too() {
+async fn a_resumed_rollout_can_freeze_too() {
     let mut scene = Scene::new(Stale::Configuration);
     while scene.port.asked().is_empty() {
         scene.reconcile(Duration::from_secs(1)).await;
@@ -150,7 +150,7 @@ async fn who_goes_on_with_a_rollout_that_another_began_freezes_it_too() {
 }
 
 #[tokio::test]
-async fn who_takes_over_a_frozen_rollout_touches_nothing_either() {
+async fn a_frozen_rollout_stays_frozen_after_a_takeover() {
     let mut scene = Scene::new(Stale::Configuration);
     let why = "the rollout is frozen".to_owned();
     scene.roller = Roller::new(scene.port.clone(), scene.publish.subscribe()).frozen(why.clone());
@@ -165,7 +165,7 @@ async fn who_takes_over_a_frozen_rollout_touches_nothing_either() {
 }
 
 #[tokio::test]
-async fn a_frozen_rollout_ends_by_itself_when_all_is_as_it_should_be_after_all() {
+async fn a_frozen_rollout_completes_automatically_once_the_cluster_is_as_declared() {
     let mut scene = Scene::new(Stale::Configuration);
     while scene.port.asked().len() < 3 {
         scene.reconcile(Duration::from_secs(1)).await;
@@ -180,7 +180,7 @@ async fn a_frozen_rollout_ends_by_itself_when_all_is_as_it_should_be_after_all()
 }
 
 #[tokio::test]
-async fn what_holds_a_rollout_anew_has_its_own_time() {
+async fn each_new_blocker_of_a_rollout_gets_its_own_timeout() {
     let mut scene = Scene::new(Stale::Configuration);
     while scene.port.asked().is_empty() {
         scene.reconcile(Duration::from_secs(1)).await;
@@ -204,7 +204,7 @@ async fn what_holds_a_rollout_anew_has_its_own_time() {
 }
 
 #[tokio::test]
-async fn where_nobody_is_left_who_can_lead_one_more_server_is_changed_and_then_waited_for() {
+async fn one_more_server_is_updated_and_awaited_when_no_server_can_become_leader() {
     let mut scene = Scene::new(Stale::Version);
     scene.port.unfit_but(&name(0));
     scene.seen.probe = Probe::Answered("permission denied".to_owned());
@@ -234,7 +234,7 @@ async fn where_nobody_is_left_who_can_lead_one_more_server_is_changed_and_then_w
 }
 
 #[tokio::test]
-async fn a_server_that_does_not_come_back_freezes_the_rollout_for_good() {
+async fn a_server_that_does_not_recover_freezes_the_rollout_permanently() {
     let mut scene = Scene::new(Stale::Configuration);
     scene.reconcile(Duration::from_secs(1)).await;
     let replaced = scene.seen.servers.get_mut(&name(2)).unwrap();

@@ -194,7 +194,7 @@ pub(crate) mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_health_that_was_answered_counts_though_the_leader_is_not_told_in_time() {
+    async fn a_health_response_counts_even_if_the_leader_query_times_out() {
         let launcher = Arc::new(FakeLauncher::default());
         let name = ClusterName::new("vault").unwrap().server(0);
         let clock = Arc::new(FixedClock::default());
@@ -211,7 +211,7 @@ pub(crate) mod tests {
     }
 
     #[tokio::test]
-    async fn only_a_server_that_gives_no_answer_at_all_is_silent() {
+    async fn only_a_server_that_does_not_respond_at_all_is_silent() {
         let refused = CallError::Refused { status: 500, errors: Vec::new() };
         assert!(answers(&Says::always(Err(refused))).await);
         assert!(answers(&Says::always(Ok(State::Sealed))).await);
@@ -220,7 +220,7 @@ pub(crate) mod tests {
     }
 
     #[tokio::test]
-    async fn who_asks_is_answered_with_a_look_that_began_later() {
+    async fn a_request_is_answered_with_an_observation_that_started_later() {
         let (looks, mut asked) = Looks::new();
         let fresh = tokio::spawn(async move { looks.fresh().await });
         asked.wait().await;
@@ -232,7 +232,7 @@ pub(crate) mod tests {
     }
 
     #[tokio::test]
-    async fn a_glance_asks_only_what_runs_here_and_sees_that_it_is_another_way() {
+    async fn a_quick_check_polls_only_local_servers_and_detects_a_state_change() {
         let elsewhere = Watched { api: Arc::new(Says::always(Ok(State::Sealed))), host: None };
         let mut seen = look(&elsewhere).await;
         seen.health = Ok(Health { state: State::Active, version: None });

@@ -13,7 +13,7 @@ use vaultyard_testkit::contract;
 use crate::emulator::Emulator;
 
 #[tokio::test]
-async fn a_bucket_keeps_the_contract_of_a_key_store() {
+async fn a_bucket_satisfies_the_key_store_contract() {
     let emulator = Emulator::start().await;
     // The contract test is meaningful only if the emulator supports conditional writes.
     assert_eq!(emulator.upload("by-hand", b"first", "&ifGenerationMatch=0").await, 200);
@@ -22,7 +22,7 @@ async fn a_bucket_keeps_the_contract_of_a_key_store() {
 }
 
 #[tokio::test]
-async fn a_bucket_keeps_the_contract_of_a_place_for_snapshots() {
+async fn a_bucket_satisfies_the_snapshot_store_contract() {
     let emulator = Emulator::start().await;
     let inner = emulator.store(BUCKET, "clusters/vault/inner");
     assert!(matches!(inner.create(&ObjectName::Keys(1), b"1").await, Ok(Create::Created(_))));
@@ -30,7 +30,7 @@ async fn a_bucket_keeps_the_contract_of_a_place_for_snapshots() {
 }
 
 #[tokio::test]
-async fn two_folders_of_a_bucket_are_apart() {
+async fn two_prefixes_of_a_bucket_are_isolated() {
     let emulator = Emulator::start().await;
     let (one, other) = (emulator.store(BUCKET, "one"), emulator.store(BUCKET, "one/more"));
     assert!(matches!(one.create(&ObjectName::Keys(1), b"1").await, Ok(Create::Created(_))));
@@ -40,7 +40,7 @@ async fn two_folders_of_a_bucket_are_apart() {
 }
 
 #[tokio::test]
-async fn a_bucket_that_is_not_there_is_an_error_and_not_an_empty_one() {
+async fn a_missing_bucket_is_an_error_and_not_an_empty_store() {
     let emulator = Emulator::start().await;
     let store = emulator.store("no-such-bucket", "vault");
     let fatal = |result: Result<(), KeyStorageError>| {
@@ -53,7 +53,7 @@ async fn a_bucket_that_is_not_there_is_an_error_and_not_an_empty_one() {
 }
 
 #[tokio::test]
-async fn a_store_that_does_not_answer_may_do_so_later() {
+async fn an_unresponsive_store_is_a_retryable_error() {
     let emulator = Emulator::start().await;
     let store = emulator.store(BUCKET, "vault");
     drop(emulator);
@@ -68,7 +68,7 @@ fn store_at(at: &Web) -> GoogleStorage {
 }
 
 #[tokio::test]
-async fn what_passes_is_retryable_and_what_lasts_is_fatal() {
+async fn transient_errors_are_retryable_and_permanent_ones_are_fatal() {
     for (status, retryable) in [(429, true), (503, true), (500, true), (401, false), (403, false)] {
         let service = Service::serve(move |_| error(status, "X", "because of the test")).await;
         let store = store_at(&Web::new(&service.url).unwrap());
@@ -81,7 +81,7 @@ async fn what_passes_is_retryable_and_what_lasts_is_fatal() {
 
 /// An account that may create but not delete gets 403 for an existing object, not 412.
 #[tokio::test]
-async fn an_object_that_may_not_be_deleted_exists_when_it_can_be_seen() {
+async fn an_undeletable_object_exists_if_it_is_visible() {
     for there in [true, false] {
         let answer = move |request: Request<Bytes>| match *request.method() {
             Method::POST => error(403, "PERMISSION_DENIED", "no storage.objects.delete access"),
@@ -98,7 +98,7 @@ async fn an_object_that_may_not_be_deleted_exists_when_it_can_be_seen() {
 }
 
 #[tokio::test]
-async fn a_reader_who_may_not_list_cannot_take_an_object_for_missing() {
+async fn a_reader_without_list_permission_does_not_treat_an_object_as_missing() {
     let answer = |request: Request<Bytes>| {
         let lists = request.uri().query().is_some_and(|query| query.contains("prefix="));
         if lists { error(403, "PERMISSION_DENIED", "no") } else { error(404, "NOT_FOUND", "none") }
@@ -128,7 +128,7 @@ fn download(sum: &str) -> Response<Full<Bytes>> {
 }
 
 #[tokio::test]
-async fn bytes_that_changed_on_the_way_are_not_taken() {
+async fn bytes_corrupted_in_transit_are_rejected() {
     let service = Service::serve(|_| download("seMjNg==")).await;
     let read = store_at(&Web::new(&service.url).unwrap())
         .read(&ObjectName::Keys(1))
@@ -151,7 +151,7 @@ async fn bytes_that_changed_on_the_way_are_not_taken() {
 }
 
 #[tokio::test]
-async fn something_else_at_the_address_is_not_taken_for_a_store() {
+async fn another_service_at_the_address_is_not_mistaken_for_a_store() {
     let service = Service::serve(|_| json(200, &json!({"hello": "world"}))).await;
     let store = store_at(&Web::new(&service.url).unwrap());
     for failed in [
@@ -164,7 +164,7 @@ async fn something_else_at_the_address_is_not_taken_for_a_store() {
 }
 
 #[tokio::test]
-async fn all_pages_of_a_bucket_are_read_and_what_is_in_other_folders_is_left_out() {
+async fn all_pages_of_a_bucket_are_read_and_other_prefixes_are_excluded() {
     let answer = |request: Request<Bytes>| {
         let query = request.uri().query().unwrap_or_default().to_owned();
         assert!(query.contains("fields=items(name,size),nextPageToken"), "{query}");

@@ -17,7 +17,7 @@ fn data_key() -> Secret {
 }
 
 #[tokio::test]
-async fn a_key_of_kms_keeps_the_contract_of_a_key_encryption() {
+async fn a_kms_key_satisfies_the_key_encryption_contract() {
     let kms = FakeKms::start().await;
     contract::key_encryption(&key(&kms)).await;
     assert!(!key(&kms).describe().key_beside_data);
@@ -41,7 +41,7 @@ async fn an_older_version_of_the_key_still_decrypts() {
 }
 
 #[tokio::test]
-async fn bytes_that_changed_on_the_way_are_not_taken() {
+async fn bytes_corrupted_in_transit_are_rejected() {
     let kms = FakeKms::start().await;
     let wrapped = key(&kms).wrap_key(&data_key(), b"c").await.unwrap();
     for fault in [Fault::ChangesBytes, Fault::VerifiesNothing] {
@@ -58,7 +58,7 @@ async fn bytes_that_changed_on_the_way_are_not_taken() {
 }
 
 #[tokio::test]
-async fn a_service_that_uses_another_key_is_not_believed() {
+async fn a_response_for_another_key_is_rejected() {
     let kms = FakeKms::start().await;
     kms.fail(Fault::UsesAnotherKey);
     let wrapped = key(&kms).wrap_key(&data_key(), b"c").await;
@@ -89,7 +89,7 @@ async fn metadata_server(token: &'static str) -> (Service, Arc<AtomicUsize>) {
 }
 
 #[tokio::test]
-async fn the_account_of_the_platform_is_shown_and_its_token_kept() {
+async fn the_platform_account_is_used_and_its_token_is_cached() {
     let kms = FakeKms::start().await;
     kms.require("token-of-the-platform");
     let (metadata, asked) = metadata_server("token-of-the-platform").await;
@@ -105,7 +105,7 @@ async fn the_account_of_the_platform_is_shown_and_its_token_kept() {
 }
 
 #[tokio::test]
-async fn an_account_that_is_not_there_is_said_once() {
+async fn a_missing_account_is_reported_once() {
     let kms = FakeKms::start().await;
     let nobody = Service::serve(|_| error(404, "NOT_FOUND", "no such account")).await;
     let key = key_for(&kms, Account::from_metadata_server(&nobody.url).unwrap());
@@ -114,7 +114,7 @@ async fn an_account_that_is_not_there_is_said_once() {
 }
 
 #[tokio::test]
-async fn no_error_holds_the_token() {
+async fn no_error_contains_the_token() {
     let kms = FakeKms::start().await;
     kms.require("another-token");
     let (metadata, _) = metadata_server("token-of-the-platform").await;

@@ -18,7 +18,7 @@ fn zone(service: &FakeCloudDns, below: &str, visibility: Visibility) -> GoogleDn
 }
 
 #[tokio::test]
-async fn a_zone_keeps_the_contract() {
+async fn a_zone_satisfies_the_contract() {
     let service = FakeCloudDns::start().await;
     for visibility in [Visibility::Public, Visibility::Private] {
         contract::dns_zone(&zone(&service, "vault.example.test", visibility), "example.test").await;
@@ -26,7 +26,7 @@ async fn a_zone_keeps_the_contract() {
 }
 
 #[tokio::test]
-async fn what_has_not_changed_is_not_read_again() {
+async fn an_unchanged_zone_is_not_read_again() {
     let service = FakeCloudDns::start().await;
     let zone = zone(&service, "vault.example.test", Visibility::Public);
     for _ in 0..3 {
@@ -36,7 +36,7 @@ async fn what_has_not_changed_is_not_read_again() {
 }
 
 #[tokio::test]
-async fn the_nearest_zone_is_taken_and_only_public_ones_can_be_asked() {
+async fn the_closest_zone_is_selected_and_only_public_zones_can_be_queried() {
     let service = FakeCloudDns::start().await;
     let servers = zone(&service, "vault.example.test", Visibility::Public).name_servers().await;
     assert_eq!(servers.unwrap().unwrap()[0].to_string(), "ns.example.test:53");

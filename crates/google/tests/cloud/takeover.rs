@@ -46,7 +46,7 @@ async fn objects_of_two_clusters_are_not_mixed() {
 }
 
 #[tokio::test]
-async fn something_else_under_these_names_is_refused() {
+async fn other_content_under_these_names_is_refused() {
     let (emulator, kms) = (Emulator::start().await, FakeKms::start().await);
     let (storage, kms_key) = (emulator.store(BUCKET, "vault"), key(&kms));
     let takeover = Takeover { storage: &storage, kms: &kms_key };

@@ -16,7 +16,7 @@ async fn page(vulnerabilities: Option<Vec<Value>>, page: Option<&str>) -> Result
 }
 
 #[tokio::test]
-async fn the_vulnerabilities_of_an_image_come_in_pages() {
+async fn the_vulnerabilities_of_an_image_are_paginated() {
     let known = || Some(vec![json!({"name": "one"}), json!({"name": "two"})]);
     let first = page(known(), None).await.unwrap();
     assert_eq!(first, json!({"occurrences": [{"name": "one"}], "nextPageToken": "1"}));
@@ -24,7 +24,7 @@ async fn the_vulnerabilities_of_an_image_come_in_pages() {
 }
 
 #[tokio::test]
-async fn a_project_that_does_not_use_it_is_told_what_is_needed() {
+async fn a_project_without_the_api_gets_setup_instructions() {
     let why = page(None, None).await.unwrap_err();
     assert!(why.contains("it is disabled") && why.contains("must be enabled"), "{why}");
 }

@@ -55,11 +55,11 @@ impl Database {
             }
         }
         for ecosystem in strangers {
-            let of = distribution.map_or_else(
+            let distribution_name = distribution.map_or_else(
                 || "an unknown distribution".to_owned(),
                 |(name, version)| format!("{name} {version}"),
             );
-            let why = format!("no advisory source supports packages of {of}");
+            let why = format!("no advisory source supports packages of {distribution_name}");
             findings.unmatched.push((format!("{ecosystem:?}"), why));
         }
         for ((source, release), packages) in sources {

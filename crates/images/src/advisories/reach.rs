@@ -36,7 +36,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_program_is_reachable_when_it_holds_one_function_that_is_named() {
+    fn a_vulnerability_is_reachable_when_the_binary_contains_a_listed_function() {
         let import = |symbols: &[&str]| Import {
             path: "a/b".to_owned(),
             symbols: symbols.iter().map(|it| (*it).to_owned()).collect(),

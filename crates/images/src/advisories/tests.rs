@@ -142,7 +142,7 @@ fn a_server_is_matched_by_its_release_and_the_fixed_one_is_named() {
 
 /// GitHub lists releases and commits separately, whereas Go's database has only commits.
 #[test]
-fn what_github_says_of_a_server_is_joined_with_what_go_says() {
+fn github_and_go_advisories_for_a_server_are_merged() {
     let name = "github.com/openbao/openbao";
     let commit = "0.0.0-20250806193356-4d9b5d3d6486";
     let go = json!([{ "introduced": "0" }, { "fixed": commit }, { "introduced": "0.1.0" }]);
@@ -169,7 +169,7 @@ fn what_github_says_of_a_server_is_joined_with_what_go_says() {
 
 /// `govulncheck -mode binary` (golang.org/x/vuln 1.11.0) on HashiCorp Vault 1.21.0, with the whole database.
 #[test]
-fn govulncheck_finds_the_same_in_a_program() {
+fn govulncheck_reports_the_same_findings_for_a_binary() {
     let folder = TempDir::new().unwrap();
     let data = "src/advisories/tests/data/modules.tar.gz";
     import(folder.path(), &Path::new(env!("CARGO_MANIFEST_DIR")).join(data), now()).unwrap();
@@ -201,7 +201,7 @@ fn govulncheck_finds_the_same_in_a_program() {
 }
 
 #[test]
-fn what_concerns_other_machines_alone_is_no_finding() {
+fn advisories_for_other_platforms_are_not_findings() {
     let (_folder, database) = go_database();
     let go = |version| image("", [package(Ecosystem::Go, "stdlib", version)]);
     assert_eq!(found(&database, &go("1.23.5")), []);
@@ -299,7 +299,7 @@ fn advisories_with_a_common_name_are_one_finding() {
 }
 
 #[test]
-fn without_a_vector_the_word_of_the_distribution_counts() {
+fn the_distributions_severity_is_used_when_there_is_no_vector() {
     let all = json!([{ "introduced": "0" }]);
     let mut debian = advisory("DEBIAN-CVE-2026-1", "Debian:12", "a", &all);
     debian["affected"][0]["ecosystem_specific"] = json!({ "urgency": "unimportant" });
@@ -325,7 +325,7 @@ fn without_a_vector_the_word_of_the_distribution_counts() {
 }
 
 #[test]
-fn go_itself_is_judged_by_what_distributions_pass_on() {
+fn the_severity_of_go_advisories_is_taken_from_distributions() {
     let all = json!([{ "introduced": "0" }]);
     let go = with(advisory("GO-1", "Go", "stdlib", &all), "aliases", json!(["CVE-2026-1"]));
     let debian = advisory("DEBIAN-CVE-2026-1", "Debian:13", "golang-1.24", &all);
@@ -337,7 +337,7 @@ fn go_itself_is_judged_by_what_distributions_pass_on() {
 }
 
 #[test]
-fn what_is_known_of_its_use_is_added_to_a_finding() {
+fn known_exploitation_is_added_to_a_finding() {
     let all = json!([{ "introduced": "0" }]);
     let named = |id, cve| with(advisory(id, "Go", "a/b", &all), "aliases", json!([cve]));
     let (folder, database) =
@@ -371,7 +371,7 @@ fn what_is_known_of_its_use_is_added_to_a_finding() {
 }
 
 #[test]
-fn what_cannot_be_looked_up_is_named() {
+fn packages_without_an_advisory_source_are_reported() {
     let (_folder, database) = go_database();
     let packages = [
         package(Ecosystem::Go, "golang.org/x/crypto", "(devel)"),
@@ -386,7 +386,7 @@ fn what_cannot_be_looked_up_is_named() {
 }
 
 #[test]
-fn an_export_is_taken_on_another_machine() {
+fn an_export_can_be_imported_on_another_machine() {
     let (folder, database) = go_database();
     let file = folder.path().join("advisories.tar");
     let exported = export(folder.path(), &file).unwrap();

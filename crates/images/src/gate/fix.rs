@@ -54,7 +54,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_smallest_step_is_tried_first_and_no_step_back() {
+    fn the_smallest_upgrade_is_tried_first_and_never_a_downgrade() {
         let tags = "latest 2.7 2.9.0 2.6.10 2.6.9 2.5.9 v2.7.2 2.7.3-beta1 2.8.0 sha256-1.sig";
         let tags = tags.split(' ').map(str::to_owned).collect();
         let found = candidates(tags, &Version::new("2.6.3").unwrap());

@@ -20,7 +20,7 @@ fn finding_without_harm() -> Finding {
 }
 
 #[test]
-fn what_cannot_be_fixed_has_a_limit_of_its_own() {
+fn unfixable_vulnerabilities_have_a_separate_limit() {
     let unfixable = |severity| Finding { fixed: None, ..finding("CVE-2026-1", severity) };
     assert!(judged(&policy(), &[unfixable(Severity::High)]).is_allowed());
     let verdict = judged(&policy(), &[unfixable(Severity::Critical)]);
@@ -46,7 +46,7 @@ fn a_new_vulnerability_refuses_nothing_until_its_grace_period_ends() {
 }
 
 #[test]
-fn what_is_known_to_be_exploited_is_refused_unless_it_is_allowed_by_name() {
+fn an_exploited_vulnerability_is_refused_unless_explicitly_allowed() {
     let exploited =
         Finding { exploited: true, published: Some(now()), ..finding("CVE-2026-1", Severity::Low) };
     let verdict = judged(&policy(), std::slice::from_ref(&exploited));
@@ -60,7 +60,7 @@ fn what_is_known_to_be_exploited_is_refused_unless_it_is_allowed_by_name() {
 }
 
 #[test]
-fn an_allowance_ends_and_somebody_is_told_before() {
+fn an_exemption_expires_with_advance_warning() {
     let findings = [finding("CVE-2026-1", Severity::Critical)];
     let with = |expires| {
         let allowed = vec![allowed("CVE-2026-1", expires)];
@@ -78,7 +78,7 @@ fn an_allowance_ends_and_somebody_is_told_before() {
 }
 
 #[test]
-fn a_function_that_is_not_in_the_program_harms_nobody() {
+fn a_function_absent_from_the_binary_is_not_a_violation() {
     let absent = Finding {
         reachable: Some(false),
         exploited: true,
@@ -109,7 +109,7 @@ fn refusals(
 }
 
 #[test]
-fn advisories_must_be_there_and_new() {
+fn advisories_must_be_present_and_recent() {
     let found = refusals(
         &policy(),
         |it| {
@@ -126,7 +126,7 @@ fn advisories_must_be_there_and_new() {
 }
 
 #[test]
-fn an_image_may_have_a_greatest_age() {
+fn an_image_can_have_a_maximum_age() {
     let policy = ImagePolicy { oldest_image: Some(days(90)), ..policy() };
     let found = |created| refusals(&policy, |_| (), created);
     assert_eq!(found(Some("2026-12-01T00:00:00Z")), []);
@@ -232,7 +232,7 @@ fn everything() -> Verdict {
 }
 
 #[test]
-fn people_see_the_worst_first_and_why() {
+fn the_text_report_lists_the_worst_findings_first_with_reasons() {
     let mut text = String::new();
     for row in everything().rows() {
         let Row { refused, severity, id, package, installed, fixed, why } = row;
@@ -244,7 +244,7 @@ fn people_see_the_worst_first_and_why() {
 }
 
 #[test]
-fn programs_read_it_as_json_and_sarif() {
+fn the_verdict_is_available_as_json_and_sarif() {
     let report = Report::from(&everything());
     let json = serde_json::to_string_pretty(&report).unwrap() + "\n";
     assert_eq!(serde_json::from_str::<Report>(&json).unwrap(), report);
@@ -254,7 +254,7 @@ fn programs_read_it_as_json_and_sarif() {
 }
 
 #[test]
-fn one_sentence_says_why_an_image_is_refused_and_what_to_do() {
+fn one_sentence_gives_the_reason_for_a_refusal_and_the_remedy() {
     let all = everything();
     let mut text = String::new();
     for at in 0..all.refusals.len() {
@@ -276,7 +276,7 @@ fn one_sentence_says_why_an_image_is_refused_and_what_to_do() {
 }
 
 #[test]
-fn a_module_in_several_programs_has_one_row() {
+fn a_module_in_several_binaries_has_one_row() {
     let one = finding("CVE-2026-1", Severity::High);
     let mut other = one.clone();
     other.package.path = "usr/bin/other".to_owned();
@@ -290,7 +290,7 @@ proptest! {
 
     /// Otherwise running images would be re-evaluated too late.
     #[test]
-    fn nothing_changes_before_the_moment_that_the_verdict_names(
+    fn a_verdict_does_not_change_before_its_recheck_time(
         given in prop::collection::vec((0_usize..6, 0_u64..40, any::<bool>(), any::<bool>()), 0..6),
         expires in 0_u64..40,
         later in 0_u64..60,

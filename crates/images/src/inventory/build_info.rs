@@ -221,7 +221,7 @@ mod tests {
     }
 
     #[test]
-    fn a_version_that_says_nothing_is_taken_from_the_linker_flags() {
+    fn a_placeholder_version_is_replaced_from_the_linker_flags() {
         let dirty = "v0.0.0-20261026193227-9e0a0d3c3504+dirty";
         let flags = r#"build	-ldflags="-s -X 'other/version.Version=9.9' -X a/version.GoVersion=1.2 -X a/version.fullVersion=1.21.1+ent""#;
         for (version, flags, expected) in [

@@ -123,7 +123,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_set_misses_nothing_and_is_seldom_wrong() {
+    fn a_set_has_no_false_negatives_and_few_false_positives() {
         let hashes: Vec<u64> = (0..50_000).map(|it| hash("there", &it.to_string())).collect();
         let set = Functions::from_hashes(hashes.clone());
         assert!(hashes.iter().all(|it| set.find(*it) == Some(true)));
@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn a_stored_set_is_taken_whole_or_not_at_all() {
+    fn a_stored_set_is_loaded_completely_or_not_at_all() {
         let set = Functions::from_hashes(["F", "G", "T.M"].map(|it| hash("a", it)).to_vec());
         let bytes = set.to_bytes();
         assert_eq!(Functions::from_bytes(bytes), Ok(set.clone()));

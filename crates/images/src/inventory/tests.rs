@@ -82,7 +82,7 @@ fn go_program(folder: &Path) -> Vec<u8> {
 }
 
 #[test]
-fn a_layer_with_packages_and_a_program_is_listed() {
+fn a_layer_with_packages_and_a_binary_is_listed() {
     let folder = tempfile::tempdir().unwrap();
     let program = go_program(folder.path());
     let files = [
@@ -157,7 +157,7 @@ fn the_same_packages_are_found_as_syft_finds() {
 }
 
 #[test]
-fn what_later_layers_take_away_is_not_there() {
+fn files_that_later_layers_delete_are_not_listed() {
     let status = ("var/lib/dpkg/status", STATUS.as_bytes());
     let part = |name: &str| format!("Package: {name}\nVersion: 1\n");
     let (a, b) = (part("a"), part("b"));
@@ -178,7 +178,7 @@ fn what_later_layers_take_away_is_not_there() {
 }
 
 #[test]
-fn a_file_with_two_names_is_there_as_long_as_one_of_them_is() {
+fn a_hard_linked_file_exists_while_either_link_does() {
     let mut tar = Builder::new(Vec::new());
     let mut header = Header::new_gnu();
     header.set_size(STATUS.len() as u64);
@@ -195,7 +195,7 @@ fn a_file_with_two_names_is_there_as_long_as_one_of_them_is() {
 }
 
 #[test]
-fn bad_layers_are_refused_or_said_to_be_unread() {
+fn bad_layers_are_refused_or_reported_as_unread() {
     let whole = tar(&[("var/lib/dpkg/status", STATUS.as_bytes())]);
     let limits = Limits { unpacked: 1 << 20, entries: 3, kept: 1000 };
     let says = |bytes: &[u8]| read_limited(GZIP, bytes, limits).unwrap_err().to_string();
@@ -282,7 +282,7 @@ fn small_program_of(modules: &str, big_endian: bool, old: bool) -> Vec<u8> {
 }
 
 #[test]
-fn programs_for_all_machines_and_of_old_compilers_are_understood() {
+fn binaries_of_all_architectures_and_old_compilers_are_parsed() {
     for (big_endian, old) in [(false, false), (true, false), (false, true)] {
         let found = inventory([layer(&[("a", &small_program(big_endian, old))])]);
         assert_eq!(found.unread, []);
@@ -305,7 +305,7 @@ fn cyclonedx_round(found: &Inventory) -> Inventory {
 }
 
 #[test]
-fn a_program_without_a_version_gets_that_of_the_image() {
+fn a_binary_without_a_version_gets_the_images_version() {
     let dirty = "v0.0.0-20261026193227-9e0a0d3c3504+dirty";
     let program = |name: &str| small_program_of(&format!("mod\t{name}\t{dirty}\t\n"), false, false);
     let (vault, other) = (program("vault"), program("other"));
@@ -336,7 +336,7 @@ fn layers_compressed_by_zstd_are_read_with_all_their_frames() {
 }
 
 #[test]
-fn names_of_all_kinds_lead_into_the_image_or_are_left_out() {
+fn all_paths_resolve_inside_the_image_or_are_skipped() {
     let long = format!("{}/var/lib/dpkg/status", "a".repeat(300));
     let mut tar = Builder::new(Vec::new());
     tar.append_pax_extensions([("path", &b"var/lib/dpkg/status.d/pax"[..])]).unwrap();
@@ -359,7 +359,7 @@ fn names_of_all_kinds_lead_into_the_image_or_are_left_out() {
 }
 
 #[test]
-fn a_file_of_ten_gigabytes_with_holes_is_passed_quickly() {
+fn a_sparse_ten_gigabyte_file_is_skipped_quickly() {
     use std::os::unix::fs::FileExt;
     let folder = tempfile::tempdir().unwrap();
     let sparse = std::fs::File::create(folder.path().join("status")).unwrap();
@@ -416,11 +416,11 @@ fn own_database() -> Vec<u8> {
 }
 
 #[test]
-fn older_databases_of_rpm_are_read_too() {
-    let of =
+fn older_rpm_databases_are_read_too() {
+    let packages =
         |bytes: &[u8]| names(&inventory([layer(&[("var/lib/rpm/Packages", bytes)])])).join(" ");
-    assert_eq!(of(include_bytes!("../../testdata/Packages")), "libuuid");
-    assert_eq!(of(&own_database()), of(include_bytes!("../../testdata/rpmdb.sqlite")));
+    assert_eq!(packages(include_bytes!("../../testdata/Packages")), "libuuid");
+    assert_eq!(packages(&own_database()), packages(include_bytes!("../../testdata/rpmdb.sqlite")));
 }
 
 /// Returns a layer in which every byte is significant.
@@ -435,7 +435,7 @@ fn dense() -> Vec<u8> {
 
 proptest::proptest! {
     #[test]
-    fn no_damage_crashes_it(changes: [(usize, u8); 3], end: usize) {
+    fn damaged_layers_never_cause_a_panic(changes: [(usize, u8); 3], end: usize) {
         for packed in [false, true] {
             let mut bytes = if packed { gzip(&dense()) } else { dense() };
             for (place, byte) in changes {
@@ -448,7 +448,7 @@ proptest::proptest! {
     }
 
     #[test]
-    fn no_program_crashes_it(changes: [(usize, u8); 3], end: usize) {
+    fn arbitrary_binaries_never_cause_a_panic(changes: [(usize, u8); 3], end: usize) {
         let mut bytes = small_program(false, false);
         for (place, byte) in changes {
             let place = place % bytes.len();
@@ -459,7 +459,7 @@ proptest::proptest! {
     }
 
     #[test]
-    fn no_database_of_rpm_crashes_it(changes: [(usize, u8); 3], early: [(u8, u8); 2], end: usize) {
+    fn arbitrary_rpm_databases_never_cause_a_panic(changes: [(usize, u8); 3], early: [(u8, u8); 2], end: usize) {
         let (new, old) = (include_bytes!("../../testdata/rpmdb.sqlite"), include_bytes!("../../testdata/Packages"));
         for mut bytes in [new.to_vec(), old.to_vec(), own_database()] {
             // The first bytes of a page matter most.
@@ -476,7 +476,7 @@ proptest::proptest! {
     }
 
     #[test]
-    fn any_inventory_comes_back_from_its_document(names: Vec<String>, path: String) {
+    fn any_inventory_round_trips_through_its_document(names: Vec<String>, path: String) {
         let mut found = Inventory { unread: vec![(path.clone(), path.clone())], ..Inventory::default() };
         found.packages = names
             .into_iter()
@@ -495,7 +495,7 @@ proptest::proptest! {
 }
 
 #[test]
-fn a_program_without_an_image_is_listed_like_one_in_it() {
+fn a_standalone_binary_is_listed_like_one_in_an_image() {
     let folder = tempfile::tempdir().unwrap();
     let program = go_program(folder.path());
     let alone = read_program("bin/tool", program.len() as u64, &program[..]).unwrap();

@@ -49,7 +49,7 @@ impl Cosign {
 }
 
 #[test]
-fn what_cosign_has_signed_is_valid() {
+fn a_cosign_signature_is_valid() {
     let cosign = cosign();
     for name in ["ecdsa", "rsa"] {
         // The first manifest has the older form.
@@ -61,7 +61,7 @@ fn what_cosign_has_signed_is_valid() {
 }
 
 #[test]
-fn another_key_another_image_and_another_statement_count_for_nothing() {
+fn a_signature_for_another_key_image_or_statement_is_rejected() {
     let cosign = cosign();
     let reasons = |image, keys: &[PublicKey]| {
         let checked = check(image, keys, &cosign.attached());
@@ -79,7 +79,7 @@ fn another_key_another_image_and_another_statement_count_for_nothing() {
 }
 
 #[test]
-fn a_changed_text_counts_for_nothing() {
+fn a_modified_payload_is_rejected() {
     let cosign = cosign();
     let keys = [cosign.key("ecdsa"), cosign.key("rsa")];
     for (at, (mut manifest, mut blobs)) in cosign.attached().into_iter().enumerate() {
@@ -123,7 +123,7 @@ fn a_signature_of_the_manifest_itself_is_valid() {
 }
 
 #[test]
-fn bundles_that_are_none_are_refused_with_the_reason() {
+fn invalid_bundles_are_refused_with_the_reason() {
     let cosign = cosign();
     let good = &cosign.attached[1].blobs[0];
     let why = |text: &str| check_bundle(cosign.image, cosign.key("ecdsa"), text).unwrap_err();
@@ -176,7 +176,7 @@ fn image(digest: Digest) -> Descriptor {
 }
 
 #[test]
-fn what_is_signed_here_is_valid() {
+fn a_signature_created_here_is_valid() {
     let cosign = cosign();
     let now = Timestamp::from_second(1_800_000_000).unwrap();
     let password = Secret::from(cosign.password.clone());
@@ -195,7 +195,7 @@ fn what_is_signed_here_is_valid() {
 
 /// A file is signed in the same way as an image's manifest.
 #[test]
-fn a_signed_file_is_known_by_its_digest() {
+fn a_signed_file_is_identified_by_its_digest() {
     for (private, public) in [ecdsa(), rsa()] {
         let bundle = String::from_utf8(sign_file(&private, b"a package").unwrap()).unwrap();
         assert_eq!(check_bundle(Digest::compute(b"a package"), public, &bundle), Ok("new".into()));
@@ -203,7 +203,7 @@ fn a_signed_file_is_known_by_its_digest() {
 }
 
 #[test]
-fn keys_are_refused_with_what_is_wrong() {
+fn invalid_keys_are_refused_with_the_reason() {
     let cosign = cosign();
     let read = |key: &str, password: &str| {
         let key =

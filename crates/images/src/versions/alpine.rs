@@ -106,7 +106,7 @@ impl<'a> Pieces<'a> {
             let (word, rest) = rest.split_at_checked(end)?;
             self.rest = rest;
             let place =
-                |of: &[&str]| of.iter().position(|it| *it == word).filter(|_| !word.is_empty());
+                |suffixes: &[&str]| suffixes.iter().position(|it| *it == word).filter(|_| !word.is_empty());
             return place(&BEFORE).map(Before).or_else(|| place(&AFTER).map(After));
         }
         if let Some(rest) = self.rest.strip_prefix('~').filter(|_| !is_late) {

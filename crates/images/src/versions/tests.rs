@@ -41,7 +41,7 @@ fn published_pairs_are_in_their_order() {
 }
 
 #[test]
-fn pseudo_versions_of_go_lie_between_releases() {
+fn go_pseudo_versions_sort_between_releases() {
     // https://go.dev/ref/mod#pseudo-versions
     let order = [
         "v0.0.0-20191109021931-daa7c04131f5",
@@ -59,7 +59,7 @@ fn pseudo_versions_of_go_lie_between_releases() {
 }
 
 #[test]
-fn what_programs_call_go_is_named_as_in_advisories() {
+fn go_toolchain_versions_are_normalised_as_in_advisories() {
     for (named, release) in [
         ("go1.26.4", "1.26.4"),
         ("1.26.4", "1.26.4"),
@@ -79,7 +79,7 @@ fn what_programs_call_go_is_named_as_in_advisories() {
 }
 
 #[test]
-fn what_is_no_version_is_refused() {
+fn an_invalid_version_is_refused() {
     for (ecosystem, wrong) in [
         (Ecosystem::Go, "(devel)"),
         (Ecosystem::Go, "1.2.3.4"),
@@ -134,7 +134,7 @@ proptest! {
     }
 
     #[test]
-    fn any_texts_have_an_order(one in ".{0,12}", two in "[-0-9a-z.~^+:_]{0,12}") {
+    fn arbitrary_strings_can_be_ordered(one in ".{0,12}", two in "[-0-9a-z.~^+:_]{0,12}") {
         for ecosystem in ALL {
             let _ = ecosystem.check(&one);
             prop_assert_eq!(ecosystem.order(&one, &two), ecosystem.order(&two, &one).reverse());

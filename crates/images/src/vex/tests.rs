@@ -50,7 +50,7 @@ fn said(document: &str, package: usize) -> Option<Status> {
 }
 
 #[test]
-fn a_statement_speaks_of_the_software_that_it_names() {
+fn a_statement_applies_to_the_software_that_it_names() {
     let digest = image();
     let image = format!("pkg:oci/openbao@{digest}").replace(':', "%3A").replace("pkg%3A", "pkg:");
     let crypto = "pkg:golang/golang.org/x/crypto@v0.45.0";
@@ -113,7 +113,7 @@ fn a_later_statement_wins() {
 }
 
 #[test]
-fn documents_that_say_too_little_are_refused() {
+fn incomplete_documents_are_refused() {
     let crypto = r#"[{"@id": "pkg:golang/golang.org/x/crypto"}]"#;
     let why = |document: &str| whole(&read(document.as_bytes()).unwrap_err());
     let good = document(&[(crypto, "fixed", "")]);
@@ -132,7 +132,7 @@ fn documents_that_say_too_little_are_refused() {
 }
 
 #[test]
-fn functions_that_are_not_in_the_program_are_written_down_for_other_scanners() {
+fn functions_absent_from_the_binary_are_exported_for_other_scanners() {
     let absent = |id: &str| Finding { reachable: Some(false), ..finding(id, Severity::High) };
     let origin = Origin { author: "ops@example.com", name: "openbao", image: image(), at: now() };
     let library = package(Ecosystem::Go, "stdlib", "1.26.4");

@@ -236,7 +236,7 @@ mod tests {
     }
 
     #[test]
-    fn root_is_revoked_only_after_both_ways_in_were_proven() {
+    fn root_is_revoked_only_after_both_logins_are_verified() {
         for proof in [Step::VerifyLogins, Step::VerifyRollbackPath] {
             let mut seen = seen();
             seen.memory.done =
@@ -248,7 +248,7 @@ mod tests {
     }
 
     #[test]
-    fn a_process_that_finds_root_gone_and_no_marker_proves_both_ways_in_before_it_marks() {
+    fn without_root_or_a_marker_both_logins_are_verified_before_marking() {
         let mut seen = AccessFacts { root: Some(Root::Gone), ..seen() };
         let rest = [
             Step::VerifyLogins,
@@ -264,7 +264,7 @@ mod tests {
     }
 
     #[test]
-    fn the_marker_of_these_keys_ends_it_and_another_does_not() {
+    fn only_the_marker_for_these_keys_completes_the_setup() {
         let at = Timestamp::from_second(5).unwrap();
         let mut seen = seen();
         let fields =
@@ -279,7 +279,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_marked_cluster_lacks_is_made_up_and_nothing_else() {
+    fn a_marked_cluster_gets_only_its_missing_setup() {
         let at = Timestamp::from_second(5).unwrap();
         let new = Some("new".to_owned());
         let cases = [(None, "ours"), (Some("old".to_owned()), "ours"), (new, "others")];
@@ -297,7 +297,7 @@ mod tests {
     }
 
     #[test]
-    fn where_service_accounts_do_not_log_in_nothing_is_done_for_them() {
+    fn service_account_setup_is_skipped_when_their_login_is_disabled() {
         let at = Timestamp::from_second(5).unwrap();
         let mut seen = AccessFacts { service_accounts: None, ..seen() };
         let others = [Step::RenewRoles, Step::AllowServiceAccounts];

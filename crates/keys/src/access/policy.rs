@@ -121,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn every_role_of_a_service_account_is_bound_and_its_tokens_end() {
+    fn every_service_account_role_is_bound_and_its_tokens_expire() {
         let roles = service_roles(&accounts());
         assert_eq!(roles.len(), ServiceIdentity::ALL.len());
         for role in roles {
@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn the_account_that_asks_whose_tokens_are_may_do_nothing_itself() {
+    fn the_token_reviewer_has_no_other_permissions() {
         let roles = service_roles(&accounts());
         let reviewer = roles.iter().find(|role| role.name == "token-reviewer").unwrap();
         assert_eq!(reviewer.policies, [TOKEN_REVIEWER_NAME]);
@@ -142,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn the_fingerprint_changes_with_what_is_set_up() {
+    fn the_fingerprint_changes_with_the_configuration() {
         let before = service_fingerprint(&accounts());
         assert_eq!(before, service_fingerprint(&accounts()));
         let other = ServiceAccounts { audience: "other".to_owned(), ..accounts() };

@@ -78,7 +78,7 @@ mod tests {
     }
 
     #[test]
-    fn an_accessor_without_its_token_hides_no_root_token_and_want_of_rights_is_an_error() {
+    fn a_dangling_accessor_hides_no_root_token_and_missing_permissions_are_an_error() {
         let refused = Err(CallError::Refused { status: 403, errors: vec!["denied".to_owned()] });
         let own = ("own", Ok(Some(false)));
         let all = [own.clone(), ("half", refused.clone()), ("root", Ok(Some(true)))];

@@ -177,12 +177,12 @@ mod tests {
         path
     }
 
-    fn recipients(of: &[&x25519::Identity]) -> Vec<AgeRecipient> {
-        of.iter().map(|one| AgeRecipient::new(&one.to_public().to_string()).unwrap()).collect()
+    fn recipients(identities: &[&x25519::Identity]) -> Vec<AgeRecipient> {
+        identities.iter().map(|one| AgeRecipient::new(&one.to_public().to_string()).unwrap()).collect()
     }
 
     #[tokio::test]
-    async fn age_keeps_the_contract_of_a_key_encryption() {
+    async fn age_satisfies_the_key_encryption_contract() {
         let folder = tempfile::tempdir().unwrap();
         let (own, other) = (x25519::Identity::generate(), x25519::Identity::generate());
         let file = identity_file(folder.path(), &own);
@@ -191,7 +191,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn every_recipient_opens_it_and_nobody_else() {
+    async fn only_the_recipients_can_decrypt() {
         let folder = tempfile::tempdir().unwrap();
         let [one, two, stranger] = [(); 3].map(|()| x25519::Identity::generate());
         let both = recipients(&[&one, &two]);
@@ -208,7 +208,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn more_recipients_leave_what_was_encrypted_before() {
+    async fn adding_recipients_keeps_old_ciphertext_readable() {
         let folder = tempfile::tempdir().unwrap();
         let (one, two) = (x25519::Identity::generate(), x25519::Identity::generate());
         let file = identity_file(folder.path(), &one);
@@ -221,7 +221,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn an_identity_that_is_missing_open_or_damaged_is_said() {
+    async fn a_missing_exposed_or_damaged_identity_is_reported() {
         let folder = tempfile::tempdir().unwrap();
         let own = x25519::Identity::generate();
         let file = identity_file(folder.path(), &own);

@@ -66,14 +66,14 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn it_is_an_encryption_like_others() {
+    async fn the_combined_encryption_satisfies_the_contract() {
         let (current, former) = (FakeEncryption::called("new"), FakeEncryption::called("old"));
         let both = WithFormer { current: Arc::new(current), former: Arc::new(former) };
         contract::key_encryption(&both).await;
     }
 
     #[tokio::test]
-    async fn what_was_encrypted_before_is_opened_and_nothing_more_is_encrypted_so() {
+    async fn the_former_encryption_decrypts_but_no_longer_encrypts() {
         let (current, former) = (FakeEncryption::called("new"), FakeEncryption::called("old"));
         let (current, former) = (Arc::new(current), Arc::new(former));
         let earlier = former.wrap_key(&key(), b"context").await.unwrap();
@@ -86,7 +86,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn it_may_pass_as_long_as_one_of_them_is_away() {
+    async fn a_failure_is_retryable_while_either_encryption_is_unavailable() {
         let away = || Some(KeyStorageError::Retryable("away".to_owned()));
         for is_current in [true, false] {
             let (current, former) = (FakeEncryption::called("new"), FakeEncryption::called("old"));

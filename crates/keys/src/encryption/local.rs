@@ -311,7 +311,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_key_file_keeps_the_contract_of_a_key_encryption() {
+    async fn a_key_file_satisfies_the_key_encryption_contract() {
         let folder = tempfile::tempdir().unwrap();
         let encryption = open(folder.path(), &FakeStore::default()).await.unwrap();
         vaultyard_testkit::contract::key_encryption(&encryption).await;
@@ -330,7 +330,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn nothing_is_encrypted_under_a_key_that_is_in_memory_alone() {
+    async fn nothing_is_encrypted_with_a_key_that_is_only_in_memory() {
         let folder = tempfile::tempdir().unwrap();
         let store = FakeStore::default();
         let (file, aside) = (folder.path().join("key"), folder.path().join("aside"));
@@ -350,7 +350,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn the_right_key_that_is_put_back_opens_what_the_wrong_one_could_not() {
+    async fn restoring_the_correct_key_makes_decryption_work_again() {
         let folder = tempfile::tempdir().unwrap();
         let store = FakeStore::default();
         let (file, right) = (folder.path().join("key"), folder.path().join("right"));
@@ -374,7 +374,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_lost_key_file_is_never_answered_by_a_new_one() {
+    async fn a_lost_key_file_is_never_replaced_by_a_new_one() {
         let folder = tempfile::tempdir().unwrap();
         let store = FakeStore::default();
         store.create(&ObjectName::Intent(1), b"{}").await.unwrap();

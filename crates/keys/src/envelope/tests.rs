@@ -35,7 +35,7 @@ fn opened(bytes: &[u8], name: &str, attempt: u32) -> Result<Keys, OpenError> {
 }
 
 #[test]
-fn what_is_sealed_is_opened() {
+fn an_envelope_round_trips() {
     let bytes = sealed(&FakeEncryption::default());
     assert!(opened(&bytes, "vault", 2).is_ok_and(|found| found.same_as(&keys())));
     let text = String::from_utf8(bytes).unwrap();
@@ -54,7 +54,7 @@ fn the_envelope_of_another_cluster_or_attempt_is_refused() {
 }
 
 #[test]
-fn a_newer_format_is_not_called_damaged() {
+fn a_newer_format_is_not_reported_as_damaged() {
     let bytes = sealed(&FakeEncryption::default());
     let text = String::from_utf8(bytes).unwrap().replace("\"format\": 1", "\"format\": 2");
     assert!(matches!(opened(text.as_bytes(), "vault", 2), Err(OpenError::Newer(2))));
@@ -70,7 +70,7 @@ proptest! {
     }
 
     #[test]
-    fn a_part_of_an_envelope_is_refused(length: prop::sample::Index) {
+    fn a_truncated_envelope_is_refused(length: prop::sample::Index) {
         let bytes = sealed(&FakeEncryption::default());
         let part = &bytes[..length.index(bytes.len())];
         prop_assert!(opened(part, "vault", 2).is_err());

@@ -159,7 +159,7 @@ mod tests {
     }
 
     #[test]
-    fn an_attempt_whose_end_is_not_known_outlives_the_ones_after_it() {
+    fn an_attempt_with_an_unknown_outcome_stays_recorded_after_later_ones() {
         let folder = tempfile::tempdir().unwrap();
         let record = RootRecord::new(folder.path().join("root-tokens.json"));
         let at = |second| Timestamp::from_second(second).unwrap();
@@ -173,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn a_sweep_forgets_only_what_was_on_record_when_it_began() {
+    fn a_sweep_removes_only_records_that_existed_when_it_began() {
         let folder = tempfile::tempdir().unwrap();
         let record = RootRecord::new(folder.path().join("root-tokens.json"));
         let now = Timestamp::from_second(5).unwrap();

@@ -53,7 +53,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn a_follower_that_is_always_one_write_behind_counts_and_one_that_stands_still_does_not()
+    async fn a_follower_one_write_behind_is_caught_up_and_a_stalled_one_is_not()
     {
         let cluster = ClusterName::new("vault").unwrap();
         let [leader, follower, stuck] = &[0, 1, 2].map(|index| cluster.server(index));

@@ -83,7 +83,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_folder_keeps_the_contract_of_a_key_store() {
+    async fn a_directory_satisfies_the_key_store_contract() {
         let folder = tempfile::tempdir().unwrap();
         let store = DirectoryStore::open(folder.path().join("keys")).unwrap();
         vaultyard_testkit::contract::key_store(&store).await;
@@ -100,7 +100,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_folder_that_is_gone_is_an_error_and_not_an_empty_store() {
+    async fn a_missing_directory_is_an_error_and_not_an_empty_store() {
         let folder = tempfile::tempdir().unwrap();
         let store = DirectoryStore::open(folder.path().join("keys")).unwrap();
         std::fs::remove_dir(folder.path().join("keys")).unwrap();

@@ -79,7 +79,7 @@ fn rekeys(ring: &KeyRing) -> Vec<Option<u32>> {
 }
 
 #[tokio::test]
-async fn keys_of_a_rekey_count_once_they_are_proven_and_all_are_kept() {
+async fn rekeyed_keys_become_current_once_verified_and_all_generations_are_retained() {
     let place = KeyStoreFixture::initialised().await;
     assert_eq!(rekeys(&place.ring().await), [None]);
     place.rekey(1).await;
@@ -95,7 +95,7 @@ async fn keys_of_a_rekey_count_once_they_are_proven_and_all_are_kept() {
 }
 
 #[tokio::test]
-async fn a_rekey_that_came_to_nothing_is_passed_by_the_next() {
+async fn an_abandoned_rekey_is_superseded_by_the_next() {
     let place = KeyStoreFixture::initialised().await;
     place.rekey(1).await;
     place.rekey(2).await;
@@ -107,7 +107,7 @@ async fn a_rekey_that_came_to_nothing_is_passed_by_the_next() {
 }
 
 #[tokio::test]
-async fn keys_that_count_must_open_and_others_need_not() {
+async fn only_the_current_keys_must_decrypt() {
     let place = KeyStoreFixture::initialised().await;
     place.store.create(&ObjectName::Rekey(1), b"{\"format\": 1}").await.unwrap();
     let ring = place.ring().await;
@@ -120,7 +120,7 @@ async fn keys_that_count_must_open_and_others_need_not() {
 }
 
 #[tokio::test]
-async fn keys_that_may_open_in_a_moment_are_waited_for() {
+async fn a_transient_decryption_failure_is_retried() {
     let place = KeyStoreFixture::initialised().await;
     place.rekey(1).await;
     place.mark_verified(1).await;
@@ -130,7 +130,7 @@ async fn keys_that_may_open_in_a_moment_are_waited_for() {
 }
 
 #[tokio::test]
-async fn proven_keys_that_are_gone_are_not_taken_for_ones_that_never_were() {
+async fn lost_verified_keys_are_not_treated_as_never_created() {
     let place = KeyStoreFixture::initialised().await;
     place.mark_verified(1).await;
     let lost = load_all(&place.cluster, &place.store, &place.encryption).await;
@@ -139,7 +139,7 @@ async fn proven_keys_that_are_gone_are_not_taken_for_ones_that_never_were() {
 }
 
 #[tokio::test]
-async fn the_rekey_of_an_attempt_that_was_begun_anew_is_none_of_the_next() {
+async fn a_rekey_of_an_abandoned_attempt_does_not_apply_to_the_next_attempt() {
     let place = KeyStoreFixture::initialised().await;
     place.rekey(1).await;
     place.mark_verified(1).await;
@@ -150,7 +150,7 @@ async fn the_rekey_of_an_attempt_that_was_begun_anew_is_none_of_the_next() {
 }
 
 #[tokio::test]
-async fn shares_that_are_kept_once_more_leave_nothing_open() {
+async fn shares_that_are_stored_again_leave_no_rekey_pending() {
     let mut place = KeyStoreFixture::initialised().await;
     place.rekey(1).await;
     place.mark_verified(1).await;
@@ -172,7 +172,7 @@ async fn shares_that_are_kept_once_more_leave_nothing_open() {
 }
 
 #[tokio::test]
-async fn a_look_again_sees_a_rekey() {
+async fn reloading_detects_a_rekey() {
     let place = KeyStoreFixture::initialised().await;
     let known = place.ring().await.current().header.clone();
     let again = || load_again(&place.cluster, &known, &place.store, &place.encryption);

@@ -59,7 +59,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_folder_keeps_the_contract_of_a_volume() {
+    async fn a_directory_satisfies_the_volume_contract() {
         let folder = tempfile::tempdir().unwrap();
         let volume = DirectoryVolume::open(folder.path().join("records")).unwrap();
         vaultyard_testkit::contract::volume(&volume).await;

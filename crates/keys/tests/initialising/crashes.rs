@@ -59,14 +59,14 @@ async fn walk(
 }
 
 #[tokio::test]
-async fn a_death_before_or_after_any_step_ends_in_one_working_cluster() {
+async fn a_crash_before_or_after_any_step_ends_in_one_working_cluster() {
     // Only a server with foreign data is restarted and removed from raft: see `situations`. One
     // with auto-unseal is never given keys.
-    let of =
+    let step_points =
         |steps: &[&str]| steps.iter().flat_map(|step| points("keys", step)).collect::<Vec<_>>();
     let never = [
-        (KeyKind::Unseal, of(&["remove-peer", "restart"])),
-        (KeyKind::Recovery, of(&["unseal", "remove-peer", "restart"])),
+        (KeyKind::Unseal, step_points(&["remove-peer", "restart"])),
+        (KeyKind::Recovery, step_points(&["unseal", "remove-peer", "restart"])),
     ];
     for (kind, never) in never {
         let mut reached = BTreeSet::new();
@@ -84,7 +84,7 @@ async fn a_death_before_or_after_any_step_ends_in_one_working_cluster() {
 }
 
 #[tokio::test]
-async fn two_deaths_anywhere_end_in_one_working_cluster() {
+async fn any_two_crashes_end_in_one_working_cluster() {
     let points = all_points();
     for kind in [KeyKind::Unseal, KeyKind::Recovery] {
         for first in &points {

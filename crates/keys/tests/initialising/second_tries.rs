@@ -14,7 +14,7 @@ use crate::situations::{died_at, stuck_after, working};
 use crate::world::{End, World};
 
 #[tokio::test]
-async fn a_lost_answer_permits_a_wipe_only_while_the_store_holds_its_very_intent() {
+async fn a_lost_response_permits_a_wipe_only_while_the_store_has_the_same_intent() {
     for other in [Contents::nothing(), store_of_another("keys/request/before").await] {
         let mut world = died_at("keys/request/after", Initialising::GetsStuck).await;
         let own = world.store.contents();
@@ -26,7 +26,7 @@ async fn a_lost_answer_permits_a_wipe_only_while_the_store_holds_its_very_intent
 }
 
 #[tokio::test]
-async fn an_initialisation_that_always_fails_is_tried_more_and_more_slowly_and_told() {
+async fn an_initialisation_that_always_fails_backs_off_and_is_reported() {
     let mut world = World::new();
     let mut process = world.process(Arc::new(NoFaults));
     for _ in 0..120 {
@@ -51,7 +51,7 @@ async fn a_request_that_was_never_sent_is_sent_again_and_nothing_is_wiped() {
 }
 
 #[tokio::test]
-async fn an_intent_that_vanishes_on_its_way_to_the_volume_is_recorded_anew() {
+async fn an_intent_lost_before_it_reaches_the_volume_is_recorded_again() {
     for other in [Contents::nothing(), store_of_another("keys/request/before").await] {
         let mut world = World::new();
         let mut process = world.process(Arc::new(NoFaults));
@@ -66,7 +66,7 @@ async fn an_intent_that_vanishes_on_its_way_to_the_volume_is_recorded_anew() {
 }
 
 #[tokio::test]
-async fn the_store_that_fits_is_used_as_soon_as_it_is_back() {
+async fn the_matching_store_is_used_as_soon_as_it_is_back() {
     let mut world = working().await;
     let own = world.store.contents();
     world.store.roll_back(store_of_another("keys/unseal/after").await);
@@ -83,7 +83,7 @@ async fn the_store_that_fits_is_used_as_soon_as_it_is_back() {
 }
 
 #[tokio::test]
-async fn a_process_that_outlives_its_cluster_takes_the_keys_of_the_next_one() {
+async fn a_process_that_outlives_its_cluster_uses_the_next_clusters_keys() {
     let mut world = World::new();
     let mut outlives = world.process(Arc::new(NoFaults));
     assert_eq!(world.settle(&mut outlives).await, Some(End::Works));
@@ -98,7 +98,7 @@ async fn a_process_that_outlives_its_cluster_takes_the_keys_of_the_next_one() {
 }
 
 #[tokio::test]
-async fn only_a_member_that_is_active_now_proves_the_keys() {
+async fn only_a_currently_active_member_verifies_the_keys() {
     let mut world = working().await;
     world.cluster.plant_foreign_data(2);
     world.log_only(9);
@@ -109,7 +109,7 @@ async fn only_a_member_that_is_active_now_proves_the_keys() {
 }
 
 #[tokio::test]
-async fn voters_of_no_name_here_count_for_the_majority() {
+async fn unknown_voters_count_towards_the_quorum() {
     let mut world = working().await;
     world.cluster.plant_foreign_data(2);
     world.strangers = 2;

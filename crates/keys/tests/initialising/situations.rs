@@ -86,7 +86,7 @@ async fn a_store_that_was_lost_stops_everything_and_wipes_nothing() {
 }
 
 #[tokio::test]
-async fn a_store_that_went_back_to_before_the_keys_wipes_nothing() {
+async fn a_store_rolled_back_to_before_the_keys_wipes_nothing() {
     let mut world = died_at("keys/request/before", Initialising::Works).await;
     let early = world.store.contents();
     assert_eq!(world.up().await.0, End::Works);
@@ -104,7 +104,7 @@ async fn a_store_that_loses_the_keys_before_they_are_released_gets_them_again() 
 }
 
 #[tokio::test]
-async fn a_lying_store_is_found_out_before_anything_is_initialised() {
+async fn an_inconsistent_store_is_detected_before_initialisation() {
     for lie in [Lie::KeepsNothing, Lie::ReturnsOther, Lie::Overwrites] {
         let mut world = World::new();
         world.store.lie(Some(lie));
@@ -114,7 +114,7 @@ async fn a_lying_store_is_found_out_before_anything_is_initialised() {
 }
 
 #[tokio::test]
-async fn a_store_that_begins_to_lie_keeps_the_server_sealed_until_it_is_honest() {
+async fn the_server_stays_sealed_while_the_store_is_inconsistent() {
     for lie in [Lie::KeepsNothing, Lie::ReturnsOther] {
         let mut world = died_at("keys/store-keys/before", Initialising::Works).await;
         world.store.lie(Some(lie));
@@ -129,7 +129,7 @@ async fn a_store_that_begins_to_lie_keeps_the_server_sealed_until_it_is_honest()
 }
 
 #[tokio::test]
-async fn keys_of_another_initialisation_in_the_store_are_never_taken_for_the_answer() {
+async fn keys_of_another_initialisation_are_never_mistaken_for_the_response() {
     let mut other = World::seeded(8);
     assert_eq!(other.up().await.0, End::Works);
     let mut world = died_at("keys/store-keys/before", Initialising::Works).await;
@@ -140,7 +140,7 @@ async fn keys_of_another_initialisation_in_the_store_are_never_taken_for_the_ans
 }
 
 #[tokio::test]
-async fn damaged_keys_are_told_and_nothing_is_wiped() {
+async fn damaged_keys_are_reported_and_nothing_is_wiped() {
     let mut world = working().await;
     world.store.damage(&ObjectName::Keys(1), |bytes| bytes.truncate(100));
     world.restart_all();
@@ -148,7 +148,7 @@ async fn damaged_keys_are_told_and_nothing_is_wiped() {
 }
 
 #[tokio::test]
-async fn a_damaged_record_is_told_and_nothing_is_wiped() {
+async fn a_damaged_record_is_reported_and_nothing_is_wiped() {
     for record in [Record::Intent, Record::Released] {
         let mut world = working().await;
         world.volumes[0].damage(record, |bytes| bytes.truncate(10));
@@ -158,7 +158,7 @@ async fn a_damaged_record_is_told_and_nothing_is_wiped() {
 }
 
 #[tokio::test]
-async fn an_answer_that_cannot_be_opened_is_kept() {
+async fn a_response_that_cannot_be_decrypted_is_retained() {
     let mut world = died_at("keys/store-keys/before", Initialising::Works).await;
     world.volumes[0].damage(Record::Answer, |bytes| bytes.truncate(100));
     assert!(matches!(stuck_after(&mut world).await, Stuck::AnswerUnreadable(_)));
@@ -166,7 +166,7 @@ async fn an_answer_that_cannot_be_opened_is_kept() {
 }
 
 #[tokio::test]
-async fn keys_reach_the_store_although_the_volume_takes_nothing() {
+async fn keys_reach_the_store_even_if_the_volume_is_unwritable() {
     let mut world = World::new();
     let mut process = world.process(Arc::new(NoFaults));
     while world.cluster.data(0).is_none() {
@@ -186,7 +186,7 @@ async fn keys_reach_the_store_although_the_volume_takes_nothing() {
 }
 
 #[tokio::test]
-async fn nobody_is_initialised_while_another_server_is_silent() {
+async fn no_server_is_initialised_while_another_is_unreachable() {
     let mut world = World::new();
     world.cluster.set_dead(2, true);
     let (_, process) = world.up().await;
@@ -198,7 +198,7 @@ async fn nobody_is_initialised_while_another_server_is_silent() {
 }
 
 #[tokio::test]
-async fn nobody_is_wiped_while_another_server_is_silent() {
+async fn no_server_is_wiped_while_another_is_unreachable() {
     let mut world = died_at("keys/request/after", Initialising::GetsStuck).await;
     world.cluster.set_dead(1, true);
     let (_, process) = world.up().await;
@@ -207,7 +207,7 @@ async fn nobody_is_wiped_while_another_server_is_silent() {
 }
 
 #[tokio::test]
-async fn nobody_is_initialised_or_wiped_while_another_server_is_initialised() {
+async fn no_server_is_initialised_or_wiped_while_another_is_initialised() {
     let mut world = World::new();
     world.cluster.plant_foreign_data(1);
     assert!(matches!(stuck_after(&mut world).await, Stuck::PeerInitialised(_)));
@@ -221,14 +221,14 @@ async fn nobody_is_initialised_or_wiped_while_another_server_is_initialised() {
 }
 
 #[tokio::test]
-async fn a_server_that_somebody_else_has_initialised_is_left_alone() {
+async fn an_externally_initialised_server_is_left_alone() {
     let mut world = World::new();
     world.cluster.plant_foreign_data(0);
     assert_eq!(stuck_after(&mut world).await, Stuck::NotOurs);
 }
 
 #[tokio::test]
-async fn without_room_nothing_is_initialised() {
+async fn nothing_is_initialised_without_disk_space() {
     let mut world = World::new();
     world.cluster.set_free_bytes(0, LEAST_FREE_BYTES - 1);
     let (_, process) = world.up().await;
@@ -250,7 +250,7 @@ async fn a_server_whose_data_was_deleted_joins_and_never_initialises() {
 }
 
 #[tokio::test]
-async fn when_all_data_is_lost_nothing_new_is_begun() {
+async fn no_new_cluster_is_initialised_when_all_data_is_lost() {
     let mut world = working().await;
     for ordinal in 0..3 {
         world.cluster.delete_data(ordinal);
@@ -260,7 +260,7 @@ async fn when_all_data_is_lost_nothing_new_is_begun() {
 }
 
 #[tokio::test]
-async fn a_lost_volume_does_not_matter_while_the_keys_are_there() {
+async fn a_lost_volume_does_not_matter_while_the_keys_exist() {
     let mut world = working().await;
     world.volumes[0].lose();
     world.restart_all();
@@ -270,7 +270,7 @@ async fn a_lost_volume_does_not_matter_while_the_keys_are_there() {
 }
 
 #[tokio::test]
-async fn a_server_with_foreign_data_is_replaced_once_the_cluster_lives_without_it() {
+async fn a_server_with_foreign_data_is_replaced_once_the_others_have_a_quorum() {
     let mut world = working().await;
     world.cluster.set_dead(2, true);
     world.cluster.plant_foreign_data(2);
@@ -283,7 +283,7 @@ async fn a_server_with_foreign_data_is_replaced_once_the_cluster_lives_without_i
 }
 
 #[tokio::test]
-async fn a_server_that_somebody_has_taken_out_of_raft_joins_anew() {
+async fn a_server_removed_from_raft_externally_rejoins() {
     let mut world = working().await;
     let mut process = world.process(Arc::new(NoFaults));
     for _ in 0..400 {

@@ -140,7 +140,7 @@ fn service_accounts() -> ServiceAccounts {
 }
 
 #[tokio::test]
-async fn a_server_with_foreign_data_is_replaced_once_the_cluster_lives_without_it() {
+async fn a_server_with_foreign_data_is_replaced_once_the_others_have_a_quorum() {
     let cluster = Cluster::start(3).await;
     cluster.establish(&mut cluster.access(Arc::new(NoFaults))).await;
     let servers = &cluster.servers;
@@ -181,7 +181,7 @@ impl FaultHook for DiesAt {
 }
 
 #[tokio::test]
-async fn access_is_established_once_and_root_is_gone_and_can_be_made_again() {
+async fn access_is_set_up_once_and_root_is_revoked_and_can_be_regenerated() {
     let cluster = Cluster::start(1).await;
     let begun = Instant::now();
     let did = cluster.establish(&mut cluster.access(Arc::new(NoFaults))).await;
@@ -230,7 +230,7 @@ async fn access_is_established_once_and_root_is_gone_and_can_be_made_again() {
 /// A server revokes a token that is looked up before its lease is stored (`lookupInternal` in OpenBao's
 /// `token_store.go`), so a scan of all tokens must skip those that are being created.
 #[tokio::test]
-async fn a_look_for_root_tokens_ends_no_login_that_is_under_way() {
+async fn a_scan_for_root_tokens_does_not_interrupt_a_login() {
     let cluster = Cluster::start(1).await;
     cluster.establish(&mut cluster.access(Arc::new(NoFaults))).await;
     let log_in = async {
@@ -254,7 +254,7 @@ async fn a_look_for_root_tokens_ends_no_login_that_is_under_way() {
 
 /// A rate limit quota counts by client address, which Unix socket clients lack.
 #[tokio::test]
-async fn a_quota_for_all_requests_is_in_nobodys_way_and_a_server_without_tls_makes_no_root_token() {
+async fn a_global_quota_blocks_nothing_and_a_server_without_tls_generates_no_root_token() {
     let cluster = Cluster::start(1).await;
     cluster.operate(&["write", "sys/quotas/rate-limit/all", "rate=1000"]);
     cluster.establish(&mut cluster.access(Arc::new(NoFaults))).await;
@@ -272,7 +272,7 @@ async fn a_quota_for_all_requests_is_in_nobodys_way_and_a_server_without_tls_mak
 }
 
 #[tokio::test]
-async fn a_certificate_opens_its_own_role_only() {
+async fn a_certificate_logs_in_only_to_its_own_role() {
     let cluster = Cluster::start(1).await;
     cluster.establish(&mut cluster.access(Arc::new(NoFaults))).await;
     let stolen = cluster.vaultyard.log_in(Identity::Administrator.as_str(), LONG).await;
@@ -284,7 +284,7 @@ async fn a_certificate_opens_its_own_role_only() {
 }
 
 #[tokio::test]
-async fn a_cluster_that_was_set_up_before_gets_its_service_accounts_and_nothing_is_done_twice() {
+async fn an_existing_cluster_gets_its_service_accounts_and_no_step_is_repeated() {
     let cluster = Cluster::start(1).await;
     let faults = || -> Arc<dyn FaultHook> { Arc::new(NoFaults) };
     let did = cluster.establish(&mut cluster.access_for(None, faults())).await;
@@ -305,7 +305,7 @@ async fn a_cluster_that_was_set_up_before_gets_its_service_accounts_and_nothing_
 }
 
 #[tokio::test]
-async fn a_token_that_nobody_vouches_for_is_no_login() {
+async fn an_unverified_token_cannot_log_in() {
     let cluster = Cluster::start(1).await;
     cluster.establish(&mut cluster.access(Arc::new(NoFaults))).await;
     let mount = SERVICE_ACCOUNT_MOUNT;
@@ -340,7 +340,7 @@ async fn a_token_that_nobody_vouches_for_is_no_login() {
 }
 
 #[tokio::test]
-async fn a_death_before_or_after_any_step_leaves_no_root_token() {
+async fn a_crash_before_or_after_any_step_leaves_no_root_token() {
     let cluster = Cluster::start(1).await;
     // Each death is followed by the whole work of the next process, up to its own death; root is
     // revoked by the last three steps only.

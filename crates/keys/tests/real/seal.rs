@@ -45,7 +45,7 @@ async fn is_open(servers: &Servers, ordinal: u8) -> bool {
 }
 
 #[tokio::test]
-async fn three_servers_that_open_themselves_become_one_cluster_whose_recovery_keys_are_kept() {
+async fn three_auto_unseal_servers_form_one_cluster_and_its_recovery_keys_are_stored() {
     let other = Other::start();
     let servers = servers(&other, 3);
     let mut unsealers = servers.unsealers(Arc::new(NoFaults)).await;
@@ -75,7 +75,7 @@ async fn three_servers_that_open_themselves_become_one_cluster_whose_recovery_ke
 }
 
 #[tokio::test]
-async fn recovery_keys_are_the_way_back_in_and_the_first_root_token_is_revoked() {
+async fn recovery_keys_restore_access_and_the_initial_root_token_is_revoked() {
     let other = Other::start();
     let servers = servers(&other, 1);
     let cluster = Cluster::from_parts(servers).await;
@@ -88,7 +88,7 @@ async fn recovery_keys_are_the_way_back_in_and_the_first_root_token_is_revoked()
 }
 
 #[tokio::test]
-async fn an_open_server_whose_answer_was_lost_is_wiped_and_initialised_again() {
+async fn an_unsealed_server_whose_response_was_lost_is_wiped_and_initialised_again() {
     for point in ["keys/request/after", "keys/keep-answer-on-volume/after", "keys/release/before"] {
         let other = Other::start();
         let servers = servers(&other, 1);
@@ -107,7 +107,7 @@ async fn an_open_server_whose_answer_was_lost_is_wiped_and_initialised_again() {
 }
 
 #[tokio::test]
-async fn a_server_that_was_sealed_by_hand_is_given_no_recovery_keys_and_opens_when_started_again() {
+async fn a_manually_sealed_server_gets_no_recovery_keys_and_unseals_on_restart() {
     let other = Other::start();
     let cluster = Cluster::from_parts(servers(&other, 1)).await;
     let mut unsealers = cluster.servers.unsealers(Arc::new(NoFaults)).await;

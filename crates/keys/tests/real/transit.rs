@@ -121,7 +121,7 @@ fn data_key() -> Secret {
 }
 
 #[tokio::test]
-async fn a_transit_key_keeps_the_contract_of_a_key_encryption() {
+async fn a_transit_key_satisfies_the_key_encryption_contract() {
     let other = Other::start();
     contract::key_encryption(&other.with_token(ROOT)).await;
 }
@@ -143,7 +143,7 @@ async fn an_older_version_of_a_transit_key_still_decrypts() {
 }
 
 #[tokio::test]
-async fn what_passes_at_the_other_cluster_is_retryable_and_what_lasts_is_fatal() {
+async fn transient_transit_errors_are_retryable_and_permanent_ones_are_fatal() {
     let other = Other::start();
     let stranger = other.with_token("s.nobody").wrap_key(&data_key(), b"c").await;
     let Err(KeyStorageError::Fatal(text)) = stranger else { panic!("{stranger:?}") };
@@ -176,7 +176,7 @@ fn service_account() -> (String, String) {
 
 /// The method `jwt` takes the same request as the method `kubernetes`, which needs an API server.
 #[tokio::test]
-async fn a_service_account_logs_in_and_logs_in_anew_when_its_token_is_gone() {
+async fn a_service_account_logs_in_again_when_its_token_is_revoked() {
     let other = Other::start();
     let (token, public) = service_account();
     let public = format!("jwt_validation_pubkeys={public}");
@@ -208,7 +208,7 @@ async fn a_service_account_logs_in_and_logs_in_anew_when_its_token_is_gone() {
 }
 
 #[test]
-fn an_authority_that_is_none_is_said() {
+fn an_invalid_ca_is_reported() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("ca.pem");
     std::fs::write(&file, "not PEM").unwrap();

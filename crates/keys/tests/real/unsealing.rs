@@ -51,7 +51,7 @@ async fn states(servers: &Servers) -> Vec<State> {
 }
 
 #[tokio::test]
-async fn three_servers_become_one_cluster_and_a_killed_one_comes_back() {
+async fn three_servers_form_one_cluster_and_a_killed_one_recovers() {
     let servers = Servers::start(3);
     let mut unsealers = servers.unsealers(Arc::new(NoFaults)).await;
     let begun = Instant::now();
@@ -92,7 +92,7 @@ impl FaultHook for DiesAt {
 }
 
 #[tokio::test]
-async fn a_server_whose_answer_was_lost_is_wiped_and_initialised_again() {
+async fn a_server_whose_response_was_lost_is_wiped_and_initialised_again() {
     for point in ["keys/request/after", "keys/keep-answer-on-volume/after", "keys/unseal/before"] {
         let servers = Servers::start(1);
         let faults = Arc::new(DiesAt(Mutex::new(Some(point))));

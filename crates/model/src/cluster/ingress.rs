@@ -188,7 +188,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_at_google_begin_with_a_letter() {
+    fn google_resource_names_begin_with_a_letter() {
         assert!(GoogleName::new("vault-address-1").is_some());
         for wrong in ["", "1-vault", "Vault", "vault-", "va.ult", &"v".repeat(64)] {
             assert_eq!(GoogleName::new(wrong), None, "{wrong}");
@@ -206,7 +206,7 @@ mod tests {
     }
 
     #[test]
-    fn the_class_tells_whether_it_is_googles_and_how_far_its_address_reaches() {
+    fn the_ingress_class_determines_the_provider_and_the_address_scope() {
         let name = |text: &str| ObjectName::new(text).unwrap();
         let ingress = |class: &str| RouteKind::Ingress { class: name(class) };
         let gateway = |class: &str| RouteKind::Gateway { class: name(class) };

@@ -261,7 +261,7 @@ mod tests {
     }
 
     #[test]
-    fn files_keep_their_names_in_another_folder() {
+    fn files_keep_their_names_in_another_directory() {
         let there = Encryption::Age { recipients: Vec::new(), identity_file: "/run/a/id".into() };
         assert_eq!(paths(&there), ["/run/a/id"]);
         assert_eq!(paths(&there.with_files_in(Path::new("/mnt"))), ["/mnt/id"]);
@@ -274,7 +274,7 @@ mod tests {
     }
 
     #[test]
-    fn the_token_that_kubernetes_puts_there_stays_where_it_is() {
+    fn the_projected_token_keeps_its_path() {
         let login = TransitLogin::Kubernetes {
             mount: EnginePath::new("kubernetes").unwrap(),
             role: EnginePath::new("vault").unwrap(),
@@ -288,7 +288,7 @@ mod tests {
     }
 
     #[test]
-    fn an_entry_is_what_a_secret_takes() {
+    fn an_entry_name_must_be_a_valid_secret_key() {
         let entry = |path: &'static str| KeyFile { field: "", path: Path::new(path) }.entry();
         assert_eq!(entry("/run/a_b.C-1"), Some("a_b.C-1"));
         for wrong in ["/", "/run/..", "/run/a b", "/run/\u{fc}"] {

@@ -94,7 +94,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_taint_is_tolerated_by_what_is_said_of_it() {
+    fn a_taint_is_tolerated_by_a_matching_toleration() {
         let tolerating = |key: Option<&str>, value: Option<&str>, effect| {
             let text = |text: Option<&str>| text.map(str::to_owned);
             let one = Toleration { key: text(key), value: text(value), effect, seconds: None };

@@ -324,7 +324,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_address_without_tls_is_one_of_this_machine() {
+    fn an_address_without_tls_must_be_local() {
         for (text, shown) in [
             ("https://vault.example", "https://vault.example:443"),
             ("https://10.0.0.1:8200/", "https://10.0.0.1:8200"),
@@ -354,7 +354,7 @@ mod tests {
     }
 
     #[test]
-    fn a_page_has_a_path_and_tls() {
+    fn a_web_url_has_a_path_and_tls() {
         for right in
             ["https://acme.example/directory", "https://127.0.0.1:14000/dir?a=b", "https://a.b"]
         {
@@ -370,7 +370,7 @@ mod tests {
     }
 
     #[test]
-    fn a_name_server_answers_on_port_53() {
+    fn a_name_server_defaults_to_port_53() {
         for (text, shown) in [
             ("ns.example.com", "ns.example.com:53"),
             ("10.0.0.1:5300", "10.0.0.1:5300"),

@@ -69,7 +69,7 @@ mod tests {
     }
 
     #[test]
-    fn a_level_is_taken_over_and_anything_else_takes_a_start() {
+    fn the_log_level_is_reloaded_and_other_settings_require_a_restart() {
         let none = configuration(&[]);
         let level = configuration(&[("Log_Level", "debug")]);
         let requests = configuration(&[("Log_Level", "debug"), ("log_requests_level", "off")]);

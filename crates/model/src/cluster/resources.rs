@@ -83,7 +83,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn processing_is_read_and_shown_as_kubernetes_does() {
+    fn cpu_quantities_are_parsed_and_formatted_as_in_kubernetes() {
         for (text, shown) in [
             ("100m", "100m"),
             ("2", "2"),

@@ -123,7 +123,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn that_no_snapshot_was_wanted_covers_no_change_before_which_one_is() {
+    fn a_skipped_snapshot_does_not_cover_a_change_that_requires_one() {
         let taken = Timestamp::UNIX_EPOCH;
         let change = |snapshot: Option<&str>| VersionChange {
             from: BTreeSet::new(),

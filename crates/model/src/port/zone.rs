@@ -183,7 +183,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn records_have_names_that_hosts_have_not() {
+    fn record_names_allow_more_than_host_names() {
         for (text, name) in [
             ("_acme-challenge.Example.com.", "_acme-challenge.example.com"),
             ("*.example.com", "*.example.com"),

@@ -84,7 +84,7 @@ mod tests {
     }
 
     #[test]
-    fn the_server_that_lacks_something_speaks_for_all() {
+    fn the_report_of_a_waiting_server_represents_all_servers() {
         let (name, mut reports) = (ClusterName::new("vault").unwrap(), Reports::default());
         for (number, waiting) in [None, Some(("it waits", false)), None].into_iter().enumerate() {
             let server = name.server(u8::try_from(number).unwrap());
@@ -98,17 +98,17 @@ mod tests {
     }
 
     #[test]
-    fn a_condition_says_whether_its_keeper_waits_or_needs_a_person() {
-        let of = |row: &'static Row, report: Report| {
+    fn a_condition_shows_whether_its_reconciler_is_waiting_or_needs_an_operator() {
+        let condition_for = |row: &'static Row, report: Report| {
             let mut reports = Reports::default();
             reports.add(row, None, report);
             reports.conditions().pop().map(|condition| (condition.holds, condition.reason))
         };
-        assert_eq!(of(&ROLLOUT, report(None)), Some((true, "Complete")));
-        assert_eq!(of(&ROLLOUT, report(Some(("", false)))), Some((false, "Progressing")));
-        assert_eq!(of(&ROLLOUT, report(Some(("", true)))), Some((false, "Frozen")));
-        assert_eq!(of(&ROLLOUT, Report::default()), Some((false, "Progressing")));
-        assert_eq!(of(&KEY_CHECK, Report::default()), Some((true, "Readable")));
-        assert_eq!(of(&OPERATIONS, report(None)), None);
+        assert_eq!(condition_for(&ROLLOUT, report(None)), Some((true, "Complete")));
+        assert_eq!(condition_for(&ROLLOUT, report(Some(("", false)))), Some((false, "Progressing")));
+        assert_eq!(condition_for(&ROLLOUT, report(Some(("", true)))), Some((false, "Frozen")));
+        assert_eq!(condition_for(&ROLLOUT, Report::default()), Some((false, "Progressing")));
+        assert_eq!(condition_for(&KEY_CHECK, Report::default()), Some((true, "Readable")));
+        assert_eq!(condition_for(&OPERATIONS, report(None)), None);
     }
 }

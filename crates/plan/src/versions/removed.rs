@@ -102,7 +102,7 @@ mod tests {
     }
 
     #[test]
-    fn a_plugin_counts_while_it_is_still_to_come_and_then_only_where_it_runs() {
+    fn a_plugin_counts_while_pending_and_then_only_where_it_runs() {
         let ldap = [sample::plugin(PluginKind::Auth, "ldap", 1)];
         let mounts = || vec![mount("", "ldap", Purpose::Login, "ldap")];
         let new = servers("2.7.2", &ldap);
@@ -112,7 +112,7 @@ mod tests {
     }
 
     #[test]
-    fn mounts_that_a_later_version_does_not_have_any_more_are_named() {
+    fn mounts_that_a_later_version_removes_are_reported() {
         let ldap = mount("", "ldap", Purpose::Login, "ldap");
         let mut plugin = mount("", "directory", Purpose::Secrets, "openldap");
         plugin.running_checksum = "ab".repeat(32);

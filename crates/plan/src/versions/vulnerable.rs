@@ -72,7 +72,7 @@ mod tests {
     }
 
     #[test]
-    fn a_version_with_known_vulnerabilities_names_the_release_that_mends_them() {
+    fn a_vulnerable_version_reports_the_release_that_fixes_it() {
         let expected = "openbao 2.7.3 is available and fixes vulnerabilities of 2.7.2: GHSA-h8fh-pmch-cjww \
                         (standbys forward generate-root and rekey without a token), GHSA-fgmw-h9wp-wc7g";
         assert_eq!(warning_for(Software::OpenBao, "2.7.2").unwrap(), expected);
@@ -88,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_said_against_a_mended_version_nor_against_one_of_which_nothing_is_known() {
+    fn fixed_and_unknown_versions_are_not_reported() {
         for version in ["2.7.3", "2.6.6", "2.8.0"] {
             assert_eq!(warning_for(Software::OpenBao, version), None, "{version}");
         }

@@ -30,7 +30,7 @@ fn a_leader_that_answers_health_but_no_read_is_killed() {
 }
 
 #[test]
-fn a_new_leader_does_not_pay_for_the_silence_of_the_old_one() {
+fn a_new_leader_does_not_inherit_the_old_leaders_missed_probes() {
     let mut seen = healthy();
     seen.probe = Probe::Silent { leader: name(2), lasted: seconds(30), times: 9 };
     assert_eq!(remedy(&seen, &History::default(), 1), None);
@@ -52,7 +52,7 @@ fn a_leader_that_refuses_vaultyards_login_is_left_alone() {
 }
 
 #[test]
-fn a_stopped_process_is_killed_after_its_time() {
+fn a_stopped_process_is_killed_after_its_timeout() {
     let mut seen = healthy();
     let mut history = History::default().after(&seen, 2);
     seen.servers.get_mut(&name(1)).unwrap().health = Err("no answer".to_owned());
@@ -66,7 +66,7 @@ fn a_stopped_process_is_killed_after_its_time() {
 }
 
 #[test]
-fn a_new_process_does_not_pay_for_the_silence_of_the_old_one() {
+fn a_new_process_does_not_inherit_the_old_ones_missed_probes() {
     let mut seen = healthy();
     let server = seen.servers.get_mut(&name(1)).unwrap();
     server.health = Err("no answer".to_owned());
@@ -78,7 +78,7 @@ fn a_new_process_does_not_pay_for_the_silence_of_the_old_one() {
 }
 
 #[test]
-fn without_a_leader_the_last_winner_goes_first_and_then_the_others_in_turn() {
+fn without_a_leader_the_last_winner_is_restarted_first_and_then_the_others() {
     let mut seen = all_standby();
     seen.elections_won = [(name(1), seen.at - seconds(5)), (name(2), seen.at - seconds(60))].into();
     let mut history = History::default();
@@ -97,7 +97,7 @@ fn without_a_leader_the_last_winner_goes_first_and_then_the_others_in_turn() {
 }
 
 #[test]
-fn where_elections_take_longer_they_are_waited_for() {
+fn slower_elections_get_a_longer_timeout() {
     let seen = |uptime: u64| Observed { uptime: seconds(uptime), ..all_standby() };
     let history = History { leaderless_since: Some(seconds(0)), ..History::default() };
     assert_eq!(remedy(&seen(59), &history, 5), None);
@@ -105,7 +105,7 @@ fn where_elections_take_longer_they_are_waited_for() {
 }
 
 #[test]
-fn a_server_whose_disk_is_full_is_not_ended_for_not_leading() {
+fn a_server_with_a_full_disk_is_not_restarted_for_lack_of_a_leader() {
     let mut seen = all_standby();
     for of_it in seen.servers.values_mut() {
         of_it.free_bytes = Some(0);
@@ -116,7 +116,7 @@ fn a_server_whose_disk_is_full_is_not_ended_for_not_leading() {
 }
 
 #[test]
-fn without_a_quorum_nobody_is_ended_for_not_leading() {
+fn without_a_quorum_no_server_is_restarted_for_lack_of_a_leader() {
     let mut seen = all_standby();
     for ordinal in [0, 1] {
         let of_it = seen.servers.get_mut(&name(ordinal)).unwrap();
@@ -128,7 +128,7 @@ fn without_a_quorum_nobody_is_ended_for_not_leading() {
 }
 
 #[test]
-fn a_clock_that_is_set_brings_no_remedy() {
+fn a_clock_change_triggers_no_remedy() {
     for jump in [-1_000, 1_000] {
         let mut seen = all_standby();
         seen.servers.get_mut(&name(1)).unwrap().health = Err("no answer".to_owned());

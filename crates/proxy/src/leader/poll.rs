@@ -89,7 +89,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_standby_that_says_so_is_one() {
+    fn a_server_is_a_standby_only_if_it_reports_so() {
         let table: [(u16, &[u8], HealthAnswer); 5] = [
             (200, b"", HealthAnswer::Active),
             (

@@ -26,7 +26,7 @@ async fn client(
 }
 
 #[tokio::test]
-async fn the_server_is_shown_the_certificate_that_a_client_has_proven() {
+async fn the_verified_client_certificate_is_forwarded_to_the_server() {
     let play = Play::start(limits(), &[Active]).await;
     for version in [&rustls::version::TLS12, &rustls::version::TLS13] {
         let (mut client, shown) = client(&play, version).await;
@@ -40,7 +40,7 @@ async fn the_server_is_shown_the_certificate_that_a_client_has_proven() {
 }
 
 #[tokio::test]
-async fn who_cannot_log_in_by_his_certificate_here_is_told_why() {
+async fn a_refused_certificate_login_reports_the_reason() {
     let play = Play::start_before(limits(), &[Active], Serving::default(), |proxy| proxy).await;
     let (mut with, _) = client(&play, &rustls::version::TLS13).await;
     let seen = with.ask("PUT", "/v1/auth/cert/login", "{}").await;

@@ -44,7 +44,7 @@ async fn forty_slow_logins_do_not_keep_others_out() {
 }
 
 #[tokio::test]
-async fn requests_whose_clients_went_away_keep_their_slots() {
+async fn requests_of_disconnected_clients_keep_their_slots() {
     let play = Play::start(limits(), &[Active]).await;
     for _ in 0..50 {
         let mut client = play.client().await;
@@ -57,7 +57,7 @@ async fn requests_whose_clients_went_away_keep_their_slots() {
 }
 
 #[tokio::test]
-async fn bodies_that_do_not_come_take_no_slot() {
+async fn stalled_bodies_take_no_slot() {
     let play = Play::start(limits(), &[Active]).await;
     let mut slow = Vec::new();
     for _ in 0..60 {
@@ -72,7 +72,7 @@ async fn bodies_that_do_not_come_take_no_slot() {
 }
 
 #[tokio::test]
-async fn long_answers_that_nobody_takes_hold_no_slot() {
+async fn long_unread_responses_hold_no_slot() {
     let play = Arc::new(Play::start(limits(), &[Active]).await);
     let asked = (0..70).map(|_| {
         let play = Arc::clone(&play);
@@ -92,7 +92,7 @@ async fn long_answers_that_nobody_takes_hold_no_slot() {
 }
 
 #[tokio::test]
-async fn a_client_that_closes_its_half_is_gone() {
+async fn a_half_closed_client_counts_as_disconnected() {
     let play = Play::start(limits(), &[Active]).await;
     let mut tls = play.tls(&[]).await;
     tls.write_all(b"GET /v1/a HTTP/1.1\r\nhost: x\r\n").await.unwrap();
@@ -104,7 +104,7 @@ async fn a_client_that_closes_its_half_is_gone() {
 }
 
 #[tokio::test]
-async fn heads_have_a_largest_size() {
+async fn headers_have_a_maximum_size() {
     let play = Play::start(limits(), &[Active]).await;
     let mut tls = play.tls(&[]).await;
     let head = format!("GET /v1/a HTTP/1.1\r\nhost: x\r\nx-long: {}\r\n\r\n", "x".repeat(200_000));

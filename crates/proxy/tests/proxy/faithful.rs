@@ -50,7 +50,7 @@ fn check(
 }
 
 #[tokio::test]
-async fn the_server_gets_what_a_client_sends_by_every_version() {
+async fn the_server_receives_the_clients_request_over_every_http_version() {
     let play = Play::start(limits(), &[Active]).await;
     let (mut one, two) = (play.one().await, play.two().await);
     for (at, asked) in some(150, asked()).into_iter().enumerate() {
@@ -66,7 +66,7 @@ async fn the_server_gets_what_a_client_sends_by_every_version() {
 }
 
 #[tokio::test]
-async fn half_a_request_is_never_carried_out() {
+async fn a_partial_request_is_never_executed() {
     let play = Play::start(limits(), &[Active]).await;
     let two = play.two().await;
     let resets = [Reason::NO_ERROR, Reason::CANCEL, Reason::INTERNAL_ERROR].map(Some);

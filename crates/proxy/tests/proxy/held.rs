@@ -54,7 +54,7 @@ fn refused(play: &Play) -> usize {
 }
 
 #[tokio::test]
-async fn heads_whose_bodies_do_not_come_are_bounded_in_total() {
+async fn requests_with_stalled_bodies_are_bounded_in_total() {
     let play = Play::start(limits(), &[Active]).await;
     let asked = FIT + 60;
     let mut waiting = JoinSet::new();
@@ -162,7 +162,7 @@ async fn a_client_that_resets_its_stream_waits_no_longer() {
 }
 
 #[tokio::test]
-async fn a_client_that_ends_its_connection_waits_no_longer() {
+async fn a_client_that_closes_its_connection_waits_no_longer() {
     let play = Play::start(limits(), &[Sealed]).await;
     let (mut sender, tcp) = two(&play).await;
     let _asked = tokio::spawn(sender.send_request(large()));

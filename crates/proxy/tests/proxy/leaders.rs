@@ -29,7 +29,7 @@ async fn a_write_refused_by_a_leader_that_steps_down_is_sent_to_the_next() {
 }
 
 #[tokio::test]
-async fn a_write_waits_while_nobody_leads() {
+async fn a_write_waits_while_there_is_no_leader() {
     assert_eq!(across_a_change(Standby, "PUT").await, (200, 1));
     assert_eq!(across_a_change(Sealed, "PUT").await, (200, 1));
 }
@@ -40,7 +40,7 @@ async fn a_write_whose_connection_broke_is_not_sent_again() {
 }
 
 #[tokio::test]
-async fn a_leader_that_says_307_or_sealed_before_its_health_does_is_left() {
+async fn a_307_or_sealed_response_deposes_a_leader_before_its_health_does() {
     for refusal in [Standby, Sealed] {
         let play = Play::start(limits(), &[Active, Standby]).await;
         let mut client = play.client().await;
@@ -55,7 +55,7 @@ async fn a_leader_that_says_307_or_sealed_before_its_health_does_is_left() {
 
 /// A leader that loses leadership mid-request rejects it as if it had never started.
 #[tokio::test]
-async fn what_a_leader_may_have_begun_before_it_lost_its_place_is_not_sent_to_the_next() {
+async fn a_request_that_a_deposed_leader_may_have_started_is_not_sent_to_the_next() {
     for refusal in [Standby, NotActive] {
         let play = Play::start(limits(), &[Active, Standby]).await;
         let mut client = play.client().await;
@@ -71,7 +71,7 @@ async fn what_a_leader_may_have_begun_before_it_lost_its_place_is_not_sent_to_th
 }
 
 #[tokio::test]
-async fn a_killed_leader_costs_no_read() {
+async fn a_killed_leader_fails_no_read() {
     let mut play = Play::start(limits(), &[Active, Standby]).await;
     play.servers[0].set_pace(Duration::from_millis(200));
     let (killed, mut clients) = (play.servers.remove(0), Vec::new());
@@ -100,7 +100,7 @@ async fn a_write_that_found_the_leader_gone_is_sent_to_the_next() {
 }
 
 #[tokio::test]
-async fn a_read_is_taken_from_a_leader_that_is_silent_once_another_leads() {
+async fn a_read_moves_from_an_unresponsive_leader_to_the_new_one() {
     let play = Arc::new(Play::start(limits(), &[Active, Standby]).await);
     play.servers[0].set(Hangs);
     let asked = {
@@ -128,7 +128,7 @@ async fn a_write_that_a_deposed_leader_does_not_answer_is_not_sent_again() {
 }
 
 #[tokio::test]
-async fn without_a_leader_a_request_ends_with_503_when_it_waited_long_enough() {
+async fn without_a_leader_a_request_times_out_with_503() {
     let short = Duration::from_millis(200);
     let limits = vaultyard_model::cluster::Proxy { hold: short, ..limits() };
     let play = Play::start(limits, &[Sealed]).await;
@@ -141,7 +141,7 @@ async fn without_a_leader_a_request_ends_with_503_when_it_waited_long_enough() {
 }
 
 #[tokio::test]
-async fn only_so_many_requests_wait() {
+async fn the_number_of_held_requests_is_limited() {
     let limits = vaultyard_model::cluster::Proxy { max_held: 9, ..limits() };
     let play = Arc::new(Play::start(limits, &[Sealed]).await);
     let asked: Vec<_> = (0..20)

@@ -14,7 +14,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
 #[tokio::test]
-async fn the_server_gets_what_it_must_know_and_nothing_forged() {
+async fn the_server_gets_the_required_headers_and_no_forged_ones() {
     let play = Play::start(limits(), &[Active]).await;
     let mut asked = request("PUT", "/v1/a", Bytes::from_static(b"{}"));
     for (name, value) in [
@@ -39,7 +39,7 @@ async fn the_server_gets_what_it_must_know_and_nothing_forged() {
 }
 
 #[tokio::test]
-async fn a_trusted_proxy_says_who_the_client_is() {
+async fn a_trusted_proxy_supplies_the_client_address() {
     let trusted_proxies = vec![Network::parse("127.0.0.0/8").unwrap()];
     let play = Play::start(Limits { trusted_proxies, ..limits() }, &[Active]).await;
     let mut asked = request("GET", "/v1/a", Bytes::new());
@@ -49,7 +49,7 @@ async fn a_trusted_proxy_says_who_the_client_is() {
 }
 
 #[tokio::test]
-async fn the_proxy_protocol_says_who_the_client_is() {
+async fn the_proxy_protocol_supplies_the_client_address() {
     let trusted_proxies = vec![Network::parse("127.0.0.0/8").unwrap()];
     let limits = Limits { trusted_proxies, proxy_protocol: true, ..limits() };
     let play = Play::start(limits, &[Active]).await;
@@ -61,7 +61,7 @@ async fn the_proxy_protocol_says_who_the_client_is() {
 }
 
 #[tokio::test]
-async fn guarded_operations_are_refused_unless_they_are_open() {
+async fn guarded_operations_are_refused_unless_allowed() {
     let open = vec![Guarded::Metrics];
     let play = Play::start(Limits { open, ..limits() }, &[Active]).await;
     let mut client = play.client().await;
@@ -76,7 +76,7 @@ async fn guarded_operations_are_refused_unless_they_are_open() {
 }
 
 #[tokio::test]
-async fn answers_that_are_errors_of_the_request_are_given() {
+async fn client_error_responses_are_passed_through() {
     let play = Play::start(limits(), &[Active]).await;
     let seen = play.ask("PUT", "/v1/fails", "{}").await;
     assert_eq!((seen.status, seen.text()), (500, "internal error"));
@@ -119,7 +119,7 @@ async fn a_large_body_is_passed_on_and_one_that_is_too_large_is_refused() {
 }
 
 #[tokio::test]
-async fn a_client_that_reads_only_when_it_has_written_all_learns_that_it_was_too_large() {
+async fn a_client_that_reads_only_after_writing_learns_that_its_body_was_too_large() {
     let play = Play::start(limits(), &[Active]).await;
     let mut tls = play.tls(&["http/1.1"]).await;
     let length = 40 << 20;
@@ -144,7 +144,7 @@ async fn a_body_that_is_too_large_is_refused_over_http_two_as_well() {
 }
 
 #[tokio::test]
-async fn the_redirect_to_the_web_page_is_given_as_it_is() {
+async fn the_redirect_to_the_web_ui_is_passed_through() {
     let play = Play::start(limits(), &[Active]).await;
     let seen = play.ask("GET", "/", "").await;
     assert_eq!((seen.status, seen.headers["location"].to_str().unwrap()), (307, "/ui/"));
@@ -153,7 +153,7 @@ async fn the_redirect_to_the_web_page_is_given_as_it_is() {
 
 /// An accepted connection may send one request.
 #[tokio::test]
-async fn who_came_just_before_the_end_is_answered() {
+async fn a_request_that_arrives_just_before_shutdown_is_answered() {
     let play = Play::start(limits(), &[Active]).await;
     let (address, mut late) = (play.address, play.client().await);
     let stopping = tokio::spawn(play.stop());
@@ -163,7 +163,7 @@ async fn who_came_just_before_the_end_is_answered() {
 }
 
 #[tokio::test]
-async fn a_body_of_unknown_length_is_counted_as_it_comes() {
+async fn a_body_of_unknown_length_is_counted_as_it_arrives() {
     use http_body_util::StreamBody;
     use hyper::body::Frame;
     let play = Play::start(limits(), &[Active]).await;
@@ -204,7 +204,7 @@ async fn a_long_answer_is_passed_on_without_a_slot() {
 }
 
 #[tokio::test]
-async fn the_proxy_says_how_it_is_itself() {
+async fn the_proxy_reports_its_own_health() {
     let play = Play::start(limits(), &[crate::server::Role::Sealed]).await;
     let mut client = play.client().await;
     assert_eq!(client.ask("GET", "/-/healthy", "").await.status, 200);
@@ -216,7 +216,7 @@ async fn the_proxy_says_how_it_is_itself() {
 
 /// RFC 8555, section 8.3: the token, a dot, and the thumbprint of the account's key.
 #[tokio::test]
-async fn an_authority_finds_proofs_of_the_account_that_is_known_and_nothing_else() {
+async fn only_acme_challenges_of_the_known_account_are_answered() {
     let play = Play::start(limits(), &[Active]).await;
     let mut client = play.client().await;
     let path = "/.well-known/acme-challenge/";
@@ -233,7 +233,7 @@ async fn an_authority_finds_proofs_of_the_account_that_is_known_and_nothing_else
 }
 
 #[tokio::test]
-async fn what_happened_is_counted() {
+async fn events_are_counted_in_metrics() {
     let play = Play::start(limits(), &[Active]).await;
     let mut client = play.client().await;
     client.ask("GET", "/v1/a", "").await;
@@ -251,7 +251,7 @@ async fn what_happened_is_counted() {
 }
 
 #[tokio::test]
-async fn a_shutdown_lets_requests_end() {
+async fn a_shutdown_lets_requests_finish() {
     let play = Arc::new(Play::start(limits(), &[Active]).await);
     play.servers[0].set_pace(Duration::from_millis(300));
     let mut client = play.client().await;
@@ -264,7 +264,7 @@ async fn a_shutdown_lets_requests_end() {
 
 /// A client may send just as its idle connection is closed, so the proxy asks it to reconnect first.
 #[tokio::test]
-async fn a_proxy_that_lingers_answers_what_comes_and_asks_to_come_by_another() {
+async fn a_lingering_proxy_answers_requests_and_asks_clients_to_reconnect() {
     let ending = Ending { linger: Duration::from_secs(2), grace: Duration::from_secs(2) };
     let play = Play::start(limits(), &[Active]).await;
     let (mut rests, mut two) = (play.client().await, play.client_two().await);

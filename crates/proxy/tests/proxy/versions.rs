@@ -27,7 +27,7 @@ fn to(method: Method, path: &str) -> http::request::Builder {
 
 /// HAProxy's `option httpchk` does this by default, as do many monitors.
 #[tokio::test]
-async fn who_speaks_the_oldest_version_need_not_name_the_host() {
+async fn an_http_1_0_client_need_not_send_a_host() {
     let play = Play::start(limits(), &[Active]).await;
     let mut one = play.one().await;
     one.write("GET /v1/sys/health HTTP/1.0\r\n\r\n").await;
@@ -51,7 +51,7 @@ async fn a_hash_in_the_path_is_refused_and_cuts_nothing_off() {
 }
 
 #[tokio::test]
-async fn who_waits_to_send_is_told_to_begin_by_both_versions() {
+async fn expect_continue_works_over_both_http_versions() {
     let play = Play::start(limits(), &[Active]).await;
     let mut sender = two(&play).await.ready().await.unwrap();
     let waits = to(Method::PUT, "/v1/a").header("expect", "100-continue").body(()).unwrap();
@@ -72,7 +72,7 @@ async fn who_waits_to_send_is_told_to_begin_by_both_versions() {
 
 /// A rejected client gets the error instead of 100 Continue, and sends no body.
 #[tokio::test]
-async fn who_waits_to_send_what_is_refused_is_not_told_to_begin() {
+async fn a_refused_request_gets_no_100_continue() {
     let play = Play::start(limits(), &[Active]).await;
     let mut sender = two(&play).await.ready().await.unwrap();
     let waits = to(Method::PUT, "/v1/sys/seal").header("expect", "100-continue").body(()).unwrap();
@@ -83,7 +83,7 @@ async fn who_waits_to_send_what_is_refused_is_not_told_to_begin() {
 
 /// Some clients treat a body in this response as a protocol error.
 #[tokio::test]
-async fn a_question_for_the_head_alone_gets_no_body() {
+async fn a_head_request_gets_no_body() {
     let play = Play::start(limits(), &[Sealed]).await;
     let mut sender = two(&play).await;
     for (path, status) in [("/-/ready", 503), ("/v1/sys/seal", 403)] {
@@ -112,7 +112,7 @@ async fn a_snapshot_may_be_of_any_size() {
 }
 
 #[tokio::test]
-async fn an_answer_that_breaks_off_is_no_whole_answer() {
+async fn a_truncated_response_is_not_delivered_as_complete() {
     let play = Play::start(limits(), &[Active]).await;
     let mut sender = two(&play).await.ready().await.unwrap();
     let (answer, _) =
@@ -133,7 +133,7 @@ async fn an_answer_that_breaks_off_is_no_whole_answer() {
 }
 
 #[tokio::test]
-async fn who_forgets_the_s_of_https_is_told_so() {
+async fn a_plain_http_request_gets_an_explanation() {
     let play = Play::start(limits(), &[Active]).await;
     let mut tcp = TcpStream::connect(play.address).await.unwrap();
     tcp.write_all(b"PUT /v1/secret/data/a HTTP/1.1\r\nHost: x\r\nContent-Length: 2\r\n\r\n{}")

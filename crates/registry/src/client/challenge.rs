@@ -101,7 +101,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_text_is_read_to_its_end(text in "[ -~]{0,60}") {
+        fn any_challenge_text_is_parsed_to_its_end(text in "[ -~]{0,60}") {
             read(&text);
         }
     }

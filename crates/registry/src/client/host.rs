@@ -145,7 +145,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn credentials_go_without_tls_only_where_that_is_allowed() {
+    fn credentials_are_sent_without_tls_only_where_allowed() {
         let listed = ["r.example:5000".to_owned()];
         for (url, expected) in [
             ("https://other.example/", true),

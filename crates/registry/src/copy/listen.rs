@@ -72,7 +72,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_layer_ends_well_only_when_it_was_right() {
+    async fn a_layer_succeeds_only_when_it_is_verified() {
         for (is_right, expected) in [(true, Some("abc".to_owned())), (false, None)] {
             let (mut writer, mut reader) = layer_channel();
             let read = tokio::task::spawn_blocking(move || {

@@ -120,7 +120,7 @@ fn chosen(manifests: &[Descriptor], wanted: &[Platform]) -> Vec<Descriptor> {
     let images: Vec<String> =
         manifests.iter().filter(|it| is_chosen(it)).map(|it| it.digest.to_string()).collect();
     let speaks = |it: &&Descriptor| {
-        is_chosen(it) || it.annotations.get(SPEAKS_OF).is_some_and(|of| images.contains(of))
+        is_chosen(it) || it.annotations.get(SPEAKS_OF).is_some_and(|subject| images.contains(subject))
     };
     manifests.iter().filter(speaks).cloned().collect()
 }
@@ -152,7 +152,7 @@ mod tests {
     use crate::digest::Digest;
 
     fn listed(platform: &str, speaks_of: Option<&str>) -> Descriptor {
-        let annotations = speaks_of.map(|of| (SPEAKS_OF.to_owned(), digest(of).to_string()));
+        let annotations = speaks_of.map(|subject| (SPEAKS_OF.to_owned(), digest(subject).to_string()));
         Descriptor {
             media_type: "m".to_owned(),
             digest: digest(platform),
@@ -163,24 +163,24 @@ mod tests {
         }
     }
 
-    fn digest(of: &str) -> Digest {
-        Digest::compute(of.as_bytes())
+    fn digest(text: &str) -> Digest {
+        Digest::compute(text.as_bytes())
     }
 
     #[test]
-    fn attestations_go_with_the_image_that_they_speak_of() {
+    fn attestations_are_copied_with_their_image() {
         let all = [
             listed("linux/amd64", None),
             listed("linux/arm/v7", None),
             listed("unknown/a", Some("linux/amd64")),
             listed("unknown/b", Some("linux/arm/v7")),
         ];
-        let of = |wanted: &str| -> Vec<Digest> {
+        let digests = |wanted: &str| -> Vec<Digest> {
             chosen(&all, &[wanted.parse().unwrap()]).iter().map(|it| it.digest).collect()
         };
-        assert_eq!(of("linux/amd64"), [digest("linux/amd64"), digest("unknown/a")]);
-        assert_eq!(of("linux/arm"), [digest("linux/arm/v7"), digest("unknown/b")]);
-        assert_eq!(of("linux/arm/v6"), []);
+        assert_eq!(digests("linux/amd64"), [digest("linux/amd64"), digest("unknown/a")]);
+        assert_eq!(digests("linux/arm"), [digest("linux/arm/v7"), digest("unknown/b")]);
+        assert_eq!(digests("linux/arm/v6"), []);
     }
 
     #[test]

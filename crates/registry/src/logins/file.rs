@@ -157,7 +157,7 @@ mod tests {
     }
 
     #[test]
-    fn the_most_exact_entry_is_taken() {
+    fn the_most_specific_entry_is_used() {
         let (a, b, c) = (auth("a:1"), auth("b:2:3"), auth("c:4\0\0"));
         let file = format!(
             "{{\"auths\": {{\"r.example\": {a}, \"r.example/x/y\": {b}, \"{DOCKER}\": {c}}}}}"
@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn programs_that_keep_logins_are_asked() {
+    fn credential_helpers_are_queried() {
         let file = r#"{"auths": {"a.example": {}, "t.example": {"identitytoken": "t"}}, "credsStore": "pass",
                        "credHelpers": {"g.example": "gcloud", "e.example": "../sh"}}"#;
         assert_eq!(said(file, "a.example", "x"), "docker-credential-pass a.example");
@@ -180,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wrong_file_is_told_of_without_its_text() {
+    fn an_invalid_file_is_reported_without_its_content() {
         let wrong = said(r#"{"auths": {"a": {"auth": 17}}}"#, "a", "b");
         assert!(wrong.starts_with("parse error at line 1 column"), "{wrong}");
         let wrong = said(r#"{"auths": {"a": {"auth": "c2VjcmV0"}}}"#, "a", "b");

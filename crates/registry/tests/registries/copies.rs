@@ -49,11 +49,11 @@ async fn platforms_are_chosen_and_keep_their_digests() {
     let source = at(&registries, one.address, "a:1").await;
     build_index(&source.store, "1").await;
     let target = at(&registries, one.address, "b:1").await;
-    let of = |platform: &str| Options {
+    let options = |platform: &str| Options {
         platforms: vec![platform.parse().unwrap()],
         ..Options::default()
     };
-    let receipt = copy(&source, &target, &of("linux/arm64")).await.unwrap();
+    let receipt = copy(&source, &target, &options("linux/arm64")).await.unwrap();
     // The same registry already has all blobs.
     assert_eq!((receipt.sent_blobs, receipt.present_blobs), (0, 3), "{receipt:?}");
     assert_eq!(receipt.platforms, ["linux/arm64".parse().unwrap()]);
@@ -61,12 +61,12 @@ async fn platforms_are_chosen_and_keep_their_digests() {
         ["inspect", "--override-arch=arm64", "--tls-verify=false", "--format={{.Architecture}}"];
     let name = format!("docker://{}/b:1", one.address);
     assert_eq!(skopeo(&[&words[..], &[&name]].concat()), b"arm64\n");
-    let lacking = copy(&source, &target, &of("linux/s390x")).await.unwrap_err().to_string();
+    let lacking = copy(&source, &target, &options("linux/s390x")).await.unwrap_err().to_string();
     assert!(lacking.ends_with("it has linux/amd64, linux/arm64"), "{lacking}");
 }
 
 #[tokio::test]
-async fn folders_and_archives_are_places_as_well() {
+async fn directories_and_archives_can_be_copied_too() {
     let one = Registry::start(HERE).await;
     let registries = registries();
     let source = at(&registries, one.address, "a:1").await;
@@ -89,7 +89,7 @@ async fn folders_and_archives_are_places_as_well() {
 }
 
 #[tokio::test]
-async fn what_belongs_to_an_image_goes_with_it() {
+async fn referrers_are_copied_with_their_image() {
     let (one, two) = (Registry::start(HERE).await, Registry::start(HERE).await);
     let registries = registries();
     let source = at(&registries, one.address, "a:1").await;
@@ -126,8 +126,8 @@ async fn what_belongs_to_an_image_goes_with_it() {
 async fn lists_of_referrers_are_read_to_their_last_page() {
     let (one, registries) = (Registry::start(HERE).await, registries());
     let proxy = Proxy::start(one.address, |it| {
-        let page = |of: &str| {
-            let listed = descriptor(OCI_MANIFEST, of.as_bytes());
+        let page = |content: &str| {
+            let listed = descriptor(OCI_MANIFEST, content.as_bytes());
             json!({"schemaVersion": 2, "manifests": [listed]}).to_string()
         };
         match it.line.split(' ').nth(1).unwrap() {
@@ -184,7 +184,7 @@ impl Listener for Hearing {
 }
 
 #[tokio::test]
-async fn each_layer_is_heard_once_whether_it_is_sent_or_not() {
+async fn the_listener_gets_each_layer_once_whether_it_is_sent_or_not() {
     let (one, two) = (Registry::start(HERE).await, Registry::start(HERE).await);
     let registries = registries();
     let source = at(&registries, one.address, "a:1").await;

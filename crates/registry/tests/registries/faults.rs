@@ -31,7 +31,7 @@ async fn large(registries: &Registries) -> (Registry, Registry, Image, Digest) {
 }
 
 #[tokio::test]
-async fn a_download_goes_on_where_it_was_cut() {
+async fn an_interrupted_download_resumes() {
     let registries = registries();
     let (one, two, _, made) = large(&registries).await;
     let layer = Digest::compute(&noise(7, LARGE)).to_string();
@@ -53,7 +53,7 @@ async fn a_download_goes_on_where_it_was_cut() {
 }
 
 #[tokio::test]
-async fn an_upload_goes_on_where_it_was_cut() {
+async fn an_interrupted_upload_resumes() {
     let registries = registries();
     let (_one, two, source, made) = large(&registries).await;
     // Cut the last chunk just before its end.
@@ -70,7 +70,7 @@ async fn an_upload_goes_on_where_it_was_cut() {
 }
 
 #[tokio::test]
-async fn an_upload_that_the_registry_gives_up_begins_anew() {
+async fn an_upload_that_the_registry_drops_is_restarted() {
     let registries = registries();
     let (_one, two, source, made) = large(&registries).await;
     let cut = only(3);
@@ -84,7 +84,7 @@ async fn an_upload_that_the_registry_gives_up_begins_anew() {
 }
 
 #[tokio::test]
-async fn a_registry_that_takes_no_second_piece_gets_whole_blobs() {
+async fn a_registry_without_chunked_uploads_gets_whole_blobs() {
     let registries = registries();
     let (_one, two, source, made) = large(&registries).await;
     let second = only(2);
@@ -100,7 +100,7 @@ async fn a_registry_that_takes_no_second_piece_gets_whole_blobs() {
 }
 
 #[tokio::test]
-async fn a_later_process_goes_on_with_an_upload() {
+async fn a_later_process_resumes_an_upload() {
     let folder = tempfile::tempdir().unwrap();
     let settings = Settings {
         uploads: Some(folder.path().join("uploads")),
@@ -175,7 +175,7 @@ impl Progress for Reached {
 }
 
 #[tokio::test]
-async fn a_registry_that_is_busy_is_asked_again_when_it_says() {
+async fn a_busy_registry_is_retried_after_the_requested_delay() {
     let (one, registries) = (Registry::start(HERE).await, registries());
     let source = at(&registries, one.address, "a:1").await;
     let made = digest(&build(&source.store, "amd64", &[noise(1, 100)], Some("1")).await);
@@ -203,7 +203,7 @@ async fn a_registry_that_is_busy_is_asked_again_when_it_says() {
 }
 
 #[tokio::test]
-async fn other_bytes_than_the_digest_says_never_arrive() {
+async fn bytes_that_do_not_match_the_digest_are_never_stored() {
     let (one, two) = (Registry::start(HERE).await, Registry::start(HERE).await);
     let registries = registries();
     let source = at(&registries, one.address, "a:1").await;
@@ -233,7 +233,7 @@ async fn other_bytes_than_the_digest_says_never_arrive() {
 }
 
 #[tokio::test]
-async fn a_slow_registry_is_only_slow() {
+async fn a_slow_registry_causes_no_failure() {
     let (one, registries) = (Registry::start(HERE).await, registries());
     let source = at(&registries, one.address, "a:1").await;
     build(&source.store, "amd64", &[noise(1, 2 * MIB)], Some("1")).await;
@@ -246,7 +246,7 @@ async fn a_slow_registry_is_only_slow() {
 }
 
 #[tokio::test]
-async fn an_unknown_authority_is_told_of_and_a_known_one_trusted() {
+async fn an_unknown_ca_is_reported_and_a_known_one_is_trusted() {
     let one = Registry::with_tls(HERE).await;
     let failed = at(&registries(), one.address, "a:1").await.resolve().await.unwrap_err();
     assert!(failed.to_string().contains("certificate"), "{failed}");
@@ -259,7 +259,7 @@ async fn an_unknown_authority_is_told_of_and_a_known_one_trusted() {
 }
 
 #[tokio::test]
-async fn manifests_that_are_none_or_lead_in_a_circle_end_the_copy() {
+async fn invalid_or_cyclic_manifests_fail_the_copy() {
     let (one, registries) = (Registry::start(HERE).await, registries());
     let source = at(&registries, one.address, "a:1").await;
     let target = at(&registries, one.address, "b:1").await;

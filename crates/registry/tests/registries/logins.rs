@@ -15,7 +15,7 @@ use crate::proxy::{Act, Proxy, Seen};
 use crate::sample::{HERE, at, build, digest, noise, registries, settings, skopeo};
 
 #[tokio::test]
-async fn a_login_of_skopeo_is_ours() {
+async fn credentials_stored_by_skopeo_are_used() {
     let one = Registry::with_password(HERE).await;
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("auth.json");
@@ -32,7 +32,7 @@ async fn a_login_of_skopeo_is_ours() {
 }
 
 #[tokio::test]
-async fn a_program_that_keeps_logins_is_asked() {
+async fn a_credential_helper_is_queried() {
     let folder = tempfile::tempdir().unwrap();
     let name = "vaultyard-test-of-logins";
     let program = folder.path().join(format!("docker-credential-{name}"));
@@ -107,7 +107,7 @@ async fn a_token_that_expires_in_the_middle_is_replaced() {
 
 /// Registries that store blobs in cloud storage redirect like this.
 #[tokio::test]
-async fn a_redirect_to_another_host_carries_no_login() {
+async fn a_redirect_to_another_host_carries_no_credentials() {
     let one = Registry::with_password(HERE).await;
     let registries = Registries::new(settings(), Arc::new(Fixed)).unwrap();
     let source = at(&registries, one.address, "a:1").await;

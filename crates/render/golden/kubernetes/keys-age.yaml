@@ -135,21 +135,19 @@ spec:
       StatefulSet vault must use ServiceAccount vault, and Deployment vault-proxy
       ServiceAccount vault-proxy
   - expression: "!variables.isOurs || (variables.containers.all(c, c.name in (variables.isServers ? [\"unsealer\",\"server\",\"prover\"] : [\"proxy\"])))"
-    message: there is a container that is not Vaultyard's
+    message: only Vaultyard's containers are allowed
   - expression: "!variables.isOurs || (variables.containers.all(c, c.image.startsWith(variables.images[c.name]) && c.image.substring(size(variables.images[c.name])).matches('^(:[A-Za-z0-9_.-]+)?@sha256:[0-9a-f]{64}$')))"
-    message: >-
-      an image is from another repository than the person who ran `up` allowed, or is
-      not named by digest
+    message: images must use an allowed repository and be pinned by digest
   - expression: "!variables.isOurs || (variables.containers.all(c, c.?command.orValue([]) == variables.commands[c.name] && c.?args.orValue([]) == variables.arguments[c.name] && (!c.?lifecycle.?postStart.hasValue() || c.lifecycle.postStart.?exec.?command.orValue([]) == [\"vaultyard\",\"controller\",\"prepare\"]) && !c.?lifecycle.?preStop.?exec.hasValue() && !c.?livenessProbe.?exec.hasValue() && !c.?readinessProbe.?exec.hasValue() && !c.?startupProbe.?exec.hasValue()))"
-    message: a container runs another command than Vaultyard gives it
+    message: containers may run only the commands that Vaultyard sets
   - expression: "!variables.isOurs || (variables.containers.all(c, !c.?envFrom.hasValue() && c.?env.orValue([]).all(e, !e.?valueFrom.hasValue() || e.valueFrom.?fieldRef.hasValue())))"
-    message: an environment variable comes from a Secret or a ConfigMap
+    message: environment variables must not reference a Secret or ConfigMap
   - expression: "!variables.isOurs || ((variables.isServers ? variables.serverVolumes : variables.proxyVolumes) && dyn(object).spec.?volumeClaimTemplates.orValue([]).all(v, v.metadata.name == \"data\"))"
-    message: there is a volume that is not Vaultyard's, or one of another kind
+    message: only Vaultyard's volumes and volume sources are allowed
   - expression: "!variables.isOurs || (variables.containers.all(c, !(c.name in [\"server\",\"prover\"]) || c.?volumeMounts.orValue([]).all(m, m.name in [\"data\",\"run\",\"seal-files\"])))"
-    message: the server sees a volume that is the unsealer's
+    message: the server must not mount the unsealer's volumes
   - expression: "!variables.isOurs || (!variables.pod.?hostNetwork.orValue(false) && !variables.pod.?hostPID.orValue(false) && !variables.pod.?hostIPC.orValue(false) && variables.containers.all(c, !c.?securityContext.?privileged.orValue(false)))"
-    message: a pod may have no part in its node
+    message: host namespaces and privileged containers are not allowed
   variables:
   - expression: >-
       request.resource.resource == 'statefulsets' &&

@@ -1,12 +1,12 @@
 #!/bin/sh
-# What the cluster vault/vault needs at Google before `vaultyard up`. Run it as often as you like.
+# Google Cloud resources that the cluster vault/vault needs before `vaultyard up`. This script is idempotent.
 # By hand: Cloud Armor: the security policy office-only, with the rules you want.
 # By hand: The certificate vault-2026, with its key.
 set -eu
 : "${PROJECT:?the id of the project that GKE runs in}"
 : "${REGION:?the region of the cluster}"
 NUMBER=$(gcloud projects describe "$PROJECT" --format='value(projectNumber)')
-# The servers' account, which GKE's workload identity vouches for.
+# The servers' ServiceAccount, authenticated by GKE Workload Identity.
 MEMBER="principal://iam.googleapis.com/projects/$NUMBER/locations/global/workloadIdentityPools/$PROJECT.svc.id.goog/subject/ns/vault/sa/vault"
 
 gcloud compute addresses describe vault-address --project="$PROJECT" --global >/dev/null 2>&1 ||

@@ -1,4 +1,4 @@
-# What the cluster vault/vault needs at Google before `vaultyard up`.
+# Google Cloud resources that the cluster vault/vault needs before `vaultyard up`.
 # By hand: Cloud Armor: the security policy office-only, with the rules you want.
 # By hand: The certificate vault-2026, with its key.
 

@@ -1,4 +1,4 @@
-# What the cluster vault/vault needs at Google before `vaultyard up`.
+# Google Cloud resources that the cluster vault/vault needs before `vaultyard up`.
 # By hand: Cloud Armor: the security policy office-only, with the rules you want.
 # By hand: A proxy-only subnet in the region, in the network of the nodes.
 

@@ -1,9 +1,9 @@
 #!/bin/sh
-# What the cluster vault/vault needs at Google before `vaultyard up`. Run it as often as you like.
+# Google Cloud resources that the cluster vault/vault needs before `vaultyard up`. This script is idempotent.
 set -eu
 : "${PROJECT:?the id of the project that GKE runs in}"
 : "${REGION:?the region of the cluster}"
-# The account that the servers' account acts as, by GKE's workload identity.
+# The Google service account that the servers impersonate through GKE Workload Identity.
 MEMBER="serviceAccount:vault@p-1.iam.gserviceaccount.com"
 gcloud iam service-accounts add-iam-policy-binding vault@p-1.iam.gserviceaccount.com \
   --member="serviceAccount:$PROJECT.svc.id.goog[vault/vault]" \

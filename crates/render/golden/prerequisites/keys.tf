@@ -1,4 +1,4 @@
-# What the cluster vault/vault needs at Google before `vaultyard up`.
+# Google Cloud resources that the cluster vault/vault needs before `vaultyard up`.
 
 variable "project" {
   description = "The id of the project that GKE runs in."

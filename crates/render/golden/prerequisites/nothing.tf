@@ -1,1 +1,1 @@
-# The cluster vault/vault needs nothing at Google beforehand.
+# The cluster vault/vault has no Google Cloud prerequisites.

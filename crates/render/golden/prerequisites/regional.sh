@@ -1,5 +1,5 @@
 #!/bin/sh
-# What the cluster vault/vault needs at Google before `vaultyard up`. Run it as often as you like.
+# Google Cloud resources that the cluster vault/vault needs before `vaultyard up`. This script is idempotent.
 # By hand: Cloud Armor: the security policy office-only, with the rules you want.
 # By hand: A proxy-only subnet in the region, in the network of the nodes.
 set -eu

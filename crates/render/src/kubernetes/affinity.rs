@@ -118,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn each_server_has_a_zone_of_its_own_while_there_are_zones_enough() {
+    fn each_server_has_its_own_zone_while_there_are_enough_zones() {
         let enough = [in_zones(3, &[]), in_zones(3, &["a", "b", "c"]), in_zones(1, &["a"])];
         for cluster in enough {
             let names = Names::for_cluster(&cluster);
@@ -135,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn servers_stand_only_in_the_zones_that_the_document_names() {
+    fn servers_run_only_in_the_declared_zones() {
         assert_eq!(in_named_zones(&in_zones(3, &[])), None);
         let required = in_named_zones(&in_zones(3, &["a", "b", "c"]))
             .and_then(|affinity| affinity.required_during_scheduling_ignored_during_execution);

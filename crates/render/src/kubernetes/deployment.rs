@@ -241,7 +241,7 @@ mod tests {
     use crate::sample;
 
     #[test]
-    fn proxies_are_replaced_for_their_own_limits_and_for_nothing_else() {
+    fn proxies_are_replaced_only_when_their_limits_change() {
         let hash = proxy_configuration_hash(&sample::cluster(3));
         let mut changed = sample::cluster(3);
         changed.servers.volume_bytes += 1;
@@ -251,7 +251,7 @@ mod tests {
     }
 
     #[test]
-    fn there_is_a_proxy_in_each_zone_and_two_at_least_beside_several_servers() {
+    fn each_zone_has_a_proxy_and_several_servers_get_at_least_two() {
         let with = |replicas, zones: &[&str]| {
             let mut cluster = sample::cluster(replicas);
             cluster.servers.zones = zones.iter().map(|zone| Zone::new(zone).unwrap()).collect();
@@ -266,7 +266,7 @@ mod tests {
     }
 
     #[test]
-    fn a_proxy_stays_until_whatever_sends_it_requests_knows_that_it_leaves() {
+    fn a_terminating_proxy_stays_until_load_balancers_stop_using_it() {
         let own = FrontTls::OwnCertificate;
         let google = behind(3, ingress("gce"), own.clone(), Some(PLAIN));
         assert_eq!(leaving_seconds(&google), LEAVING_GOOGLE_SECONDS);

@@ -82,7 +82,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn texts_that_look_like_something_else_stay_texts() {
+    fn strings_that_resemble_other_types_stay_strings() {
         let body = json!({
             "apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "x"},
             "data": {

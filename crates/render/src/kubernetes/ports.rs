@@ -86,7 +86,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_the_controller_is_told_it_reads() {
+    fn the_controller_parses_the_ports_that_it_is_given() {
         let encoded = [
             (API_SERVER_PORTS, "8443,16443"),
             (DNS_PORTS, "5353"),
@@ -102,7 +102,7 @@ mod tests {
     }
 
     #[test]
-    fn the_usual_ports_need_not_be_told() {
+    fn the_default_ports_need_not_be_specified() {
         let seen = Ports { api_server: [6443, 16443].into(), dns: [53].into(), ..Ports::default() };
         let encoded = Vec::from_iter(Ports::default().and(seen).variables());
         assert_eq!(encoded, [(API_SERVER_PORTS, "16443".to_owned())]);

@@ -92,21 +92,21 @@ fn written(cluster: &Cluster, endpoints: &Endpoints, paths: &Paths) -> String {
 }
 
 /// Renders the configuration of a temporary server, which is reachable only within the pod. If its data is for the
-/// server `of`, it advertises that server's node ID and addresses.
+/// server `successor`, it advertises that server's node ID and addresses.
 pub fn throw_away(
     cluster: &Cluster,
-    of: Option<&ServerName>,
+    successor: Option<&ServerName>,
     paths: &Paths,
     api: SocketAddr,
     raft: SocketAddr,
 ) -> String {
     let names = Names::for_cluster(cluster);
-    let url = |here: SocketAddr, port| match of {
+    let url = |here: SocketAddr, port| match successor {
         Some(server) => format!("https://{}:{port}", names.server_host(server.ordinal())),
         None => format!("https://{here}"),
     };
     let endpoints = Endpoints {
-        node: of.map_or_else(|| "throw-away".to_owned(), ServerName::to_string),
+        node: successor.map_or_else(|| "throw-away".to_owned(), ServerName::to_string),
         api: url(api, API_PORT),
         cluster: url(raft, CLUSTER_PORT),
         listen_api: api.to_string(),
@@ -154,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn forwarded_addresses_are_believed_from_the_networks_that_were_given() {
+    fn forwarded_addresses_are_trusted_from_the_given_networks() {
         let cluster = sample::cluster(1);
         let networks = [Network::parse("10.244.0.0/16").unwrap()];
         let text = server_configuration(&cluster, &cluster.name.server(0), &networks, &paths());
@@ -165,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn a_throw_away_server_listens_within_the_pod_and_joins_nobody() {
+    fn a_temporary_server_listens_within_the_pod_and_joins_no_cluster() {
         let [api, raft] = [1, 2].map(|port| SocketAddr::from(([127, 0, 0, 1], port)));
         let paths = Paths { data: "/elsewhere/data".to_owned(), ..paths() };
         let text = throw_away(&sample::cluster(3), None, &paths, api, raft);
@@ -183,7 +183,7 @@ mod tests {
     }
 
     #[test]
-    fn the_hash_changes_with_what_takes_a_restart_and_with_nothing_else() {
+    fn the_hash_changes_only_with_settings_that_require_a_restart() {
         let hash = configuration_hash(&sample::cluster(3));
         assert_eq!(hash.len(), 64);
         assert_eq!(hash, configuration_hash(&sample::cluster(5)));

@@ -60,7 +60,7 @@ fn open_to_all(objects: &[Object], policy: &str) -> BTreeSet<u64> {
 }
 
 #[test]
-fn a_rehearsal_reaches_the_api_server_and_what_decrypts_its_keys() {
+fn a_rehearsal_reaches_the_api_server_and_its_key_encryption() {
     let api_addresses = ["10.96.0.1:443", "[fd00::1]:6443"].map(|it| it.parse().unwrap()).into();
     let release = Release { ports: Ports { api_addresses, ..Ports::default() }, ..release() };
     let mut cluster = sample::cluster(3);
@@ -77,7 +77,7 @@ fn a_rehearsal_reaches_the_api_server_and_what_decrypts_its_keys() {
 
 /// Without these ports, enforced policies would block the API server and DNS.
 #[test]
-fn all_who_ask_kubernetes_reach_it_where_it_answers() {
+fn all_kubernetes_clients_can_reach_the_api_server() {
     let ports = Ports { api_server: [16443].into(), dns: [5353].into(), ..Ports::default() };
     let release = Release { ports, ..release() };
     let mut all = installation(&sample::cluster(3), &release, &definition(), &document());
@@ -92,7 +92,7 @@ fn all_who_ask_kubernetes_reach_it_where_it_answers() {
 }
 
 #[test]
-fn every_object_and_every_pod_has_the_labels_that_all_must_have() {
+fn every_object_and_pod_has_the_required_labels() {
     let mut cluster = matrix::among_others(3);
     cluster.kubernetes.labels.insert(labels::INSTANCE.to_owned(), "mine".to_owned());
     for object in everything(&cluster) {
@@ -118,19 +118,19 @@ fn pods(objects: &[Object]) -> impl Iterator<Item = (&str, &Json)> {
 }
 
 fn containers(pod: &Json) -> impl Iterator<Item = &Json> {
-    let of = |field: &str| pod[field].as_array().map(Vec::as_slice).unwrap_or_default();
-    of("initContainers").iter().chain(of("containers"))
+    let list = |field: &str| pod[field].as_array().map(Vec::as_slice).unwrap_or_default();
+    list("initContainers").iter().chain(list("containers"))
 }
 
 #[test]
-fn all_objects_are_as_they_were() {
+fn all_objects_match_the_golden_files() {
     for (name, cluster) in matrix::plain() {
         sample::golden(&format!("kubernetes/{name}.yaml"), &yaml(&everything(&cluster)));
     }
 }
 
 #[test]
-fn the_yaml_says_what_the_objects_are() {
+fn the_yaml_matches_the_objects() {
     for (_, cluster) in matrix::plain() {
         for object in everything(&cluster) {
             let text = yaml(std::slice::from_ref(&object));
@@ -144,15 +144,15 @@ fn the_yaml_says_what_the_objects_are() {
 fn no_two_objects_have_the_same_name() {
     for (_, cluster) in matrix::plain() {
         let objects = everything(&cluster);
-        let of =
+        let identity =
             |object: &Object| (object.kind.clone(), object.namespace.clone(), object.name.clone());
-        let distinct: BTreeSet<_> = objects.iter().map(of).collect();
+        let distinct: BTreeSet<_> = objects.iter().map(identity).collect();
         assert_eq!(distinct.len(), objects.len());
     }
 }
 
 #[test]
-fn an_object_says_outside_what_stands_in_its_body() {
+fn an_objects_fields_match_its_body() {
     for object in everything(&sample::cluster(3)) {
         assert_eq!(object.body["apiVersion"], object.api_version);
         assert_eq!(object.body["kind"], object.kind);
@@ -162,7 +162,7 @@ fn an_object_says_outside_what_stands_in_its_body() {
 }
 
 #[test]
-fn everything_but_what_is_shared_and_the_document_carries_our_labels() {
+fn everything_except_shared_objects_and_the_document_has_our_labels() {
     for object in everything(&sample::cluster(3)) {
         if !object.is_shared() && object.kind != "VaultCluster" {
             let labels = &object.body["metadata"]["labels"];
@@ -197,7 +197,7 @@ fn every_rule_of_every_role_names_its_objects() {
 
 /// The permissions are to review tokens, and to read nodes and volumes.
 #[test]
-fn two_accounts_have_one_right_each_beyond_the_namespaces_and_no_pod_has_them() {
+fn two_accounts_have_one_cluster_wide_permission_each_and_no_pod_uses_them() {
     let objects = everything(&sample::cluster(3));
     let beyond = |kind: &str, part: &str| -> Vec<Json> {
         let ours = objects.iter().filter(|object| object.kind == kind && !object.is_shared());
@@ -217,7 +217,7 @@ fn two_accounts_have_one_right_each_beyond_the_namespaces_and_no_pod_has_them() 
 
 /// The built-in roles cover our kind, and a namespace admin can grant what our accounts need.
 #[test]
-fn people_get_at_clusters_by_the_roles_that_they_have() {
+fn users_access_clusters_through_their_existing_roles() {
     let objects = shared(&definition());
     for (role, verb) in [("view", "list"), ("edit", "patch"), ("admin", "update")] {
         let found = the(&objects, "ClusterRole", &format!("vaultyard-{role}"));
@@ -258,7 +258,7 @@ fn allowed(objects: &[Object]) -> BTreeSet<(String, String, String)> {
 }
 
 #[test]
-fn the_cluster_controller_may_write_exactly_what_it_keeps() {
+fn the_cluster_controller_may_write_exactly_what_it_reconciles() {
     let plural = |kind: &str| match kind {
         "NetworkPolicy" => "networkpolicies".to_owned(),
         kind => match optional::RESOURCES.iter().find(|resource| resource.kind == kind) {
@@ -276,8 +276,8 @@ fn the_cluster_controller_may_write_exactly_what_it_keeps() {
         kept.insert(("vault-operations".to_owned(), "leases".to_owned(), lease));
         let names = Names::for_cluster(&cluster);
         let mut beside = |resource: &str, objects: Vec<String>| {
-            let of = |name| ("vault".to_owned(), resource.to_owned(), name);
-            kept.extend(objects.into_iter().map(of));
+            let entry = |name| ("vault".to_owned(), resource.to_owned(), name);
+            kept.extend(objects.into_iter().map(entry));
         };
         beside("events", names.events());
         beside("pods/eviction", names.every_server());
@@ -289,15 +289,15 @@ fn the_cluster_controller_may_write_exactly_what_it_keeps() {
         kept.insert(reader);
         let may = allowed(&everything(&cluster));
         // Permissions do not depend on the number of servers, but a single server has no budgets.
-        let budgets = |of: &&(String, String, String)| of.1 == "poddisruptionbudgets";
-        let surplus: Vec<_> = may.difference(&kept).filter(|of| !budgets(of)).collect();
+        let budgets = |entry: &&(String, String, String)| entry.1 == "poddisruptionbudgets";
+        let surplus: Vec<_> = may.difference(&kept).filter(|entry| !budgets(entry)).collect();
         assert_eq!(surplus, Vec::<&(String, String, String)>::new());
         assert!(kept.is_subset(&may));
     }
 }
 
 #[test]
-fn pods_are_given_what_opened_the_keys_before_too() {
+fn pods_also_get_the_files_of_the_former_key_encryption() {
     let mut cluster = transit();
     cluster.keys.encryption =
         Encryption::Age { recipients: Vec::new(), identity_file: "/run/vaultyard/identity".into() };
@@ -317,7 +317,7 @@ fn pods_are_given_what_opened_the_keys_before_too() {
 }
 
 #[test]
-fn what_cannot_be_changed_later_does_not_change() {
+fn immutable_fields_do_not_change() {
     let mut other = zoned(5);
     other.servers.version = Version::new("2.8.0").unwrap();
     let newer = Release {
@@ -353,7 +353,7 @@ fn what_cannot_be_changed_later_does_not_change() {
 }
 
 #[test]
-fn no_pod_has_a_right_on_its_node() {
+fn no_pod_has_privileges_on_its_node() {
     for (name, pod) in pods(&everything(&sample::cluster(3))) {
         assert_eq!(pod["securityContext"]["runAsNonRoot"], true, "{name}");
         assert_eq!(pod["securityContext"]["seccompProfile"]["type"], "RuntimeDefault", "{name}");
@@ -396,7 +396,7 @@ fn every_mount_has_its_volume_and_every_volume_its_mount() {
 }
 
 #[test]
-fn the_unsealer_alone_sees_the_files_that_open_the_keys() {
+fn only_the_unsealer_mounts_the_files_that_decrypt_the_keys() {
     let mut cluster = transit();
     let pod = |cluster: &Cluster| {
         let objects = everything(cluster);
@@ -425,7 +425,7 @@ fn the_unsealer_alone_sees_the_files_that_open_the_keys() {
 }
 
 #[test]
-fn the_files_of_the_servers_own_seal_are_theirs_alone() {
+fn only_the_servers_mount_the_seal_files() {
     let cluster = matrix::sealed_by_transit(3);
     let objects = everything(&cluster);
     let pod = &the(&objects, "StatefulSet", "vault")["spec"]["template"]["spec"];
@@ -451,7 +451,7 @@ fn the_files_of_the_servers_own_seal_are_theirs_alone() {
 
 /// With a token for the API server, the other cluster's operator could read this cluster's Secrets.
 #[test]
-fn another_cluster_is_shown_a_token_that_is_good_for_nothing_else() {
+fn the_transit_cluster_gets_a_token_that_is_valid_for_nothing_else() {
     let mut cluster = transit();
     let Encryption::Transit(transit) = &mut cluster.keys.encryption else { panic!("transit") };
     let (mount, role) = (EnginePath::new("kubernetes").unwrap(), transit.key.clone());
@@ -472,7 +472,7 @@ fn another_cluster_is_shown_a_token_that_is_good_for_nothing_else() {
 
 /// The prover runs the server's binary, which may have been tampered with.
 #[test]
-fn the_prover_sees_what_the_server_sees() {
+fn the_restore_tester_has_the_servers_mounts() {
     let objects = everything(&transit());
     let pod = &the(&objects, "StatefulSet", "vault")["spec"]["template"]["spec"];
     let seen = |name: &str| {
@@ -497,7 +497,7 @@ fn the_server_has_no_token_and_is_not_killed_by_a_probe() {
 }
 
 #[test]
-fn a_drain_leaves_a_majority_and_never_waits_for_the_only_server() {
+fn a_drain_preserves_quorum_and_never_waits_for_the_only_server() {
     let objects = everything(&sample::cluster(5));
     let budget = &the(&objects, "PodDisruptionBudget", "vault")["spec"];
     assert_eq!(budget["minAvailable"], 3);
@@ -507,7 +507,7 @@ fn a_drain_leaves_a_majority_and_never_waits_for_the_only_server() {
 }
 
 #[test]
-fn at_rest_nothing_runs_and_everything_else_stands() {
+fn a_stopped_cluster_runs_nothing_and_keeps_its_other_objects() {
     let cluster = sample::cluster(3);
     let working = workload(&cluster, &release(), "");
     let resting = at_rest(working.clone());

@@ -20,7 +20,7 @@ pub(super) fn roles() -> [Object; 3] {
     ]
 }
 
-fn role(of: &str, rules: &[(&str, &[&str])]) -> Object {
+fn role(user_role: &str, rules: &[(&str, &[&str])]) -> Object {
     let texts = |texts: &[&str]| texts.iter().map(|text| (*text).to_owned()).collect::<Vec<_>>();
     let rules = rules.iter().map(|(resource, verbs)| PolicyRule {
         api_groups: Some(texts(&["vaultyard.dev"])),
@@ -30,11 +30,11 @@ fn role(of: &str, rules: &[(&str, &[&str])]) -> Object {
     });
     let labels = [
         (MANAGED_BY.to_owned(), VAULTYARD.to_owned()),
-        (format!("rbac.authorization.k8s.io/aggregate-to-{of}"), "true".to_owned()),
+        (format!("rbac.authorization.k8s.io/aggregate-to-{user_role}"), "true".to_owned()),
     ];
     Object::from_resource(&ClusterRole {
         metadata: ObjectMeta {
-            name: Some(format!("vaultyard-{of}")),
+            name: Some(format!("vaultyard-{user_role}")),
             labels: Some(labels.into()),
             ..Default::default()
         },

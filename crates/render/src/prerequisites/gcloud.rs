@@ -10,7 +10,7 @@ use super::needs::{DATA_ROLE, Folder, KEEPS, Key, Needs, PROBES, Reach, SNAPSHOT
 pub fn gcloud(cluster: &Cluster) -> String {
     let needs = Needs::for_cluster(cluster);
     if needs.is_empty() {
-        return format!("# The cluster {} needs nothing at Google beforehand.\n", needs.cluster);
+        return format!("# The cluster {} has no Google Cloud prerequisites.\n", needs.cluster);
     }
     let mut script = head(&needs);
     let mut add = |text: String| {
@@ -48,7 +48,7 @@ pub fn gcloud(cluster: &Cluster) -> String {
 
 fn head(needs: &Needs) -> String {
     let mut text = format!(
-        "#!/bin/sh\n# What the cluster {} needs at Google before `vaultyard up`. Run it as often as you like.\n",
+        "#!/bin/sh\n# Google Cloud resources that the cluster {} needs before `vaultyard up`. This script is idempotent.\n",
         needs.cluster
     );
     for by_hand in needs.by_hand() {
@@ -68,7 +68,7 @@ fn head(needs: &Needs) -> String {
     if let (true, Some(acts_as)) = (needs.uses_keys(), &needs.acts_as) {
         let _ = write!(
             text,
-            "# The account that the servers' account acts as, by GKE's workload identity.\n\
+            "# The Google service account that the servers impersonate through GKE Workload Identity.\n\
              MEMBER=\"serviceAccount:{acts_as}\"\n\
              gcloud iam service-accounts add-iam-policy-binding {acts_as} \\\n  \
              --member=\"serviceAccount:$PROJECT.svc.id.goog[{namespace}/{account}]\" \\\n  \
@@ -78,7 +78,7 @@ fn head(needs: &Needs) -> String {
         let _ = write!(
             text,
             "NUMBER=$(gcloud projects describe \"$PROJECT\" --format='value(projectNumber)')\n\
-             # The servers' account, which GKE's workload identity vouches for.\n\
+             # The servers' ServiceAccount, authenticated by GKE Workload Identity.\n\
              MEMBER=\"principal://iam.googleapis.com/projects/$NUMBER/locations/global/\
              workloadIdentityPools/$PROJECT.svc.id.goog/subject/ns/{namespace}/sa/{account}\"\n"
         );

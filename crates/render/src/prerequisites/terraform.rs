@@ -10,11 +10,11 @@ use super::needs::{DATA_ROLE, KEEPS, Key, Needs, PROBES, Reach, SNAPSHOTS};
 pub fn terraform(cluster: &Cluster) -> String {
     let needs = Needs::for_cluster(cluster);
     if needs.is_empty() {
-        return format!("# The cluster {} needs nothing at Google beforehand.\n", needs.cluster);
+        return format!("# The cluster {} has no Google Cloud prerequisites.\n", needs.cluster);
     }
     let mut file = Blocks(String::new());
     file.comment(&format!(
-        "What the cluster {} needs at Google before `vaultyard up`.",
+        "Google Cloud resources that the cluster {} needs before `vaultyard up`.",
         needs.cluster
     ));
     for by_hand in needs.by_hand() {

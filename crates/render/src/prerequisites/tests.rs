@@ -95,7 +95,7 @@ fn matrix() -> [(&'static str, Cluster); 11] {
 }
 
 #[test]
-fn what_must_exist_is_printed_as_it_was() {
+fn prerequisites_match_the_golden_files() {
     for (name, cluster) in matrix() {
         sample::golden(&format!("prerequisites/{name}.sh"), &gcloud(&cluster));
         sample::golden(&format!("prerequisites/{name}.tf"), &terraform(&cluster));
@@ -103,7 +103,7 @@ fn what_must_exist_is_printed_as_it_was() {
 }
 
 #[test]
-fn what_is_no_account_is_not_written_into_a_script() {
+fn an_invalid_account_is_not_written_into_a_script() {
     for account in ["a@b\"; rm -rf /", "$(id)@b", "-x@b", "a b@c", "nobody"] {
         for text in [gcloud(&acting_as(account)), terraform(&acting_as(account))] {
             assert!(!text.contains(account) && text.contains("principal://"), "{text}");
@@ -128,7 +128,7 @@ fn only_probes_and_snapshots_may_be_deleted() {
 }
 
 #[test]
-fn the_right_to_delete_snapshots_is_one_to_delete_no_key() {
+fn permission_to_delete_snapshots_does_not_cover_keys() {
     let cluster = snapshots_at_google(keys_at_google(sample::cluster(3)), "example-vault-keys");
     for text in [gcloud(&cluster), terraform(&cluster)] {
         let conditions = text.matches("example-vault-keys/objects/vault/snapshots/").count();
@@ -137,7 +137,7 @@ fn the_right_to_delete_snapshots_is_one_to_delete_no_key() {
 }
 
 #[test]
-fn who_is_opened_by_the_key_of_the_keys_may_look_at_it_too() {
+fn a_seal_that_shares_the_encryption_key_may_also_view_it() {
     let mut cluster = sealed(false);
     let key = GoogleKey::new("projects/p/locations/europe-west4/keyRings/r/cryptoKeys/seal");
     cluster.keys.encryption = Encryption::GoogleKms { key: key.unwrap() };
@@ -173,7 +173,7 @@ fn calls(folder: &Path, script: &str) -> Vec<String> {
 
 /// The script is idempotent: existing resources are not created again.
 #[test]
-fn a_shell_runs_what_is_printed_to_its_end_and_a_second_time() {
+fn the_printed_script_runs_to_completion_twice() {
     for (name, cluster) in matrix() {
         let (folder, script) = (tempfile::tempdir().unwrap(), gcloud(&cluster));
         let created = |calls: &[String]| {

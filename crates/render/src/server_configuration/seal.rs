@@ -116,7 +116,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_key_in_a_cloud_is_named_as_the_server_names_it() {
+    fn a_cloud_key_is_named_as_the_server_expects() {
         let stanza =
             |cluster: vaultyard_model::Cluster| super::stanza(&cluster.seal.unwrap(), false);
         let aws = json!({"region": "eu-central-1", "kms_key_id": "alias/seal", "endpoint": "https://kms.example:4566"});

@@ -43,7 +43,7 @@ mod tests {
     }
 
     #[test]
-    fn a_server_that_only_reads_its_settings_listens_nowhere() {
+    fn a_server_that_only_validates_settings_has_no_listener() {
         let all = tried(&["cache_size", "Log_Level", "plugin"]);
         assert_eq!(all.get("listener"), None);
         assert_eq!((&all["cache_size"], &all["plugin"]), (&json!("mine"), &json!("mine")));

@@ -109,8 +109,8 @@ impl<'a> Gate<'a> {
         for examined in listed.platforms.iter() {
             let theirs = known_to_google(&places, examined.image.digest).await;
             let theirs = theirs.inspect_err(|why| self.progress.say(why)).unwrap_or_default();
-            let (of, known) = ((self.policy, &self.papers), (&self.database, theirs));
-            let verdict = check(store, listed.digest, examined, of, known, self.now).await;
+            let (rules, known) = ((self.policy, &self.papers), (&self.database, theirs));
+            let verdict = check(store, listed.digest, examined, rules, known, self.now).await;
             if !last.insert(verdict.map_err(failed)?).is_allowed() {
                 break;
             }

@@ -106,14 +106,14 @@ impl Trial {
 
     /// Describes the first check that failed or could not run.
     pub fn in_the_way(&self, keys: &Keys, snapshots: &Store) -> Option<String> {
-        let of = |what: String, outcome: &Outcome| match outcome {
+        let failure = |what: String, outcome: &Outcome| match outcome {
             Outcome::Fails(why) | Outcome::NotTried(why) => Some(format!("{what}: {why}")),
             Outcome::Own | Outcome::Works => None,
         };
-        let store = of(format!("cannot store the keys in {}", keys.store), &self.store);
+        let store = failure(format!("cannot store the keys in {}", keys.store), &self.store);
         let encryption =
-            || of(format!("cannot encrypt the keys with {}", keys.encryption), &self.encryption);
-        let snapshots = || of(format!("cannot store snapshots in {snapshots}"), &self.snapshots);
+            || failure(format!("cannot encrypt the keys with {}", keys.encryption), &self.encryption);
+        let snapshots = || failure(format!("cannot store snapshots in {snapshots}"), &self.snapshots);
         store.or_else(encryption).or_else(snapshots)
     }
 }
@@ -131,7 +131,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_the_target_keeps_is_not_tried() {
+    async fn stores_that_the_target_manages_are_not_tested() {
         let (keys, snapshots) = (keys(Encryption::Local), Store::Directory { path: None });
         let trial = run(&keys, &snapshots).await;
         assert_eq!((&trial.store, &trial.encryption), (&Outcome::Own, &Outcome::Own));
@@ -142,7 +142,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_file_that_is_not_here_is_named() {
+    async fn a_missing_file_is_reported() {
         let keys = keys(Encryption::Age {
             recipients: Vec::new(),
             identity_file: "/nowhere/identity".into(),

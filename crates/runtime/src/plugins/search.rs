@@ -109,12 +109,12 @@ impl Search {
 /// Returns the layers for both server architectures, topmost first. The user's machine may have another architecture
 /// than the servers, and the checksum selects the right file.
 async fn layers(image: &Image) -> Result<Vec<Descriptor>, SearchError> {
-    let of = |bytes: &[u8]| {
+    let parse_layers = |bytes: &[u8]| {
         serde_json::from_slice(bytes).map(|it: Manifest| it.layers.into_iter().rev())
     };
     let (_, bytes) = image.resolve().await?;
     let Ok(index) = serde_json::from_slice::<Index>(&bytes) else {
-        return Ok(of(&bytes)?.collect());
+        return Ok(parse_layers(&bytes)?.collect());
     };
     let mut all = Vec::new();
     for architecture in ["amd64", "arm64"] {
@@ -124,7 +124,7 @@ async fn layers(image: &Image) -> Result<Vec<Descriptor>, SearchError> {
                 .is_some_and(|it| it.os == "linux" && it.architecture == architecture)
         };
         if let Some(listed) = index.manifests.iter().find(fits) {
-            all.extend(of(&image.store.manifest(&listed.digest).await?.1)?);
+            all.extend(parse_layers(&image.store.manifest(&listed.digest).await?.1)?);
         }
     }
     Ok(all)

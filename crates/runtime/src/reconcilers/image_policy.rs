@@ -117,7 +117,7 @@ type Verdicts = Vec<(Version, Verdict)>;
 
 /// Evaluates all binaries, blocking for up to a few seconds. Drops cached inventories that are not in use.
 fn judge(
-    of: Basis,
+    basis: Basis,
     folder: &Path,
     mut before: Listed,
     now: Timestamp,
@@ -131,12 +131,12 @@ fn judge(
             None => Arc::new(list(path, stamp.1, version).map_err(|why| wrong(&why))?),
         };
         let verdict =
-            check_program(&inventory, messages::architecture(), &of.policy, &database, now);
+            check_program(&inventory, messages::architecture(), &basis.policy, &database, now);
         listed.insert(stamp, inventory);
         verdict.map(|verdict| (version.clone(), verdict)).map_err(|why| chain(&why))
     };
-    let verdicts = of.programs.iter().map(|(path, version)| one(path, version)).collect();
-    (of, listed, verdicts)
+    let verdicts = basis.programs.iter().map(|(path, version)| one(path, version)).collect();
+    (basis, listed, verdicts)
 }
 
 /// Evaluates one binary against the policy, without caching.

@@ -145,7 +145,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn keys_that_are_gone_are_told_by_who_looks_after_the_leader_and_nobody_else() {
+    async fn lost_keys_are_reported_only_by_the_leaders_reconciler() {
         let folder = tempfile::tempdir().unwrap();
         let store = Arc::new(FakeStore::default());
         let random = Arc::new(SeededRandom::new(1));

@@ -342,7 +342,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_record_that_the_policy_keeps_is_told_and_nothing_waits_for_it() {
+    async fn a_record_that_the_policy_retains_is_reported_and_blocks_nothing() {
         let zone: Arc<dyn DnsZone> = Arc::new(FakeZone::default());
         let below = DnsName::new("example.com").unwrap();
         let (host, other) = (wanted("vault.example.com"), wanted("other.example.com"));

@@ -348,7 +348,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_certificate_that_clients_never_see_gives_way_to_the_one_before() {
+    async fn a_certificate_that_is_never_served_is_replaced_by_the_previous_one() {
         let (random, now) = (SeededRandom::new(1), Timestamp::now());
         let cluster = ClusterName::new("vault").unwrap();
         let mut entries = Entries::new("test", std::collections::BTreeMap::new());

@@ -107,7 +107,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_server_is_told_until_it_was_and_then_no_more() {
+    async fn a_reload_is_retried_until_it_succeeds() {
         let name = sample::cluster(1).name;
         let fake = FakeCluster::new(&name, 1);
         let texts = Arc::new(Texts(Mutex::new(("new".to_owned(), "old".to_owned()))));

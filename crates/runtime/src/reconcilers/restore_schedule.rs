@@ -123,8 +123,8 @@ impl RestoreTestReconciler {
 
     fn begin(&self, name: Name) -> UnderWay {
         let (stop, stopped) = watch::channel(false);
-        let (restoring, of) = (self.restoring.clone(), name.clone());
-        let restore = async move { restoring.restore(&of, Stops::from_channel(stopped)).await };
+        let (restoring, snapshot) = (self.restoring.clone(), name.clone());
+        let restore = async move { restoring.restore(&snapshot, Stops::from_channel(stopped)).await };
         UnderWay { name, done: tokio::spawn(restore), _stop: stop }
     }
 
@@ -225,7 +225,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_restore_outlasts_the_leader_while_it_is_wanted_and_nobody_takes_it_over() {
+    async fn a_wanted_restore_survives_a_leader_change_and_is_not_taken_over() {
         let (now, wanted) = (Timestamp::UNIX_EPOCH, Some(TRY_AGAIN));
         for (several, restore_test, goes_on) in
             [(false, wanted, true), (true, wanted, false), (false, None, false)]

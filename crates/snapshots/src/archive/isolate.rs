@@ -142,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn leases_and_credentials_go_in_every_namespace_and_all_else_stays() {
+    fn leases_and_credentials_are_removed_in_every_namespace_and_all_else_stays() {
         let stay = [
             "core/mounts",
             "logical/kv/a",
@@ -166,7 +166,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn a_state_that_is_cut_within_an_entry_is_refused(length in 1_usize..258) {
+        fn a_state_truncated_within_an_entry_is_refused(length in 1_usize..258) {
             prop_assert!(filter(&state(&["core/mounts"])[..length], io::sink(), &|_| true).is_err());
         }
     }

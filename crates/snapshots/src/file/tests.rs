@@ -35,7 +35,7 @@ async fn read(file: &[u8]) -> Result<Vec<u8>, FileError> {
 }
 
 #[tokio::test]
-async fn a_snapshot_is_read_as_it_was_written_and_says_what_it_is_without_a_key() {
+async fn a_snapshot_round_trips_and_its_header_is_readable_without_a_key() {
     let archive = b"the archive".repeat(20_000);
     let file = written(&archive).await;
     assert_eq!(open(&*file).unwrap().header(), &header());
@@ -59,7 +59,7 @@ async fn no_byte_can_be_changed_added_or_left_out() {
 }
 
 #[tokio::test]
-async fn what_is_no_snapshot_or_a_newer_one_is_told_apart() {
+async fn an_invalid_snapshot_is_distinguished_from_a_newer_format() {
     let said = |bytes: &[u8]| open(bytes).err().unwrap().to_string();
     assert_eq!(said(b""), "is not a Vaultyard snapshot, or is truncated");
     assert_eq!(said(&[b'x'; 100_000]), "is not a Vaultyard snapshot, or is truncated");

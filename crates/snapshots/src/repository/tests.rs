@@ -55,7 +55,7 @@ impl World {
 }
 
 #[tokio::test]
-async fn what_was_taken_goes_elsewhere_and_comes_back() {
+async fn a_snapshot_round_trips_through_the_remote_store() {
     let world = World::new();
     let large: Vec<u8> = (0..PIECE / 8 + 100).flat_map(usize::to_le_bytes).collect();
     let (first, bytes) = world.taken(100, &large).await;
@@ -88,7 +88,7 @@ async fn what_was_taken_goes_elsewhere_and_comes_back() {
 }
 
 #[tokio::test]
-async fn one_that_cannot_be_sent_or_is_there_already_is_not_kept() {
+async fn a_snapshot_that_cannot_be_uploaded_or_already_exists_is_not_stored() {
     let world = World::new();
     let (name, _) = world.taken(100, b"first").await;
     world.elsewhere.fail(Some(KeyStorageError::Retryable("away".to_owned())));
@@ -105,7 +105,7 @@ async fn one_that_cannot_be_sent_or_is_there_already_is_not_kept() {
 }
 
 #[tokio::test]
-async fn one_that_cannot_be_read_hides_no_other() {
+async fn an_unreadable_snapshot_does_not_hide_others() {
     let world = World::new();
     for second in [100, 200] {
         let (name, _) = world.taken(second, b"kept").await;
@@ -119,7 +119,7 @@ async fn one_that_cannot_be_read_hides_no_other() {
 }
 
 #[tokio::test]
-async fn what_lies_in_the_folder_is_shown_read_and_removed_too() {
+async fn local_snapshots_are_listed_read_and_removed_too() {
     let world = World::new();
     let (name, bytes) = world.taken(100, b"from before").await;
     world.repository.record_verified(&name, Timestamp::from_second(150).unwrap()).await.unwrap();

@@ -92,7 +92,7 @@ fn in_pieces(archive: &[u8]) -> Vec<Vec<u8>> {
 }
 
 #[tokio::test]
-async fn what_arrives_is_kept_whole_and_verified() {
+async fn a_received_snapshot_is_stored_complete_and_verified() {
     let world = World::new();
     let archive = whole(&(0..20_000u32).flat_map(u32::to_be_bytes).collect::<Vec<_>>());
     let taken = world.take(in_pieces(&archive), Ok(())).await.unwrap();
@@ -108,7 +108,7 @@ async fn what_arrives_is_kept_whole_and_verified() {
 }
 
 #[tokio::test]
-async fn nothing_is_kept_of_a_snapshot_that_is_cut_off() {
+async fn a_truncated_snapshot_is_not_stored() {
     let world = World::new();
     let archive = whole(&[7; 50_000]);
     let half = in_pieces(&archive[..archive.len() - 3]);
@@ -121,7 +121,7 @@ async fn nothing_is_kept_of_a_snapshot_that_is_cut_off() {
 }
 
 #[tokio::test]
-async fn a_key_that_cannot_be_encrypted_is_an_error_before_anything_is_asked_for() {
+async fn a_key_encryption_failure_is_reported_before_the_snapshot_is_requested() {
     let world = World::new();
     world.encryption.fail(Some(KeyStorageError::Retryable("throttled".to_owned())));
     let refused = world.take(in_pieces(&whole(b"state")), Ok(())).await.unwrap_err();
@@ -130,7 +130,7 @@ async fn a_key_that_cannot_be_encrypted_is_an_error_before_anything_is_asked_for
 }
 
 #[tokio::test]
-async fn a_snapshot_that_was_damaged_or_swapped_is_told() {
+async fn a_damaged_or_swapped_snapshot_is_reported() {
     let world = World::new();
     let taken = world.take(in_pieces(&whole(&[7; 50_000])), Ok(())).await.unwrap();
     let file = world.repository.folder().path().join(format!("{}.snapshot", taken.name));
@@ -151,7 +151,7 @@ async fn a_snapshot_that_was_damaged_or_swapped_is_told() {
 }
 
 #[tokio::test]
-async fn a_server_is_given_what_was_taken_and_never_a_damaged_one_as_a_whole() {
+async fn a_server_gets_the_original_snapshot_and_never_all_of_a_damaged_one() {
     let world = World::new();
     let archive = whole(&(0..50_000u32).flat_map(u32::to_be_bytes).collect::<Vec<_>>());
     let taken = world.take(in_pieces(&archive), Ok(())).await.unwrap();

@@ -103,20 +103,20 @@ mod tests {
     }
 
     #[test]
-    fn a_lease_that_nobody_holds_is_taken() {
+    fn an_unheld_lease_is_acquired() {
         let now = Instant::now();
         assert_eq!(decide(None, "a", now), Decision::Claim);
         assert_eq!(decide(Some(&seen("", now)), "a", now), Decision::Claim);
     }
 
     #[test]
-    fn the_holder_keeps_it_also_after_a_restart() {
+    fn the_holder_keeps_the_lease_after_a_restart() {
         let now = Instant::now();
         assert_eq!(decide(Some(&seen("a", now)), "a", now), Decision::Claim);
     }
 
     #[test]
-    fn another_ones_lease_is_taken_only_after_its_whole_silence() {
+    fn another_holders_lease_is_acquired_only_after_it_expires() {
         let since = Instant::now();
         let lease = seen("b", since);
         let after = |seconds| decide(Some(&lease), "a", since + Duration::from_secs(seconds));
@@ -127,7 +127,7 @@ mod tests {
     }
 
     #[test]
-    fn a_claim_holds_only_for_what_was_seen() {
+    fn a_claim_applies_only_to_the_observed_version() {
         let taken = claim(&seen("b", Instant::now()).record, "a", LASTS, Timestamp::UNIX_EPOCH);
         assert_eq!(taken["metadata"]["resourceVersion"], "7");
         assert_eq!(taken["spec"]["leaseTransitions"], 3);

@@ -110,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn a_recent_sign_of_life_is_believed_at_once_and_so_is_one_from_a_clock_ahead() {
+    fn a_recent_or_future_renewal_is_trusted_at_once() {
         assert!(sign("a", "1").is_fresh(after(29)));
         assert!(sign("a", "1").is_fresh(after(-3600)));
         assert!(!sign("a", "1").is_fresh(after(30)));
@@ -119,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_lease_that_nobody_renews_counts_as_silent() {
+    fn only_a_lease_that_is_not_renewed_counts_as_silent() {
         let since = Some(AT.parse().unwrap());
         assert_eq!(sign("a", "1").judge(&sign("a", "1")), Pulse::Still { since });
         assert_eq!(sign("", "2").judge(&sign("a", "1")), Pulse::Still { since });

@@ -242,7 +242,7 @@ mod tests {
     }
 
     #[test]
-    fn a_server_is_to_be_told_of_what_it_takes_over_until_it_was() {
+    fn a_reload_stays_pending_until_it_is_acknowledged() {
         let folder = tempfile::tempdir().unwrap();
         let paths = mounted(folder.path());
         let [info, debug, trace] = ["info", "debug", "trace"].map(|it| configuration(it, "24h"));

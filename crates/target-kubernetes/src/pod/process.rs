@@ -108,7 +108,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_process_is_found_by_an_argument_and_its_end_is_seen() {
+    async fn a_process_is_found_by_an_argument_and_its_exit_is_detected() {
         let marker = format!("vaultyard-process-test-{}", std::process::id());
         assert!(Process::find(&marker).unwrap().is_none());
         let mut child = Command::new("sh")

@@ -28,7 +28,7 @@ fn waiting(reason: &str, message: &str) -> Value {
 }
 
 #[test]
-fn a_pod_that_no_node_takes_says_why_for_each() {
+fn an_unschedulable_pod_reports_the_reason_for_each_node() {
     let message = "0/3 nodes are available: 1 Insufficient memory, 1 node(s) didn't find available \
         persistent volumes to bind, 1 node(s) didn't match pod anti-affinity rules. no new claims \
         to deallocate, preemption: 0/3 nodes are available: 3 Preemption is not helpful for scheduling.";
@@ -57,7 +57,7 @@ fn a_claim_that_gets_no_volume_is_the_reason() {
 }
 
 #[test]
-fn images_secrets_and_crashes_are_told() {
+fn image_secret_and_crash_problems_are_reported() {
     for reason in ["ErrImagePull", "ImagePullBackOff"] {
         let expected = "cannot pull the image i@sha256:0: not found; check that the registry has \
             it and that the nodes may pull it";
@@ -80,7 +80,7 @@ fn images_secrets_and_crashes_are_told() {
 }
 
 #[test]
-fn what_keeps_a_volume_from_being_mounted_comes_from_events_about_this_pod() {
+fn mount_failures_are_read_from_the_pods_events() {
     let pod = waiting("ContainerCreating", "");
     says(&pod, &[], "is starting");
     let message = "MountVolume.SetUp failed for volume \"certificates\" : secret \
@@ -94,7 +94,7 @@ fn what_keeps_a_volume_from_being_mounted_comes_from_events_about_this_pod() {
 }
 
 #[test]
-fn a_pod_that_goes_or_was_thrown_out_is_told() {
+fn a_terminating_or_evicted_pod_is_reported() {
     let mut going = pod(json!({}));
     going["metadata"]["deletionTimestamp"] = "2026-11-24T10:00:00Z".into();
     says(&going, &[], "is being deleted");
@@ -116,7 +116,7 @@ fn a_ready_pod_waits_for_nothing() {
 }
 
 #[test]
-fn a_pod_that_could_not_be_made_says_which_guard_refused() {
+fn a_refused_pod_creation_reports_the_source_of_the_refusal() {
     let events = [
         event(
             "FailedCreate",
@@ -137,7 +137,7 @@ fn at(text: &str) -> Timestamp {
 }
 
 #[test]
-fn containers_live_as_processes_do() {
+fn container_states_map_to_process_states() {
     assert_eq!(process(&pod(json!({})), "server"), ProcessSeen::NotStarted);
     assert_eq!(process(&waiting("ContainerCreating", ""), "other"), ProcessSeen::NotStarted);
     let running = pod(json!({"containerStatuses": [{"name": "server", "state": {"running": {}}}]}));
@@ -146,7 +146,7 @@ fn containers_live_as_processes_do() {
 }
 
 #[test]
-fn a_container_that_crashed_says_how_and_when_it_is_started_again() {
+fn a_crashed_container_reports_its_exit_and_restart_time() {
     let mut crashed =
         waiting("CrashLoopBackOff", "back-off 1m20s restarting failed container=server");
     let end = &mut crashed["status"]["containerStatuses"][0]["lastState"]["terminated"];

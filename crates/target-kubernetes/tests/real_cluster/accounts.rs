@@ -25,7 +25,7 @@ fn is_refused_for_want_of_rights(error: Option<ApiError>) {
 }
 
 #[tokio::test]
-async fn an_unsealer_gets_tokens_of_the_account_that_reviews_and_of_no_other() {
+async fn an_unsealer_gets_tokens_only_for_the_reviewer_account() {
     in_a_place(async |place| {
         grant(&place).await;
         let names = &place.names;
@@ -48,7 +48,7 @@ async fn an_unsealer_gets_tokens_of_the_account_that_reviews_and_of_no_other() {
 }
 
 #[tokio::test]
-async fn a_token_for_somebody_else_does_not_open_the_api_server() {
+async fn a_token_for_another_audience_is_rejected_by_the_api_server() {
     in_a_place(async |place| {
         grant(&place).await;
         let (operations, account) = (place.names.operations(), place.names.administrator());
@@ -61,7 +61,7 @@ async fn a_token_for_somebody_else_does_not_open_the_api_server() {
 }
 
 #[tokio::test]
-async fn who_may_not_and_what_is_not_there_are_told_apart() {
+async fn forbidden_is_distinguished_from_not_found() {
     in_a_place(async |place| {
         let operations = place.names.operations();
         let missing = place.api.request_token(operations, "no-such", None, SHORTEST).await;

@@ -21,7 +21,7 @@ fn config(object: &Reference, data: Value) -> Value {
 }
 
 #[tokio::test]
-async fn applying_says_what_it_did() {
+async fn apply_reports_what_it_did() {
     in_a_place(async |place| {
         let (api, object) = (&place.api, place.object(CONFIG_MAP, "a"));
         let apply = async |data, options| {
@@ -43,7 +43,7 @@ async fn applying_says_what_it_did() {
 }
 
 #[tokio::test]
-async fn a_field_that_somebody_else_owns_is_a_conflict_that_names_him() {
+async fn a_field_conflict_names_the_other_manager() {
     in_a_place(async |place| {
         let (api, object) = (&place.api, place.object(CONFIG_MAP, "a"));
         let theirs = Options { manager: "another", ..OURS };
@@ -61,7 +61,7 @@ async fn a_field_that_somebody_else_owns_is_a_conflict_that_names_him() {
 }
 
 #[tokio::test]
-async fn what_others_add_to_what_is_ours_goes_but_for_their_labels() {
+async fn foreign_additions_to_our_objects_are_removed_except_labels() {
     in_a_place(async |place| {
         let (api, object) = (&place.api, place.object(CONFIG_MAP, "a"));
         let ours = config(&object, json!({"x": "1"}));
@@ -80,7 +80,7 @@ async fn what_others_add_to_what_is_ours_goes_but_for_their_labels() {
 }
 
 #[tokio::test]
-async fn what_others_change_in_the_meantime_is_not_told_as_our_change() {
+async fn concurrent_changes_are_not_reported_as_ours() {
     in_a_place(async |place| {
         let (api, object) = (&place.api, place.object(CONFIG_MAP, "a"));
         let ours = config(&object, json!({"x": "1"}));
@@ -113,7 +113,7 @@ async fn what_others_change_in_the_meantime_is_not_told_as_our_change() {
 }
 
 #[tokio::test]
-async fn what_belongs_to_somebody_else_is_not_taken_over() {
+async fn a_foreign_object_is_not_adopted() {
     in_a_place(async |place| {
         let (api, object) = (&place.api, place.object(CONFIG_MAP, "a"));
         let before = place.put(&object, json!({"data": {"x": "1"}})).await;
@@ -129,7 +129,7 @@ async fn what_belongs_to_somebody_else_is_not_taken_over() {
 }
 
 #[tokio::test]
-async fn what_the_api_server_does_not_take_is_told_apart() {
+async fn api_server_rejections_are_classified() {
     in_a_place(async |place| {
         let api = &place.api;
         let reason = async |object: &Reference, body: &Value| match api
@@ -176,7 +176,7 @@ async fn only_the_object_that_was_meant_is_deleted() {
 }
 
 #[tokio::test]
-async fn a_status_is_patched_beside_what_others_wrote() {
+async fn a_status_patch_preserves_the_fields_of_other_writers() {
     in_a_place(async |place| {
         let service = place.object(Kind::find("v1", "Service").unwrap(), "a");
         place.put(&service, json!({"spec": {"ports": [{"port": 80}]}})).await;

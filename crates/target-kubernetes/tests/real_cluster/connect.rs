@@ -6,13 +6,13 @@ use vaultyard_target_kubernetes::{Api, Reason, Reference};
 use crate::place::{api, in_a_place, kubeconfig};
 
 #[tokio::test]
-async fn the_api_server_tells_its_version() {
+async fn the_api_server_reports_its_version() {
     let api = Api::from_kubeconfig(&[kubeconfig()], None).await.unwrap();
     assert!(api.version().await.unwrap().starts_with("v1."));
 }
 
 #[tokio::test]
-async fn credentials_that_are_not_accepted_are_told_from_rights_that_are_missing() {
+async fn rejected_credentials_are_distinguished_from_missing_permissions() {
     let mut wrong = Kubeconfig::read_from(kubeconfig()).unwrap();
     let user = AuthInfo { token: Some("expired".to_owned().into()), ..AuthInfo::default() };
     wrong.auth_infos[0].auth_info = Some(user);
@@ -29,7 +29,7 @@ async fn credentials_that_are_not_accepted_are_told_from_rights_that_are_missing
 }
 
 #[tokio::test]
-async fn what_is_missing_is_told_apart() {
+async fn missing_resources_are_classified() {
     let api = Api::from_kubeconfig(&[kubeconfig()], None).await.unwrap();
     assert_eq!(api.get(&Reference::within(SECRET, "default", "no-such")).await.unwrap(), None);
     assert_eq!(api.get(&Reference::within(SECRET, "no-such", "a")).await.unwrap(), None);

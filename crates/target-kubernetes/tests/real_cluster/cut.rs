@@ -57,7 +57,7 @@ async fn carry(mut near: TcpStream, far: String, mut whole: Receiver<bool>) {
 }
 
 #[tokio::test]
-async fn what_changed_while_nobody_could_be_asked_is_told_afterwards() {
+async fn changes_during_an_outage_are_reported_afterwards() {
     in_a_place(async |place| {
         let wire = Wire::lay().await;
         let object = place.object(CONFIG_MAP, "a");
@@ -80,7 +80,7 @@ async fn what_changed_while_nobody_could_be_asked_is_told_afterwards() {
 }
 
 #[tokio::test]
-async fn a_leader_that_cannot_say_that_it_lives_leads_no_more_before_another_does() {
+async fn a_leader_that_cannot_renew_steps_down_before_another_takes_over() {
     in_a_place(async |place| {
         let wire = Wire::lay().await;
         let lease = place.object(LEASE, "a");

@@ -42,7 +42,7 @@ impl Running {
 }
 
 #[tokio::test]
-async fn one_leads_and_another_follows_in_order_and_after_a_crash() {
+async fn leadership_passes_on_after_a_shutdown_and_after_a_crash() {
     in_a_place(async |place| {
         let lease = place.object(LEASE, "vault-cluster-controller");
         let mut first = Running::start(&place, &lease, "first");
@@ -94,7 +94,7 @@ async fn one_leads_and_another_follows_in_order_and_after_a_crash() {
 }
 
 #[tokio::test]
-async fn who_only_looks_sees_whether_anybody_leads() {
+async fn an_observer_sees_whether_there_is_a_leader() {
     in_a_place(async |place| {
         let lease = place.object(LEASE, "vault-cluster-controller");
         // With a clock that is ahead, every renewal looks stale, which forces a second check.

@@ -37,7 +37,7 @@ async fn pod(place: &TestNamespaces, name: &str, mut spec: Value) {
 }
 
 #[tokio::test]
-async fn pods_say_what_they_wait_for() {
+async fn pods_report_what_they_are_waiting_for() {
     in_a_place(async |place| {
         pod(&place, "image", json!({})).await;
         pod(&place, "zone", json!({"nodeSelector": {"topology.kubernetes.io/zone": "no-such"}}))

@@ -85,7 +85,7 @@ async fn dry_run(place: &TestNamespaces, object: &Object) -> Result<Applied, App
 }
 
 #[tokio::test]
-async fn everything_that_is_rendered_is_accepted_and_what_is_wrong_in_it_is_not() {
+async fn all_rendered_objects_are_accepted_and_invalid_variants_are_not() {
     in_a_place(async |place| {
         define(&place).await;
         let mut shown: Vec<Object> = Vec::new();

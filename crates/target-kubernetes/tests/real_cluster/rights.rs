@@ -32,7 +32,7 @@ pub(crate) async fn grant(place: &TestNamespaces) {
 }
 
 #[tokio::test]
-async fn an_unsealer_keeps_its_keys_with_its_rights_and_no_more() {
+async fn an_unsealers_permissions_allow_storing_its_keys_and_no_more() {
     in_a_place(async |place| {
         grant(&place).await;
         let names = &place.names;
@@ -61,7 +61,7 @@ async fn an_unsealer_keeps_its_keys_with_its_rights_and_no_more() {
 }
 
 #[tokio::test]
-async fn controllers_lead_and_keep_their_secrets_with_their_rights() {
+async fn controller_permissions_allow_leader_election_and_managing_their_secrets() {
     in_a_place(async |place| {
         grant(&place).await;
         let names = &place.names;
@@ -98,7 +98,7 @@ async fn controllers_lead_and_keep_their_secrets_with_their_rights() {
 }
 
 #[tokio::test]
-async fn whoever_asks_is_told_what_he_may_do() {
+async fn an_access_review_reports_the_callers_permissions() {
     in_a_place(async |place| {
         grant(&place).await;
         let names = &place.names;

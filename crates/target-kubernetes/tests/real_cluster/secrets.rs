@@ -14,7 +14,7 @@ fn store(place: &TestNamespaces) -> SecretStore {
 }
 
 #[tokio::test]
-async fn secrets_keep_the_contract_of_a_key_store() {
+async fn secrets_satisfy_the_key_store_contract() {
     in_a_place(async |place| {
         vaultyard_testkit::contract::key_store(&store(&place)).await;
         let kept = place.api.get(&place.secret(&place.names.keys(1))).await.unwrap().unwrap();
@@ -24,7 +24,7 @@ async fn secrets_keep_the_contract_of_a_key_store() {
 }
 
 #[tokio::test]
-async fn of_many_who_create_one_object_one_does() {
+async fn exactly_one_concurrent_create_succeeds() {
     in_a_place(async |place| {
         let name = ObjectName::Intent(1);
         let tries = (0..8_u8).map(|id| {
@@ -59,7 +59,7 @@ async fn a_probe_that_was_left_behind_is_cleared_away() {
 }
 
 #[tokio::test]
-async fn a_secret_that_somebody_else_made_is_neither_changed_nor_believed() {
+async fn a_foreign_secret_is_neither_changed_nor_trusted() {
     in_a_place(async |place| {
         let object = place.secret(&place.names.keys(1));
         let before = place.put(&object, json!({"stringData": {"other": "x"}})).await;
@@ -72,7 +72,7 @@ async fn a_secret_that_somebody_else_made_is_neither_changed_nor_believed() {
 }
 
 #[tokio::test]
-async fn attempts_without_a_name_hold_nothing_and_take_nothing() {
+async fn attempts_beyond_the_limit_are_empty_and_cannot_be_written() {
     in_a_place(async |place| {
         let store = store(&place);
         assert!(matches!(
@@ -87,7 +87,7 @@ async fn attempts_without_a_name_hold_nothing_and_take_nothing() {
 }
 
 #[tokio::test]
-async fn a_map_of_somebody_else_is_not_read() {
+async fn a_foreign_map_is_not_read() {
     in_a_place(async |place| {
         let (api, object) = (place.api.clone(), place.secret("theirs"));
         let _ = place.put(&object, json!({"stringData": {"tls.crt": "x"}})).await;
@@ -105,7 +105,7 @@ fn data(pairs: &[(&str, &str)]) -> SecretData {
 }
 
 #[tokio::test]
-async fn a_map_is_written_only_over_what_was_read() {
+async fn a_map_is_written_only_over_the_version_that_was_read() {
     in_a_place(async |place| {
         let object = place.secret("a");
         let map = |api| {
@@ -136,7 +136,7 @@ async fn a_map_is_written_only_over_what_was_read() {
 }
 
 #[tokio::test]
-async fn a_text_is_made_once_whoever_asks() {
+async fn a_text_is_generated_once_for_all_callers() {
     in_a_place(async |place| {
         let object = place.secret(&place.names.key_encryption());
         let text = || SecretText::new(place.api.clone(), object.clone(), place.labels(), random());
@@ -157,7 +157,7 @@ async fn a_text_is_made_once_whoever_asks() {
 }
 
 #[tokio::test]
-async fn a_secret_without_its_text_gets_no_new_one() {
+async fn a_secret_that_lost_its_text_is_not_regenerated() {
     in_a_place(async |place| {
         let object = place.secret("a");
         place.put(&object, json!({"stringData": {"other": "x"}})).await;

@@ -9,7 +9,7 @@ use vaultyard_target_kubernetes::watch::watch;
 use crate::place::{in_a_place, within};
 
 #[tokio::test]
-async fn an_object_is_followed_from_before_it_is_made_until_after_it_is_gone() {
+async fn an_object_is_watched_from_before_creation_until_after_deletion() {
     in_a_place(async |place| {
         let (api, object) = (&place.api, place.object(CONFIG_MAP, "a"));
         let mut seen = pin!(watch(api.clone(), object.clone()));
@@ -30,7 +30,7 @@ async fn an_object_is_followed_from_before_it_is_made_until_after_it_is_gone() {
 }
 
 #[tokio::test]
-async fn an_object_that_is_there_already_is_told_at_once_and_whole() {
+async fn an_existing_object_is_reported_at_once_and_in_full() {
     in_a_place(async |place| {
         let object = place.object(CONFIG_MAP, "a");
         let made = place.put(&object, json!({"data": {"x": "1"}})).await;

@@ -300,7 +300,7 @@ ERROR: No matching distribution found for x==9
     }
 
     #[test]
-    fn without_a_network_the_warning_says_why() {
+    fn without_a_network_the_warning_gives_the_reason() {
         let said = "\
 WARNING: Retrying (Retry(total=0)) after connection broken by 'Connection refused'
 ERROR: Could not find a version that satisfies the requirement x==9 (from versions: none)
@@ -309,7 +309,7 @@ ERROR: Could not find a version that satisfies the requirement x==9 (from versio
     }
 
     #[test]
-    fn pip_may_say_anything() {
+    fn arbitrary_pip_output_is_handled() {
         assert_eq!(complaint("Traceback\n  File\nOSError: no space\n\n"), "OSError: no space");
         assert_eq!(complaint(""), "it gave no reason");
     }

@@ -198,7 +198,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn both_programs_say_their_version() {
+    fn the_version_of_both_binaries_is_parsed() {
         let version = |text| Version::new(text).unwrap();
         assert_eq!(
             parse("OpenBao v2.7.2 (9e0a0d3c), committed 2026-10-26T20:32:27Z\n"),
@@ -240,7 +240,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_wrong_program_on_the_path_is_passed_over() {
+    async fn a_wrong_binary_on_the_path_is_skipped() {
         let folder = tempfile::tempdir().unwrap();
         let (old, new) = (folder.path().join("old"), folder.path().join("new"));
         for path in [&old, &new] {
@@ -264,7 +264,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_named_program_must_be_the_one() {
+    async fn an_explicitly_specified_binary_must_match() {
         let folder = tempfile::tempdir().unwrap();
         let named = folder.path().join("bao");
         let missing = search(folder.path(), "", Some(&named)).await.unwrap_err();

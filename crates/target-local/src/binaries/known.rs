@@ -86,7 +86,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn versions_are_known_newest_first_with_whole_checksums() {
+    fn known_versions_are_sorted_newest_first_and_have_full_checksums() {
         assert_eq!(versions(Software::OpenBao, "x86_64"), ["2.7.2", "2.7.1", "2.6.2"]);
         assert!(versions(Software::Vault, "x86_64").is_empty());
         for known in KNOWN {

@@ -83,7 +83,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_program_that_was_changed_is_not_intact() {
+    fn a_modified_binary_is_not_intact() {
         let binaries = tempfile::tempdir().unwrap();
         let folder = binaries.path().join("2.7.2");
         fs::create_dir(&folder).unwrap();
@@ -102,7 +102,7 @@ mod tests {
     }
 
     #[test]
-    fn a_version_that_nobody_knows_is_listed_when_it_is_there() {
+    fn an_unknown_version_is_listed_when_it_is_installed() {
         let binaries = tempfile::tempdir().unwrap();
         fs::create_dir(binaries.path().join("9.9.9")).unwrap();
         fs::write(binaries.path().join("9.9.9/bao"), "").unwrap();

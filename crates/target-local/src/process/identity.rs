@@ -67,7 +67,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_start_time_is_found_behind_any_name() {
+    fn the_start_time_is_parsed_after_any_process_name() {
         let stat = "7 (a) b) c) S 1 7 7 0 -1 4194304 1 2 3 4 5 6 7 8 20 0 1 0 4242 9 9";
         assert_eq!(living_start(stat), Some(4242));
         assert_eq!(living_start(&stat.replace(") S", ") Z")), None);
@@ -75,7 +75,7 @@ mod tests {
     }
 
     #[test]
-    fn a_process_is_itself_in_its_own_folder_only() {
+    fn a_process_matches_only_in_its_own_directory() {
         let own = Identity::for_pid(std::process::id()).unwrap();
         let folder = std::path::absolute(".").unwrap();
         assert!(own.runs_in(&folder));

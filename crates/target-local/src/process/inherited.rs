@@ -86,7 +86,7 @@ mod tests {
 
     #[tokio::test]
     #[expect(clippy::zombie_processes, reason = "the code under test reaps them")]
-    async fn how_a_child_ends_is_told_although_another_program_has_started_it() {
+    async fn the_exit_of_an_inherited_child_is_reported() {
         for (script, expected) in [("exit 3", (Some(3), None)), ("kill -TERM $$", (None, Some(15)))]
         {
             let child = Command::new("sh").args(["-c", script]).spawn().unwrap();

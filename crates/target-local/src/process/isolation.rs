@@ -45,7 +45,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_said_to_be_closed_is_closed_for_this_thread_alone() {
+    fn isolation_blocks_ports_only_for_this_thread() {
         let listeners = [(); 2].map(|()| TcpListener::bind("127.0.0.1:0").unwrap());
         let [open, other] = listeners.each_ref().map(|it| it.local_addr().unwrap());
         let udp = UdpSocket::bind("127.0.0.1:0").unwrap();

@@ -16,7 +16,7 @@ fn refused(folder: &Path) -> String {
 }
 
 #[test]
-fn a_new_folder_is_made_for_its_owner_alone_and_found_again() {
+fn a_new_directory_is_private_and_can_be_reopened() {
     let above = tempfile::tempdir().unwrap();
     let folder = above.path().join("näme with spaces/state");
     let (state, lock) = take(&folder).unwrap();
@@ -37,14 +37,14 @@ fn a_new_folder_is_made_for_its_owner_alone_and_found_again() {
 }
 
 #[test]
-fn a_second_taker_is_refused_with_the_process_id_of_the_first() {
+fn a_second_user_is_refused_with_the_process_id_of_the_first() {
     let folder = tempfile::tempdir().unwrap();
     let _first = take(folder.path()).unwrap();
     assert!(refused(folder.path()).contains(&format!("process {}", std::process::id())));
 }
 
 #[test]
-fn a_foreign_folder_is_refused_and_left_alone() {
+fn a_foreign_directory_is_refused_and_left_alone() {
     let folder = tempfile::tempdir().unwrap();
     std::fs::write(folder.path().join("letter.txt"), "dear").unwrap();
     std::fs::set_permissions(folder.path(), Permissions::from_mode(0o755)).unwrap();
@@ -55,7 +55,7 @@ fn a_foreign_folder_is_refused_and_left_alone() {
 }
 
 #[test]
-fn what_a_killed_first_start_leaves_is_not_foreign() {
+fn leftovers_of_a_killed_first_start_are_not_foreign() {
     let folder = tempfile::tempdir().unwrap();
     std::fs::write(folder.path().join("lock"), "1\n").unwrap();
     std::fs::write(folder.path().join(".state.json.Ab1cD2.new"), "{").unwrap();
@@ -90,7 +90,7 @@ fn the_state_of_another_cluster_is_refused() {
 }
 
 #[test]
-fn a_path_that_no_socket_can_have_is_refused() {
+fn a_path_too_long_for_a_socket_is_refused() {
     let above = tempfile::tempdir().unwrap();
     let folder = above.path().join("x".repeat(100));
     assert!(refused(&folder).contains("bytes shorter"));
@@ -98,13 +98,13 @@ fn a_path_that_no_socket_can_have_is_refused() {
 }
 
 #[test]
-fn a_path_that_is_not_text_is_refused() {
+fn a_non_utf8_path_is_refused() {
     let folder = Path::new("/tmp").join(std::ffi::OsStr::from_bytes(b"\xff"));
     assert!(refused(&folder).contains("not UTF-8"));
 }
 
 #[test]
-fn a_file_in_the_place_of_the_folder_is_refused() {
+fn a_file_in_place_of_the_directory_is_refused() {
     let above = tempfile::tempdir().unwrap();
     let file = above.path().join("state");
     std::fs::write(&file, "").unwrap();
@@ -113,7 +113,7 @@ fn a_file_in_the_place_of_the_folder_is_refused() {
 }
 
 #[test]
-fn a_linked_folder_is_the_folder() {
+fn a_symlink_to_the_directory_is_followed() {
     let above = tempfile::tempdir().unwrap();
     let (folder, link) = (above.path().join("state"), above.path().join("link"));
     std::fs::create_dir(&folder).unwrap();
@@ -123,7 +123,7 @@ fn a_linked_folder_is_the_folder() {
 }
 
 #[test]
-fn destroying_leaves_what_is_not_ours() {
+fn destroying_leaves_foreign_files() {
     let above = tempfile::tempdir().unwrap();
     let folder = above.path().join("state");
     let (state, lock) = take(&folder).unwrap();
@@ -152,7 +152,7 @@ fn destroying_removes_the_rotated_log() {
 }
 
 #[test]
-fn a_program_that_was_fetched_before_the_first_start_is_not_foreign() {
+fn a_binary_fetched_before_the_first_start_is_not_foreign() {
     let folder = tempfile::tempdir().unwrap();
     std::fs::create_dir_all(folder.path().join("binaries/2.7.2")).unwrap();
     assert!(matches!(StateDirectory::open(folder.path()), Err(StateError::Missing { .. })));
@@ -160,7 +160,7 @@ fn a_program_that_was_fetched_before_the_first_start_is_not_foreign() {
 }
 
 #[test]
-fn destroying_removes_what_a_killed_vaultyard_had_half_written() {
+fn destroying_removes_partial_files_of_a_killed_vaultyard() {
     let above = tempfile::tempdir().unwrap();
     let folder = above.path().join("state");
     let (state, lock) = take(&folder).unwrap();
@@ -180,7 +180,7 @@ fn destroying_removes_what_a_killed_vaultyard_had_half_written() {
 }
 
 #[test]
-fn destroying_removes_our_keys_from_a_store_elsewhere_and_nothing_else() {
+fn destroying_removes_only_our_keys_from_an_external_store() {
     let above = tempfile::tempdir().unwrap();
     let (folder, store) = (above.path().join("state"), above.path().join("store"));
     std::fs::create_dir(&store).unwrap();

@@ -27,7 +27,7 @@ fn mode(path: &Path) -> u32 {
 }
 
 #[tokio::test]
-async fn a_server_starts_serves_and_ends_when_it_is_asked_to() {
+async fn a_server_starts_serves_and_stops_on_request() {
     let yard = Yard::new();
     let folder = yard.server_folder();
     let running = yard.launch().await;
@@ -54,7 +54,7 @@ async fn a_server_starts_serves_and_ends_when_it_is_asked_to() {
 }
 
 #[tokio::test]
-async fn waiting_can_be_given_up_and_taken_up_again() {
+async fn waiting_can_be_cancelled_and_resumed() {
     let yard = Yard::new();
     let running = yard.launch().await;
     assert!(tokio::time::timeout(Duration::from_millis(50), running.wait()).await.is_err());
@@ -76,7 +76,7 @@ async fn a_server_whose_cluster_port_is_taken_is_not_started() {
 }
 
 #[tokio::test]
-async fn a_damaged_key_is_the_reason_of_the_end() {
+async fn a_damaged_key_is_reported_as_the_exit_reason() {
     let yard = Yard::new();
     std::fs::write(yard.server_folder().key(), "garbage").unwrap();
     let reason = failed_start(&yard).await.reason.unwrap();
@@ -84,7 +84,7 @@ async fn a_damaged_key_is_the_reason_of_the_end() {
 }
 
 #[tokio::test]
-async fn damaged_data_is_the_reason_of_the_end_and_removing_it_the_cure() {
+async fn damaged_data_is_the_exit_reason_and_removing_it_fixes_the_server() {
     let yard = Yard::new();
     let (launcher, folder) = (yard.launcher(), yard.server_folder());
     let running = yard.launch().await;
@@ -104,7 +104,7 @@ async fn damaged_data_is_the_reason_of_the_end_and_removing_it_the_cure() {
 }
 
 #[tokio::test]
-async fn the_reason_of_an_earlier_end_is_not_given_again() {
+async fn an_earlier_exit_reason_is_not_reported_again() {
     let yard = Yard::new();
     std::fs::write(yard.server_folder().key(), "garbage").unwrap();
     assert!(failed_start(&yard).await.reason.unwrap().contains("PEM"));
@@ -117,14 +117,14 @@ async fn the_reason_of_an_earlier_end_is_not_given_again() {
 }
 
 #[tokio::test]
-async fn a_server_that_nobody_watches_any_more_is_killed() {
+async fn a_server_is_killed_when_its_handle_is_dropped() {
     let yard = Yard::new();
     drop(yard.launch().await);
     until("the server is gone", || leftovers(&yard.paths).unwrap().is_empty()).await;
 }
 
 #[tokio::test]
-async fn a_program_that_is_none_is_an_error_of_the_launch() {
+async fn an_invalid_binary_is_a_launch_error() {
     let yard = Yard::new();
     let error = yard
         .launcher_of(Path::new("/nonexistent/bao"))
@@ -137,7 +137,7 @@ async fn a_program_that_is_none_is_an_error_of_the_launch() {
 }
 
 #[tokio::test]
-async fn an_audit_file_is_opened_anew_after_it_was_set_aside() {
+async fn an_audit_file_is_reopened_after_rotation() {
     let yard = Yard::new();
     let launcher = yard.launcher().with_audit_limit(Limit { bytes: 10, keep: 2 });
     let (server, folder) = (yard.server(), yard.server_folder());
@@ -162,7 +162,7 @@ async fn an_audit_file_is_opened_anew_after_it_was_set_aside() {
 }
 
 #[tokio::test]
-async fn a_running_server_is_to_be_told_what_it_takes_over_until_it_was() {
+async fn a_running_servers_reload_stays_pending_until_it_is_acknowledged() {
     let yard = Yard::new();
     let (launcher, server) = (yard.launcher(), yard.server());
     let declare = |key: &str, value: &str| {
@@ -197,7 +197,7 @@ async fn a_running_server_is_to_be_told_what_it_takes_over_until_it_was() {
 }
 
 #[tokio::test]
-async fn a_large_audit_file_is_set_aside_before_the_start() {
+async fn a_large_audit_file_is_rotated_before_the_start() {
     let yard = Yard::new();
     let launcher = yard.launcher().with_audit_limit(Limit { bytes: 10, keep: 2 });
     let audit = yard.server_folder().audit();
@@ -254,7 +254,7 @@ async fn no_server_outlives_a_supervisor_that_is_killed() {
 }
 
 #[tokio::test]
-async fn a_server_that_outlived_its_supervisor_is_found_and_ended() {
+async fn a_server_that_outlived_its_supervisor_is_found_and_stopped() {
     let yard = Yard::new();
     let folder = yard.server_folder();
     let running = yard.launch().await;

@@ -80,7 +80,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_text_is_cut_with_a_mark() {
+    fn text_is_truncated_with_an_ellipsis() {
         assert_eq!(clip("vault", 5), "vault");
         assert_eq!(clip("vaultyard", 5), "vaul…");
         assert_eq!(clip("vault", 1), "…");
@@ -88,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn a_text_is_broken_between_words() {
+    fn text_wraps_between_words() {
         assert_eq!(wrap("it is sealed", 7, 3), ["it is", "sealed"]);
         assert_eq!(wrap("its process ended and stays so", 11, 2), ["its process", "ended and …"]);
         assert_eq!(wrap("unbreakable", 5, 2), ["unbr…"]);
@@ -96,7 +96,7 @@ mod tests {
     }
 
     #[test]
-    fn the_left_of_two_texts_gives_way() {
+    fn the_left_of_two_texts_is_truncated_first() {
         let line = |columns| apart(Span::raw("standby"), Span::raw("sealed"), columns).to_string();
         assert_eq!(line(16), "standby   sealed");
         assert_eq!(line(12), "stan… sealed");

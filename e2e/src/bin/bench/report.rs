@@ -88,7 +88,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_written_by_hand_stays() {
+    fn handwritten_sections_are_preserved() {
         let one = placed("# Benchmarks\n", "dns", "old");
         let two = placed(&(one + "\nWhy it is so.\n"), "dns", "new\n");
         let expected = "# Benchmarks\n\n## dns\n\n<!-- dns -->\nnew\n<!-- end of dns -->\n\n\

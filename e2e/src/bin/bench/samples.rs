@@ -75,7 +75,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_median_does_not_mind_the_order() {
+    fn the_median_is_independent_of_order() {
         let samples: Samples = [3.0, 1.0, 2.0].into_iter().collect();
         assert!((samples.median() - 2.0).abs() < f64::EPSILON);
         assert!((samples.max() - 3.0).abs() < f64::EPSILON);

@@ -21,7 +21,7 @@ fn says(cluster: &Kube, kubeconfig: &str, code: Option<i32>, words: &[&str]) {
 }
 
 #[test]
-fn an_account_without_rights() {
+fn an_account_without_permissions() {
     let _machines = Machines::shared();
     let cluster = Kube::declared("");
     let namespace = format!("{}-person", cluster.name());
@@ -44,7 +44,7 @@ fn an_account_without_rights() {
 
 /// A single missing permission is detected.
 #[test]
-fn an_account_that_lacks_one_right() {
+fn an_account_that_lacks_one_permission() {
     let _machines = Machines::shared();
     let cluster = Kube::declared("");
     let name = format!("{}-person", cluster.name());
@@ -100,7 +100,7 @@ fn credentials_that_are_not_accepted() {
 }
 
 #[test]
-fn an_api_server_that_is_not_there() {
+fn an_unreachable_api_server() {
     let cluster = Kube::declared("");
     // The port is reserved, so nothing listens on it.
     let port = reserve(std::net::Ipv4Addr::LOCALHOST).port();

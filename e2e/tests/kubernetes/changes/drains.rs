@@ -27,13 +27,13 @@ pub(crate) fn fails_no_request(cluster: &Kube, planned: impl FnOnce(&Kube)) {
 
 /// Runs the scenarios in sequence on one cluster.
 #[test]
-fn leaders_proxies_and_all_that_another_release_changes_go_as_planned() {
+fn leaders_proxies_and_other_release_changes_are_replaced_as_planned() {
     let _machines = Machines::shared();
     let cluster = Kube::patient();
     for planned in [a_leader, its_node, all_proxies, another_release] {
         planned(&cluster);
     }
-    a_leader_that_goes_unplanned_fails_requests(&cluster);
+    an_unplanned_leader_loss_fails_requests(&cluster);
 }
 
 fn a_leader(cluster: &Kube) {
@@ -82,7 +82,7 @@ fn another_release(cluster: &Kube) {
 
 /// Shows that the clients do detect failed requests, which the other scenarios rely on.
 #[track_caller]
-fn a_leader_that_goes_unplanned_fails_requests(cluster: &Kube) {
+fn an_unplanned_leader_loss_fails_requests(cluster: &Kube) {
     let writing = cluster.start_writing();
     writing.wait_for(50);
     let leader = cluster.leader();
@@ -109,7 +109,7 @@ pub(crate) fn nodes_one_after_the_other(machines: &Machines<'static>, cluster: &
 }
 
 /// Preempts every pod on the leader's node, including those of other clusters.
-pub(crate) fn a_leader_whose_place_is_taken(machines: &Machines<'static>, cluster: &Kube) {
+pub(crate) fn a_preempted_leader(machines: &Machines<'static>, cluster: &Kube) {
     let image = own_image();
     let class = json!({
         "apiVersion": "scheduling.k8s.io/v1", "kind": "PriorityClass",
@@ -141,7 +141,7 @@ pub(crate) fn a_leader_whose_place_is_taken(machines: &Machines<'static>, cluste
             let pod = cluster.pod_in("default", "goes-first")?;
             (pod["spec"]["nodeName"] == node.as_str()).then_some(())
         });
-        let _ = cluster.wait_for("led by another", |status| {
+        let _ = cluster.wait_for("under a new leader", |status| {
             status.leader().is_some_and(|other| other != leader)
         });
         drop(undo);

@@ -4,7 +4,7 @@ use serde_json::Value;
 use vaultyard_e2e::kubernetes::{Kube, Machines, PATIENT};
 
 use crate::ingress::{
-    OF_NGINX, requests_through_an_ingress_outlast_leaders_and_the_patience_of_nginx,
+    OF_NGINX, requests_through_an_ingress_survive_leader_changes_and_nginx_timeouts,
 };
 use crate::questions;
 
@@ -28,7 +28,7 @@ fn kinds<'a>(plan: &'a Value, action: &str) -> Vec<&'a str> {
 }
 
 #[test]
-fn a_change_is_shown_then_approved_then_made_or_refused() {
+fn a_change_is_shown_approved_and_then_applied_or_refused() {
     let _machines = Machines::shared();
     let cluster = Kube::declared(&format!("{PATIENT}{OF_NGINX}"));
     let first = plan(&cluster, CHANGES);
@@ -43,7 +43,7 @@ fn a_change_is_shown_then_approved_then_made_or_refused() {
     assert_eq!(said.code, Some(0), "{said:#?}\n{}", cluster.all_there_is());
     assert_eq!(kinds(&plan(&cluster, Some(0)), "update"), Vec::<&str>::new());
 
-    requests_through_an_ingress_outlast_leaders_and_the_patience_of_nginx(&cluster);
+    requests_through_an_ingress_survive_leader_changes_and_nginx_timeouts(&cluster);
     let writing = cluster.start_writing();
     writing.wait_for(30);
     cluster.declare(&format!("{PATIENT}  ingress: {{proxy: {{maxHeld: 77}}}}\n"));

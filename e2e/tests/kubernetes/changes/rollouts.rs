@@ -25,12 +25,12 @@ fn pods(cluster: &Kube) -> BTreeSet<String> {
     (0..3).map(uid).collect()
 }
 
-pub(crate) fn a_configuration_comes_and_one_that_does_not_run_goes_again() {
+pub(crate) fn a_configuration_is_rolled_out_and_a_broken_one_is_rolled_back() {
     let cluster = Kube::patient();
     let writing = cluster.start_writing();
     writing.wait_for(50);
     let first = pods(&cluster);
-    a_level_is_taken_over(&cluster);
+    a_log_level_is_reloaded(&cluster);
     assert_eq!(pods(&cluster), first);
     cluster.declare(&declared("configuration: {max_lease_ttl: 1000h}, "));
     let plan = cluster.plan(&[]);
@@ -75,7 +75,7 @@ pub(crate) fn a_configuration_comes_and_one_that_does_not_run_goes_again() {
 
 /// Changes the log level, which replaces no pod.
 #[track_caller]
-fn a_level_is_taken_over(cluster: &Kube) {
+fn a_log_level_is_reloaded(cluster: &Kube) {
     assert_eq!(journal::log_level(&cluster.access()), "info");
     cluster.declare(&declared("configuration: {log_level: debug}, "));
     let applied = cluster.apply(&["--yes"]);
@@ -103,10 +103,10 @@ fn snapshot_of(change: &Value) -> Option<&str> {
 }
 
 #[test]
-fn another_version_comes_without_a_failed_request_and_is_bound_to_a_snapshot() {
+fn an_upgrade_fails_no_request_and_is_bound_to_a_snapshot() {
     let _machines = Machines::shared();
-    let of = |version: &str| declared(&format!("version: {version}, "));
-    let cluster = Kube::declared(&of("2.6.2"));
+    let spec = |version: &str| declared(&format!("version: {version}, "));
+    let cluster = Kube::declared(&spec("2.6.2"));
     let up = cluster.up(&["--server-image", &image("openbao-2.6.2")]);
     assert_eq!(up.code, Some(0), "{up:#?}\n{}", cluster.all_there_is());
     let writing = cluster.start_writing();
@@ -140,12 +140,12 @@ fn another_version_comes_without_a_failed_request_and_is_bound_to_a_snapshot() {
     let rollback = cluster.vaultyard(&["rollback", "-f", &document, "--yes"]);
     assert_eq!(rollback.code, Some(5), "{rollback:#?}");
     assert!(rollback.stderr.contains(snapshot), "{rollback:#?}");
-    cluster.declare(&of("2.6.2"));
+    cluster.declare(&spec("2.6.2"));
     let refused = cluster.apply(&["--yes", "--server-image", &image("openbao-2.6.2")]);
     assert_eq!(refused.code, Some(5), "{refused:#?}");
     assert!(refused.stderr.contains("is a snapshot"), "{refused:#?}");
 
-    cluster.declare(&of("2.7.1"));
+    cluster.declare(&spec("2.7.1"));
     let flags = ["--yes", "--without-snapshot", "--server-image", &image("openbao-2.7.1")];
     let applied = cluster.apply(&flags);
     assert_eq!(applied.code, Some(0), "{applied:#?}\n{}", cluster.all_there_is());

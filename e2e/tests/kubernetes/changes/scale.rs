@@ -38,7 +38,7 @@ fn begins(cluster: &Kube, replicas: u8) {
 }
 
 /// A superseded document is not applied further, and no step is left half done.
-pub(crate) fn another_document_comes_in_the_middle() {
+pub(crate) fn the_document_changes_while_scaling() {
     let cluster = Kube::declared_up(&declared("replicas: 1, "));
     begins(&cluster, 3);
     follows(&cluster, 1);

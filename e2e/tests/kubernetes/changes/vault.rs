@@ -13,7 +13,7 @@ fn run(cluster: &Kube, version: &str) {
     assert_eq!(versions(&cluster.wait_until_ready()), [version; 3].map(str::to_owned));
 }
 
-pub(crate) fn it_is_kept_given_new_shares_and_changed_there_and_back_without_a_failed_request() {
+pub(crate) fn vault_is_managed_rekeyed_upgraded_and_rolled_back_without_a_failed_request() {
     let cluster = Kube::declared(&of("1.21.0"));
     let [from, to] = ["vault-1.21.0", "vault-1.21.1"].map(image);
     let up = cluster.up(&["--server-image", &from]);
@@ -50,21 +50,21 @@ pub(crate) fn it_is_kept_given_new_shares_and_changed_there_and_back_without_a_f
 /// The server that holds the lock in the bucket is the leader. The bucket is a local emulator.
 pub(crate) fn servers_share_a_bucket() {
     let google = Google::start(BRIDGE.into());
-    let of = |version: &str| {
+    let spec = |version: &str| {
         let shared = google.shared_by_servers();
         format!("  servers: {{software: vault, version: {version}, {shared}}}\n")
     };
-    let cluster = Kube::declared(&of("1.21.0"));
+    let cluster = Kube::declared(&spec("1.21.0"));
     let up = cluster.up(&["--server-image", &image("vault-1.21.0")]);
     assert_eq!(up.code, Some(0), "{up:#?}\n{}", cluster.all_there_is());
     let writing = cluster.start_writing();
     writing.wait_for(20);
     let leader = cluster.leader();
     cluster.delete_pods(&[&leader]);
-    cluster.wait_for("led by another one, and whole", |status| {
+    cluster.wait_for("ready with a new leader", |status| {
         status.is_ready() && status.leader() != Some(leader.as_str())
     });
-    cluster.declare(&of("1.21.1"));
+    cluster.declare(&spec("1.21.1"));
     let applied = cluster.apply(&["--yes", "--server-image", &image("vault-1.21.1")]);
     assert_eq!(applied.code, Some(0), "{applied:#?}\n{}", cluster.all_there_is());
     run(&cluster, "1.21.1");

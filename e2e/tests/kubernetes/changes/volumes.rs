@@ -13,7 +13,7 @@ fn uid(cluster: &Kube, kind: &str, name: &str) -> Value {
 }
 
 /// The test cluster's storage cannot expand volumes, so the test patches the claim's status.
-pub(crate) fn one_grows_under_its_server(cluster: &Kube) {
+pub(crate) fn a_volume_is_expanded_under_its_server(cluster: &Kube) {
     let (server, claim) = (cluster.server(0), format!("data-{}", cluster.server(0)));
     let (pod, set) = (uid(cluster, "pod", &server), uid(cluster, "statefulset", cluster.name()));
     declare(cluster, "11Gi");

@@ -11,22 +11,22 @@ fn zones(status: &Status) -> BTreeSet<String> {
     status.servers.iter().filter_map(|server| server.zone.clone()).collect()
 }
 
-pub(crate) fn a_server_in_one_that_is_given_up_joins_anew_in_another() {
-    let of = |zones: &str| declared(&format!("zones: [{zones}], "));
-    let cluster = Kube::declared_up(&of("local-a, local-b"));
+pub(crate) fn a_server_in_a_removed_zone_rejoins_in_another() {
+    let spec = |zones: &str| declared(&format!("zones: [{zones}], "));
+    let cluster = Kube::declared_up(&spec("local-a, local-b"));
     let writing = cluster.start_writing();
     writing.wait_for(30);
     assert_eq!(
         zones(&cluster.wait_until_ready()),
         ["local-a", "local-b"].map(str::to_owned).into()
     );
-    cluster.declare(&of("local-a, local-c"));
+    cluster.declare(&spec("local-a, local-c"));
     let _ = cluster.apply_within("1s", &["--yes"]);
     let moved = |status: &Status| {
         status.is_ready() && zones(status) == ["local-a", "local-c"].map(str::to_owned).into()
     };
     loop {
-        let status = cluster.wait_for("without a place, or done", |status| {
+        let status = cluster.wait_for("unschedulable, or done", |status| {
             moved(status) || status.reason.contains("its pod cannot be scheduled")
         });
         if moved(&status) {

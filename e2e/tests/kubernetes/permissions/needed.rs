@@ -77,13 +77,13 @@ impl Role {
     /// Returns every Role of the cluster, without the rules that `taken` matches.
     fn all(cluster: &Kube, taken: fn(&Rule) -> bool) -> Vec<Self> {
         let namespaces = [cluster.name().to_owned(), cluster.operations()];
-        let of = |namespace: &String| {
+        let in_namespace = |namespace: &String| {
             let bindings = cluster.object_in(namespace, &["rolebindings"]).unwrap();
             let bindings = bindings["items"].as_array().unwrap().clone();
             let read = |binding: Value| Self::read(cluster, namespace, &binding, taken);
             bindings.into_iter().map(read).collect::<Vec<_>>()
         };
-        namespaces.iter().flat_map(of).collect()
+        namespaces.iter().flat_map(in_namespace).collect()
     }
 
     fn read(cluster: &Kube, namespace: &str, binding: &Value, taken: fn(&Rule) -> bool) -> Self {
@@ -215,7 +215,7 @@ fn declare(cluster: &Kube, servers: &Value) {
 
 /// Includes the optional objects for a GKE Ingress and Google's monitoring. Uses three servers, because one alone has
 /// no PodDisruptionBudget.
-pub(crate) fn a_cluster_without_rights_asks_for_each_that_it_has() {
+pub(crate) fn a_cluster_needs_each_permission_that_it_is_granted() {
     let cluster = Kube::declared(
         "  ingress: {className: gce}\n  \
          monitoring: {podMonitoring: {}, alerts: true, dashboard: true}\n",
@@ -226,7 +226,7 @@ pub(crate) fn a_cluster_without_rights_asks_for_each_that_it_has() {
 
 /// Covers the optional objects for a GKE Gateway and Prometheus monitoring.
 #[test]
-fn a_cluster_behind_a_gateway_asks_for_each_right_on_what_belongs_to_it() {
+fn a_cluster_behind_a_gateway_needs_each_permission_on_its_objects() {
     let _machines = Machines::shared();
     let cluster = Kube::declared(&format!(
         "{SINGLE}  ingress: {{gatewayApi: {{gatewayClassName: gke-l7-global-external-managed}}}}\n  \

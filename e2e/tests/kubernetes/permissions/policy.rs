@@ -16,36 +16,36 @@ pub(super) fn workloads_that_are_not_vaultyards(cluster: &Kube) {
             (
                 "image",
                 json!({"containers": [{"name": container, "image": format!("evil/bao@sha256:{digest}")}]}),
-                "an image is from another repository",
+                "images must use an allowed repository",
             ),
             (
                 "tag",
                 json!({"containers": [{"name": container, "image": "10.99.0.1:5000/openbao:new"}]}),
-                "an image is from another repository",
+                "images must use an allowed repository",
             ),
             ("account", json!({"serviceAccountName": "default"}), "must use ServiceAccount"),
             (
                 "command",
                 json!({"containers": [{"name": container, "command": ["/bin/sh"]}]}),
-                "a container runs another command",
+                "containers may run only the commands",
             ),
             (
                 "container",
                 json!({"containers": [{"name": "another", "image": "x"}]}),
-                "a container that is not Vaultyard's",
+                "only Vaultyard's containers are allowed",
             ),
             (
                 "volume",
                 json!({"volumes": [{"name": "keys", "secret": {"secretName": format!("{name}-keys-0001")}}]}),
-                "a volume that is not Vaultyard's",
+                "only Vaultyard's volumes",
             ),
             (
                 "environment",
                 json!({"containers": [{"name": container, "env": [{"name": "KEY", "valueFrom":
                     {"secretKeyRef": {"name": format!("{name}-keys-0001"), "key": "object"}}}]}]}),
-                "an environment variable comes from a Secret",
+                "environment variables must not reference a Secret",
             ),
-            ("node", json!({"hostNetwork": true}), "a pod may have no part in its node"),
+            ("node", json!({"hostNetwork": true}), "host namespaces and privileged containers are not allowed"),
         ];
         for (what, pod, refusal) in tampered {
             is_refused(cluster, &account, [kind, object, what], &pod, refusal);
@@ -53,7 +53,7 @@ pub(super) fn workloads_that_are_not_vaultyards(cluster: &Kube) {
     }
     let sees = json!([{"name": "certificates", "mountPath": "/certificates"}]);
     let pod = json!({"containers": [{"name": "server", "volumeMounts": sees}]});
-    let refusal = "the server sees a volume that is the unsealer's";
+    let refusal = "the server must not mount the unsealer's volumes";
     is_refused(cluster, &account, ["StatefulSet", name, "mount"], &pod, refusal);
 }
 

@@ -8,7 +8,7 @@ use super::AS_CONTROLLER;
 use crate::plugins::give_login;
 
 #[test]
-fn the_next_one_finishes_it_or_rolls_it_back() {
+fn the_next_controller_finishes_or_rolls_back_a_plugin_rollout() {
     let _machines = Machines::shared();
     let (registry, radius) = (plugins::registry(BRIDGE.into()), Radius::start(BRIDGE.into()));
     let spec = |version: &str, fails: &str| {

@@ -7,7 +7,7 @@ use vaultyard_e2e::kubernetes::{Kube, Machines, own_image};
 use crate::changes::drains::fails_no_request;
 
 #[test]
-fn the_released_program_gives_way_to_this_one_while_clients_write() {
+fn the_released_binary_is_upgraded_to_this_one_while_clients_write() {
     let _machines = Machines::shared();
     let named = |name| {
         std::env::var(name)

@@ -9,7 +9,7 @@ use vaultyard_e2e::{Cluster, Home};
 use crate::plugins::{FILE, backend, declare};
 
 #[test]
-fn the_next_start_finishes_it_or_rolls_it_back() {
+fn the_next_start_finishes_or_rolls_back_a_plugin_rollout() {
     let (home, radius) = (Home::new(), Radius::start(Ipv4Addr::LOCALHOST.into()));
     declare(&home, "replicas: 1", &[&backend("auth", "radius", "v1.0.0", "")], "");
     let mut cluster = Cluster::from_parts(home, &FILE);

@@ -98,7 +98,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_disk_of_a_node_lies_there_alone_and_one_of_a_zone_does_not() {
+    fn a_node_local_volume_is_bound_to_one_node_and_a_zonal_one_is_not() {
         let on = |key: &str, values: &[&str]| {
             let rule = json!({"key": key, "operator": "In", "values": values});
             let terms = json!([{"matchExpressions": [rule]}]);

@@ -190,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn another_phase_is_news_and_so_is_another_reason_of_a_trouble() {
+    fn a_new_phase_or_failure_reason_triggers_an_update() {
         let status = |phase: &str, why: &str| ClusterStatus {
             phase: Valid(phase.into()),
             reason: Valid(why.into()),
@@ -219,7 +219,7 @@ mod tests {
     }
 
     #[test]
-    fn a_condition_tells_since_when_it_is_as_it_is() {
+    fn a_condition_records_its_last_transition_time() {
         let first = whole(&status(true, 1), Some(7), &ClusterStatus::default(), at(60));
         assert_eq!(first.observed_generation, Valid(7));
         assert_eq!(since(&first), "1970-01-01T00:01:00Z");
@@ -230,7 +230,7 @@ mod tests {
     }
 
     #[test]
-    fn a_rollout_stays_frozen_until_something_else_is_declared_or_a_person_lets_it_go_on() {
+    fn a_rollout_stays_frozen_until_the_document_changes_or_an_operator_resumes_it() {
         let declared = |generation: u8, resumed: Option<&str>, status: Value| {
             json!({"status": status, "metadata":
                 {"generation": generation, "annotations": {RESUMED: resumed}}})
@@ -248,7 +248,7 @@ mod tests {
     }
 
     #[test]
-    fn the_time_of_the_last_success_alone_is_no_news() {
+    fn the_last_success_time_alone_triggers_no_update() {
         let first = whole(&status(true, 1), Some(1), &ClusterStatus::default(), at(60));
         let later = whole(&status(true, 99), Some(1), &first, at(90));
         assert_ne!(first, later);

@@ -22,7 +22,7 @@ pub(super) fn zipped(entries: &[(&str, &[u8])]) -> Vec<u8> {
 }
 
 #[test]
-fn a_damaged_file_is_refused_with_what_to_do() {
+fn a_damaged_file_is_refused_with_a_remedy() {
     let (folder, database) = go_database();
     let path = folder.path().join("Go.advisories");
     let whole = fs::read(&path).unwrap();
@@ -43,7 +43,7 @@ fn a_damaged_file_is_refused_with_what_to_do() {
 }
 
 #[test]
-fn what_cannot_be_read_is_skipped_and_counted() {
+fn unreadable_entries_are_skipped_and_counted() {
     let folder = TempDir::new().unwrap();
     let all = json!([{ "introduced": "0" }]);
     let good = advisory("GO-1", "Go", "golang.org/x/crypto", &all).to_string();
@@ -80,7 +80,7 @@ fn an_archive_that_grows_without_bound_is_refused_and_the_old_advisories_stay() 
 }
 
 #[test]
-fn a_file_of_something_else_is_refused_and_the_old_advisories_stay() {
+fn an_unrelated_file_is_refused_and_the_old_advisories_stay() {
     let (folder, database) = go_database();
     let file = folder.path().join("given");
     let whole = zipped(&[("a.json", b"{}")]);
@@ -96,7 +96,7 @@ fn a_file_of_something_else_is_refused_and_the_old_advisories_stay() {
 }
 
 #[test]
-fn what_a_crash_has_left_is_in_nobodys_way_but_two_writers_are() {
+fn crash_leftovers_do_not_block_an_import_but_a_second_writer_does() {
     let (folder, database) = go_database();
     for left in ["new", "download", "imported"] {
         fs::write(folder.path().join("Go.advisories").with_extension(left), "half").unwrap();
@@ -125,7 +125,7 @@ fn an_archive_of_one_ecosystem_does_not_replace_another() {
 }
 
 #[test]
-fn ranges_are_read_in_any_order_and_with_all_their_words() {
+fn ranges_are_parsed_in_any_order_and_with_all_event_types() {
     let events = json!([
         { "fixed": "1.3.1" },
         { "introduced": "1.3.0" },
@@ -164,7 +164,7 @@ proptest! {
     })]
 
     #[test]
-    fn what_repairs_a_version_is_above_it_and_not_affected(
+    fn the_fixed_version_is_newer_and_not_affected(
         events in prop::collection::vec((0usize..4, 0u8..9), 0..6),
         version in 0u8..9,
     ) {
@@ -182,7 +182,7 @@ proptest! {
     }
 
     #[test]
-    fn no_file_crashes_it(start in 0usize..5, bytes: Vec<u8>) {
+    fn arbitrary_files_never_cause_a_panic(start in 0usize..5, bytes: Vec<u8>) {
         let folder = TempDir::new().unwrap();
         let file = folder.path().join("given");
         let starts: [&[u8]; 5] = [b"", b"PK\x03\x04", b"\x1f\x8b\x08\x00", b"{\"id\":\"", b"CVE-2026-1234,"];

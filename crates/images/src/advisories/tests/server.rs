@@ -33,7 +33,7 @@ fn answer(head: &str, body: &[u8]) -> Vec<u8> {
 }
 
 #[tokio::test]
-async fn an_update_fetches_what_has_changed_and_a_cut_one_changes_nothing() {
+async fn an_update_fetches_changes_and_an_interrupted_one_changes_nothing() {
     let all = json!([{ "introduced": "0" }]);
     let advisory = advisory("GO-1", "Go", "a/b", &all).to_string();
     let whole =

@@ -212,8 +212,8 @@ fn check(seen: &UnsealFacts, step: &Step) -> Result<(), TestCaseError> {
         Step::Wipe(Wipe::TakenOut) => {
             prop_assert!(!seen.server.initialises());
             prop_assert!(matches!(&seen.own, Own::Unsealed | Own::Removed));
-            let of = seen.membership.clone().unwrap().unwrap();
-            prop_assert!(of.quorum_without && of.keys_verified_elsewhere && !of.member);
+            let membership = seen.membership.clone().unwrap().unwrap();
+            prop_assert!(membership.quorum_without && membership.keys_verified_elsewhere && !membership.member);
             let since = seen.memory.outside_since.unwrap();
             prop_assert!(now().duration_since(since) >= SignedDuration::from_secs(10));
         }
@@ -224,9 +224,9 @@ fn check(seen: &UnsealFacts, step: &Step) -> Result<(), TestCaseError> {
                 seen.kind == KeyKind::Unseal
                     || matches!(seen.own, Own::Uninitialised | Own::Removed)
             );
-            let of = seen.membership.clone().unwrap().unwrap();
-            prop_assert!(of.quorum_without && of.keys_verified_elsewhere);
-            prop_assert_eq!(of.member, matches!(step, Step::RemovePeer(_)));
+            let membership = seen.membership.clone().unwrap().unwrap();
+            prop_assert!(membership.quorum_without && membership.keys_verified_elsewhere);
+            prop_assert_eq!(membership.member, matches!(step, Step::RemovePeer(_)));
             prop_assert!(seen.own != Own::Unsealed);
             let memory = &seen.memory;
             let refuses = memory.refused.as_ref().is_some_and(|refused| {
@@ -297,7 +297,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(20_000))]
 
     #[test]
-    fn every_step_is_allowed_by_what_was_seen(seen in seen()) {
+    fn every_step_is_justified_by_the_observations(seen in seen()) {
         match decide(&seen) {
             Decision::Do(step) => check(&seen, &step)?,
             Decision::Look(look) => prop_assert!(false, "{look:?} was looked at"),
@@ -306,7 +306,7 @@ proptest! {
     }
 
     #[test]
-    fn looking_at_what_is_asked_for_comes_to_the_same_decision(all in seen()) {
+    fn observing_only_the_requested_facts_gives_the_same_decision(all in seen()) {
         let mut seen = UnsealFacts {
             volume: None,
             store: None,
@@ -369,21 +369,21 @@ fn half_joined(own: Own, unanswered: u32, seconds: i64) -> UnsealFacts {
 }
 
 #[test]
-fn a_server_that_takes_itself_for_removed_begins_anew_and_the_first_one_only_by_a_person() {
+fn a_server_that_reports_itself_removed_is_reset_and_the_first_one_needs_an_operator() {
     let mut seen = half_joined(Own::Removed, 0, 0);
     let ago = |seconds| Some(now() - SignedDuration::from_secs(seconds));
     seen.memory.outside_since = ago(29);
     assert_eq!(decide(&seen), Decision::Hold(Waiting::Removed.into()));
     seen.memory.outside_since = ago(30);
     assert_eq!(decide(&seen), Decision::Do(Step::RemovePeer(seen.server.clone())));
-    let of = |quorum_without| {
+    let membership = |quorum_without| {
         Some(Ok(Membership { quorum_without, keys_verified_elsewhere: true, member: false }))
     };
-    seen.membership = of(true);
+    seen.membership = membership(true);
     assert_eq!(decide(&seen), Decision::Do(Step::Wipe(Wipe::TakenOut)));
-    seen.membership = of(false);
+    seen.membership = membership(false);
     assert_eq!(decide(&seen), Decision::Hold(Waiting::Removed.into()));
-    seen.membership = of(true);
+    seen.membership = membership(true);
     let first = ClusterName::new("vault").unwrap().server(0);
     seen.server = first.clone();
     assert_eq!(
@@ -393,7 +393,7 @@ fn a_server_that_takes_itself_for_removed_begins_anew_and_the_first_one_only_by_
 }
 
 #[test]
-fn a_server_that_was_taken_out_of_raft_begins_anew_once_that_is_sure() {
+fn a_server_removed_from_raft_is_reset_once_that_is_confirmed() {
     let mut seen = half_joined(Own::Unsealed, 0, 0);
     let ago = |seconds| Some(now() - SignedDuration::from_secs(seconds));
     seen.memory.member_looked = ago(9);
@@ -401,14 +401,14 @@ fn a_server_that_was_taken_out_of_raft_begins_anew_once_that_is_sure() {
     assert_eq!(decide(&seen), Decision::Rest, "it is not looked all the time");
     seen.memory.member_looked = ago(10);
     assert_eq!(decide(&seen), Decision::Look(Look::Membership));
-    let of = |member, quorum_without| {
+    let observed = |member, quorum_without| {
         Some(Ok(Membership { quorum_without, keys_verified_elsewhere: true, member }))
     };
     for (membership, outside, expected) in [
-        (of(true, true), ago(60), Decision::Rest),
-        (of(false, true), ago(9), Decision::Rest),
-        (of(false, true), ago(10), Decision::Do(Step::Wipe(Wipe::TakenOut))),
-        (of(false, false), ago(60), Decision::Hold(Waiting::TakenOut.into())),
+        (observed(true, true), ago(60), Decision::Rest),
+        (observed(false, true), ago(9), Decision::Rest),
+        (observed(false, true), ago(10), Decision::Do(Step::Wipe(Wipe::TakenOut))),
+        (observed(false, false), ago(60), Decision::Hold(Waiting::TakenOut.into())),
         (Some(Err("nobody answers".to_owned())), ago(60), Decision::Rest),
     ] {
         seen.membership = membership;
@@ -418,7 +418,7 @@ fn a_server_that_was_taken_out_of_raft_begins_anew_once_that_is_sure() {
 }
 
 #[test]
-fn a_follower_ended_in_the_middle_of_joining_is_replaced_once_the_others_live_without_it() {
+fn a_follower_killed_while_joining_is_replaced_once_the_others_have_a_quorum() {
     for stuck in [
         half_joined(Own::Uninitialised, 0, 30),
         half_joined(Own::Sealed { threshold: 3 }, 2, 0),
@@ -464,7 +464,7 @@ fn a_follower_that_may_still_join_is_left_alone() {
 }
 
 #[test]
-fn recovery_keys_are_never_given_and_only_what_cannot_join_is_replaced() {
+fn recovery_keys_are_never_submitted_and_only_servers_that_cannot_join_are_replaced() {
     let with_a_seal = |own, unanswered, seconds| UnsealFacts {
         kind: KeyKind::Recovery,
         ..half_joined(own, unanswered, seconds)
@@ -490,7 +490,7 @@ fn recovery_keys_are_never_given_and_only_what_cannot_join_is_replaced() {
 }
 
 #[test]
-fn a_server_with_a_seal_of_its_own_joins_only_when_the_keys_are_safe() {
+fn an_auto_unseal_server_joins_only_when_the_keys_are_stored() {
     let mut joins =
         UnsealFacts { kind: KeyKind::Recovery, ..half_joined(Own::Uninitialised, 0, 0) };
     joins.leader = Some(Some("https://leader:8200".to_owned()));
@@ -507,7 +507,7 @@ fn a_server_with_a_seal_of_its_own_joins_only_when_the_keys_are_safe() {
 }
 
 #[test]
-fn the_first_server_whose_data_was_lost_is_told_to_join_however_long_that_is_ago() {
+fn the_first_server_joins_after_data_loss_however_long_ago_that_was() {
     let mut joins = half_joined(Own::Uninitialised, 0, 90);
     joins.server = ClusterName::new("vault").unwrap().server(0);
     joins.volume = Some(Ok(VolumeSeen::default()));
@@ -520,7 +520,7 @@ fn the_first_server_whose_data_was_lost_is_told_to_join_however_long_that_is_ago
 }
 
 #[test]
-fn a_server_without_data_is_told_to_join_whoever_leads_and_not_again_at_once() {
+fn a_server_without_data_joins_the_current_leader_with_a_delay_between_attempts() {
     let mut joins = half_joined(Own::Uninitialised, 0, 0);
     joins.leader = Some(Some("https://leader:8200".to_owned()));
     let step = Step::Join { leader: "https://leader:8200".to_owned() };
@@ -561,7 +561,7 @@ fn failed(times: u32, seconds_ago: i64) -> UnsealFacts {
 }
 
 #[test]
-fn an_initialisation_that_has_failed_often_waits_twice_as_long_each_time_up_to_five_minutes() {
+fn failed_initialisations_back_off_exponentially_up_to_five_minutes() {
     let begins = |seen: &UnsealFacts| {
         matches!(decide(seen), Decision::Do(Step::RecordIntentInStore { attempt: 1 }))
     };

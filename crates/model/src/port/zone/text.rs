@@ -75,7 +75,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_written_is_read_again() {
+    fn record_text_round_trips() {
         for text in ["", "a \"b\" \\ c", "b\u{fc}cher", "tab\tand more", &"x".repeat(600)] {
             let written = write(RecordKind::Txt, text);
             assert!(written.is_ascii());
@@ -87,7 +87,7 @@ mod tests {
     }
 
     #[test]
-    fn texts_come_without_quotes_too_and_broken_ones_do_not() {
+    fn unquoted_text_is_accepted_and_malformed_text_is_not() {
         assert_eq!(read(RecordKind::Txt, "plain").as_deref(), Some("plain"));
         assert_eq!(read(RecordKind::Txt, "\"a\" \"b\"").as_deref(), Some("ab"));
         for broken in ["\"open", "\"end\\", "\\3", "\\999"] {

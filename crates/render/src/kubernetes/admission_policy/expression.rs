@@ -91,16 +91,14 @@ pub(super) fn validations(names: &Names) -> [(String, String); 9] {
         ),
         held(
             &containers(&[UNSEALER, SERVER, RESTORE_TESTER], &[PROXY]),
-            "there is a container that is not Vaultyard's".to_owned(),
+            "only Vaultyard's containers are allowed".to_owned(),
         ),
         held(
             &every(&format!(
                 "c.image.startsWith(variables.images[c.name]) && \
                  c.image.substring(size(variables.images[c.name])).matches('{DIGEST}')"
             )),
-            "an image is from another repository than the person who ran `up` allowed, or is not \
-             named by digest"
-                .to_owned(),
+            "images must use an allowed repository and be pinned by digest".to_owned(),
         ),
         held(
             &every(&format!(
@@ -114,14 +112,14 @@ pub(super) fn validations(names: &Names) -> [(String, String); 9] {
                  !c.?startupProbe.?exec.hasValue()",
                 json!(PREPARE)
             )),
-            "a container runs another command than Vaultyard gives it".to_owned(),
+            "containers may run only the commands that Vaultyard sets".to_owned(),
         ),
         held(
             &every(
                 "!c.?envFrom.hasValue() && c.?env.orValue([]).all(e, \
                  !e.?valueFrom.hasValue() || e.valueFrom.?fieldRef.hasValue())",
             ),
-            "an environment variable comes from a Secret or a ConfigMap".to_owned(),
+            "environment variables must not reference a Secret or ConfigMap".to_owned(),
         ),
         held(
             &format!(
@@ -130,7 +128,7 @@ pub(super) fn validations(names: &Names) -> [(String, String); 9] {
                  v.metadata.name == {})",
                 json!(DATA)
             ),
-            "there is a volume that is not Vaultyard's, or one of another kind".to_owned(),
+            "only Vaultyard's volumes and volume sources are allowed".to_owned(),
         ),
         held(
             &every(&format!(
@@ -138,7 +136,7 @@ pub(super) fn validations(names: &Names) -> [(String, String); 9] {
                 json!([SERVER, RESTORE_TESTER]),
                 json!([DATA, RUN, SEAL_FILES]),
             )),
-            "the server sees a volume that is the unsealer's".to_owned(),
+            "the server must not mount the unsealer's volumes".to_owned(),
         ),
         held(
             &format!(
@@ -147,7 +145,7 @@ pub(super) fn validations(names: &Names) -> [(String, String); 9] {
                  !variables.pod.?hostIPC.orValue(false) && {}",
                 every("!c.?securityContext.?privileged.orValue(false)")
             ),
-            "a pod may have no part in its node".to_owned(),
+            "host namespaces and privileged containers are not allowed".to_owned(),
         ),
     ]
 }

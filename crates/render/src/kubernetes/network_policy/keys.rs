@@ -97,7 +97,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_opened_the_keys_before_is_reached_too() {
+    fn the_former_key_encryption_is_reachable_too() {
         let ports = |cluster: &Cluster| ports(cluster, &[443].into());
         let mut cluster = transit();
         let former = std::mem::replace(&mut cluster.keys.encryption, Encryption::Local);

@@ -14,7 +14,7 @@ use crate::kubernetes::{workload, yaml};
 use crate::sample;
 
 #[test]
-fn what_is_asked_for_is_as_it_was() {
+fn optional_objects_match_the_golden_files() {
     for (name, cluster) in matrix::optional() {
         let plain = everything(&sample::cluster(cluster.servers.replicas.count().into()));
         let mut objects = everything(&cluster);
@@ -41,7 +41,7 @@ fn every_optional_kind_is_used_and_listed() {
 }
 
 #[test]
-fn what_any_document_can_ask_for_is_wanted_or_unwanted() {
+fn every_optional_object_is_either_wanted_or_unwanted() {
     let matrix = matrix::optional().map(|(_, cluster)| cluster);
     let could = |cluster: &Cluster| objects(cluster, &Names::for_cluster(cluster));
     let all: Vec<Object> = matrix.iter().flat_map(could).collect();
@@ -56,7 +56,7 @@ fn what_any_document_can_ask_for_is_wanted_or_unwanted() {
 }
 
 #[test]
-fn who_asks_for_nothing_gets_nothing() {
+fn no_optional_object_is_rendered_by_default() {
     let cluster = sample::cluster(3);
     assert_eq!(objects(&cluster, &Names::for_cluster(&cluster)), []);
     assert_eq!(scrapers(&cluster), []);
@@ -75,7 +75,7 @@ fn a_balancer_waits_longer_than_the_longest_hold_and_request() {
 }
 
 #[test]
-fn a_probe_answers_within_its_interval_and_asks_for_what_the_proxy_says_while_nobody_leads() {
+fn a_probe_responds_within_its_interval_and_works_without_a_leader() {
     let cluster = behind(3, ingress("gce"), FrontTls::OwnCertificate, Some(PLAIN));
     let check = the(&everything(&cluster), "BackendConfig", "vault")["spec"]["healthCheck"].clone();
     assert!(check["timeoutSec"].as_u64() <= check["checkIntervalSec"].as_u64());
@@ -93,7 +93,7 @@ fn the_proxies_are_open_to_balancers_and_their_metrics_are_not() {
 }
 
 #[test]
-fn metrics_are_open_to_who_collects_them_alone() {
+fn metrics_are_open_only_to_their_collector() {
     let all = everything(&watched(3, operator()));
     for policy in ["vault-proxy", "vault-servers", "vault-cluster-controller"] {
         let rules = the(&all, "NetworkPolicy", policy)["spec"]["ingress"].clone();
@@ -114,7 +114,7 @@ fn alert(rules: &Json, name: &str) -> Option<String> {
 
 /// A missing series never fires an alert, so the expressions must default to zero.
 #[test]
-fn what_is_gone_is_alerted_of() {
+fn missing_targets_raise_an_alert() {
     let all = everything(&watched(3, operator()));
     let rules = the(&all, "PrometheusRule", "vault");
     for (name, ending) in [
@@ -131,7 +131,7 @@ fn what_is_gone_is_alerted_of() {
 }
 
 #[test]
-fn old_snapshots_are_alerted_of_where_they_are_taken_by_themselves() {
+fn old_snapshots_raise_an_alert_when_snapshots_are_scheduled() {
     let mut cluster = watched(3, operator());
     let expression = |cluster: &Cluster| {
         let all = everything(cluster);
@@ -145,7 +145,7 @@ fn old_snapshots_are_alerted_of_where_they_are_taken_by_themselves() {
 
 /// Google evaluates a rule only against the metrics of its own namespace.
 #[test]
-fn rules_of_google_lie_where_their_metrics_are() {
+fn google_rules_are_in_the_namespace_of_their_metrics() {
     let all = everything(&watched(3, Collector::Google));
     let rules: Vec<_> = all.iter().filter(|object| object.kind == "Rules").collect();
     assert_eq!(rules.len(), 2);
@@ -160,7 +160,7 @@ fn rules_of_google_lie_where_their_metrics_are() {
 }
 
 #[test]
-fn a_persons_annotation_stands_where_vaultyard_has_the_same() {
+fn a_user_annotation_overrides_vaultyards() {
     let mut cluster = behind(3, ingress("nginx"), FrontTls::OwnCertificate, None);
     let name = "nginx.ingress.kubernetes.io/proxy-read-timeout";
     let front = cluster.ingress.front.as_mut().unwrap();
@@ -170,7 +170,7 @@ fn a_persons_annotation_stands_where_vaultyard_has_the_same() {
 }
 
 #[test]
-fn a_persons_labels_do_not_replace_ours() {
+fn user_labels_do_not_replace_ours() {
     let labels = BTreeMap::from([
         ("release".to_owned(), "prometheus".to_owned()),
         ("app.kubernetes.io/managed-by".to_owned(), "another".to_owned()),
@@ -183,7 +183,7 @@ fn a_persons_labels_do_not_replace_ours() {
 
 /// Every Ingress and route refers to a port of the proxies' Service, and to the host.
 #[test]
-fn all_ways_lead_to_the_proxies() {
+fn all_routes_target_the_proxies() {
     for (name, mut cluster) in matrix::optional() {
         cluster.dns.host = DnsName::new("secrets.vault.test").unwrap();
         let all = workload(&cluster, &crate::kubernetes::tests::release(), "");

@@ -108,7 +108,7 @@ fn change_lines(step: &Step) -> Vec<String> {
 }
 
 #[test]
-fn what_a_change_changes_is_as_it_was() {
+fn upgrade_diffs_match_the_golden_files() {
     for step in steps() {
         let text: String = change_lines(&step).iter().map(|line| format!("{line}\n")).collect();
         sample::golden(&format!("kubernetes/upgrades/{}.txt", step.name), &text);
@@ -148,7 +148,7 @@ fn nothing_immutable_is_touched() {
 }
 
 #[test]
-fn the_size_and_the_class_of_volumes_would_touch_what_is_immutable() {
+fn volume_size_and_class_changes_affect_immutable_fields() {
     let grown = step("grown", 3, |cluster| cluster.servers.volume_bytes *= 2);
     let named = step("named", 3, |cluster| {
         cluster.servers.storage_class = matrix::with_more(3).servers.storage_class;

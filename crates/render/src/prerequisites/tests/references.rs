@@ -62,14 +62,14 @@ fn mistakes(text: &str) -> Vec<String> {
 }
 
 #[test]
-fn what_terraform_is_given_names_what_it_declares() {
+fn terraform_references_only_declared_resources() {
     for (name, cluster) in matrix() {
         assert_eq!(mistakes(&terraform(&cluster)), Vec::<String>::new(), "{name}");
     }
 }
 
 #[test]
-fn mistakes_would_be_found() {
+fn invalid_references_are_detected() {
     let text = "variable \"a\" {}\nvariable \"a\" {}\nlocals { b = \"x/${var.c}\" }\n\
                 resource \"d\" \"e\" { f = data.g.h.id }\n";
     let all = [

@@ -126,7 +126,7 @@ mod tests {
     }
 
     #[test]
-    fn the_release_is_named_that_mends_all_of_the_servers_own_vulnerabilities() {
+    fn the_release_that_fixes_all_server_vulnerabilities_is_reported() {
         check(
             vec![
                 vulnerable("CVE-1", "stdlib", Some("1.27.9")),
@@ -143,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn of_a_part_it_is_said_which_one_a_release_needs() {
+    fn a_vulnerable_component_reports_the_version_that_a_release_needs() {
         check(
             vec![vulnerable("CVE-1", "stdlib", Some("1.27.9"))],
             Err((
@@ -155,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn missing_advisories_are_no_vulnerability() {
+    fn missing_advisories_are_not_a_vulnerability() {
         check(
             vec![Refusal::NoAdvisories { ecosystem: Ecosystem::Go }],
             Err((

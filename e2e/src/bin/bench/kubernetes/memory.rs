@@ -58,12 +58,12 @@ pub(crate) fn run(effort: Effort) -> Report {
     for (index, measured) in all.iter().enumerate() {
         kinds.entry(measured.kind).or_default().push(index);
     }
-    let most = |of: &[Use], which: &[usize]| {
-        let chosen = which.iter().map(|index| of[*index]);
+    let most = |usage: &[Use], which: &[usize]| {
+        let chosen = which.iter().map(|index| usage[*index]);
         chosen.max_by(|a, b| a.working_set.total_cmp(&b.working_set)).unwrap_or_default()
     };
-    let sum = |of: &[Use]| {
-        of.iter().fold(Use::default(), |sum, one| Use {
+    let sum = |usage: &[Use]| {
+        usage.iter().fold(Use::default(), |sum, one| Use {
             working_set: sum.working_set + one.working_set,
             anonymous: sum.anonymous + one.anonymous,
         })

@@ -25,16 +25,16 @@ pub(crate) fn vault_servers(effort: Effort) -> Report {
 fn run_of(way: &Way, servers: u8) -> Vec<Change> {
     let software = way.software;
     // All nodes share the CPU with the clients.
-    let of = |version: &str| {
+    let spec = |version: &str| {
         let more = format!("{{software: {software}, version: {version}, replicas: {servers}, ");
         PATIENT.replacen('{', &more, 1)
     };
     let server = |version: &str| server_image(software.as_str(), version);
-    let cluster = Kube::declared(&of(way.from));
+    let cluster = Kube::declared(&spec(way.from));
     let up = cluster.up(&["--server-image", &server(way.from)]);
     assert_eq!(up.code, Some(0), "{up:#?}\n{}", cluster.all_there_is());
     let changes = under_load(&cluster.access(), way, |version| {
-        cluster.declare(&of(version));
+        cluster.declare(&spec(version));
         cluster.apply(&["--yes", "--server-image", &server(version)])
     });
     let (name, operations) = (cluster.name().to_owned(), cluster.operations());
