@@ -378,6 +378,15 @@ pub fn package(ending: &str) -> PathBuf {
     all.next().unwrap_or_else(|| panic!("there is no package {ending}"))
 }
 
+/// Returns the HashiCorp Vault version that tests use, which depends on where this machine got it from.
+///
+/// # Panics
+/// If Vault is missing from the test parts.
+pub fn vault_version() -> String {
+    let noted = fs::read_to_string(target().join("test-parts/vault-version"));
+    noted.expect("Vault is missing: run `cargo xtask parts`")
+}
+
 fn openbao_of(version: &str) -> PathBuf {
     let folder = target().join(format!("test-parts/openbao-{version}"));
     assert!(folder.join("bao").is_file(), "OpenBao {version} is missing: run `cargo xtask parts`");

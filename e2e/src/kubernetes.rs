@@ -14,6 +14,7 @@ mod nodes;
 mod other;
 mod pod;
 mod registry;
+mod second;
 mod undo;
 
 use std::net::Ipv4Addr;
@@ -39,6 +40,7 @@ pub use nodes::{Machines, Part};
 pub use other::OtherCluster;
 pub use pod::Container;
 pub use registry::{More, another_digest, image, own_image, server_image, with};
+pub use second::SecondCluster;
 pub use undo::Undo;
 
 /// The bridge address of the test cluster's network, at which pods reach services that tests start.

@@ -40,7 +40,7 @@ pub use cluster::{Cluster, SERVERS};
 pub use contents::contents;
 pub use disk::Disk;
 pub use google::Google;
-pub use home::{Faults, Home, Said, Up, binary, openbao, package};
+pub use home::{Faults, Home, Said, Up, binary, openbao, package, vault_version};
 pub use https::{Access, Answer, Client, NoAnswer, Tls};
 pub use outside::Outside;
 pub use processes::Processes;

@@ -2,6 +2,7 @@
 //! mount and UTS namespaces.
 
 mod cgroups;
+mod components;
 mod control_plane;
 mod faults;
 mod images;
@@ -15,6 +16,7 @@ mod places;
 mod policies;
 mod process;
 mod programs;
+mod second;
 mod services;
 mod volumes;
 
@@ -27,13 +29,14 @@ use crate::parts;
 pub(crate) use images::References;
 use layout::{FABRIC, Layout, NODES, Node, within};
 pub(crate) use policies::policy_enforcer;
-use programs::Programs;
+use programs::{Origin, Programs};
 
 const HELP: &str = "\
 cargo xtask cluster COMMAND
 
-  up                          start the test cluster; if it is up, reconnect its nodes and recycle its volumes
-  down                        remove the cluster, even a partial one
+  up [--from-source]          start the test cluster; if it is up, reconnect its nodes and recycle its volumes;
+                              --from-source builds the newest Kubernetes instead of fetching a package
+  down                        remove the cluster, even a partial one, and the second cluster
   status                      show the components and nodes; fails unless all are healthy
   exec -- COMMAND             run COMMAND in the cluster's network, with kubectl and KUBECONFIG set;
                               VAULTYARD_IMAGE and VAULTYARD_SERVER_IMAGE default to the loaded
@@ -46,6 +49,9 @@ cargo xtask cluster COMMAND
   stop PART | start PART      stop or start a component, such as apiserver or kubelet:node-a
   cut NODE | join NODE        disconnect a node from the network, or reconnect it
   policies on | off           enable or disable NetworkPolicy enforcement (off in a new cluster)
+  second up | down            start or remove a second, independent cluster with one node; up replaces
+                              an earlier one and prints the path of a kubeconfig with the contexts
+                              first (current) and second, for use under exec
 ";
 
 /// Runs a `cluster` subcommand.
@@ -53,7 +59,8 @@ pub(crate) fn run(words: &[&str]) -> Result<(), String> {
     let layout = Layout::for_this_checkout();
     let running = || lifecycle::programs_of_running(&layout);
     match words {
-        ["up"] => lifecycle::up(&layout),
+        ["up"] => lifecycle::up(&layout, Origin::Prebuilt),
+        ["up", "--from-source"] => lifecycle::up(&layout, Origin::Source),
         ["down"] => lifecycle::down(&layout),
         ["status"] => status(&layout),
         ["exec", "--", program, words @ ..] => exec(&layout, &running()?, program, words),
@@ -80,6 +87,8 @@ pub(crate) fn run(words: &[&str]) -> Result<(), String> {
         ["join", node] => running().and_then(|_| faults::join(node)),
         ["policies", "on"] => running().and_then(|_| policies::enforce(&layout)),
         ["policies", "off"] => running().and_then(|_| policies::ignore(&layout)),
+        ["second", "up"] => second::up(&layout),
+        ["second", "down"] => second::down(&layout),
         _ => Err(HELP.to_owned()),
     }
 }
@@ -92,7 +101,7 @@ pub(crate) fn require() -> Result<(), String> {
 /// Installs and builds the cluster's components. This takes minutes without a cache.
 pub(crate) fn build() -> Result<(), String> {
     machine::check(&Layout::for_this_checkout())?;
-    programs::ready().map(drop)
+    programs::ready(Origin::Prebuilt).map(drop)
 }
 
 /// Returns whether the cluster is up.

@@ -1,6 +1,5 @@
 //! Builds binaries from this repository's Go modules, and caches them by the checksum of their inputs.
 
-use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Instant;
@@ -54,12 +53,7 @@ impl Build {
 
     /// Builds the binaries unless they are cached, and installs them where tests look for them.
     pub(crate) fn placed(&self, folder: &str) -> Result<(), String> {
-        let built = self.ready()?;
-        let place = parts::folder().join(folder);
-        remove(&place)?;
-        std::fs::create_dir_all(parts::folder())
-            .and_then(|()| symlink(&built.folder, &place))
-            .map_err(|error| fault(&place, &error))
+        parts::link(&self.ready()?.folder, folder)
     }
 
     fn sources(&self) -> PathBuf {

@@ -4,6 +4,7 @@ pub(crate) mod acme;
 mod cert_manager;
 mod clouds;
 pub(crate) mod compilers;
+pub(crate) mod conda;
 mod debian;
 pub(crate) mod debian_root;
 mod definitions;
@@ -165,6 +166,11 @@ const OPENSSL: Debian = Debian {
     package: "openssl",
     purpose: "openssl, to verify certificates and signatures",
 };
+const OPENSSH: Debian = Debian {
+    probe: &["sh", "-c", "command -v ssh-agent"],
+    package: "openssh-client",
+    purpose: "ssh-keygen and ssh-agent, to sign approvals",
+};
 const VENV: Debian = Debian {
     probe: &["python3", "-c", "import ensurepip"],
     package: "python3-venv",
@@ -320,6 +326,15 @@ pub(crate) fn path_with_go() -> Result<OsString, String> {
 /// Returns the directory of test dependencies.
 pub(crate) fn folder() -> PathBuf {
     shell::root().join("target/test-parts")
+}
+
+/// Links a directory of programs to where tests look for it.
+pub(crate) fn link(programs: &Path, name: &str) -> Result<(), String> {
+    let link = folder().join(name);
+    shell::remove(&link)?;
+    std::fs::create_dir_all(folder())
+        .and_then(|()| std::os::unix::fs::symlink(programs, &link))
+        .map_err(|error| shell::fault(&link, &error))
 }
 
 /// Whether we may install packages and make namespaces.

@@ -75,7 +75,7 @@ fn build(phases: &mut Phases, with_kubernetes: bool) -> Result<(), String> {
 pub(crate) fn on_kubernetes() -> Result<(), String> {
     kubernetes::require()?;
     Phases::timed(|phases| {
-        phases.run("Kubernetes and Helm, built from source unless cached", kubernetes::build)?;
+        phases.run("Kubernetes and Helm", kubernetes::build)?;
         phases.run("tests on Kubernetes", kubernetes::run)
     })
 }

@@ -3,16 +3,17 @@
 use crate::vault::cluster_of;
 
 #[test]
-fn a_server_that_takes_itself_for_removed_is_told_and_begins_anew() {
-    let (mut cluster, _) = cluster_of("1.21.1");
+fn a_server_that_reports_itself_removed_is_reported_and_reset() {
+    let version = vaultyard_e2e::vault_version();
+    let (mut cluster, _) = cluster_of(&version);
     let standby = cluster.standby();
     let line = format!(
         "eval \"$(vaultyard env)\"; vaultyard login > /dev/null 2>&1
-        \"$VAULTYARD_STATE\"/binaries/1.21.1/vault operator raft remove-peer {standby}
-        \"$VAULTYARD_STATE\"/binaries/1.21.1/vault operator raft list-peers; vaultyard why {standby}"
+        \"$VAULTYARD_STATE\"/binaries/{version}/vault operator raft remove-peer {standby}
+        \"$VAULTYARD_STATE\"/binaries/{version}/vault operator raft list-peers; vaultyard why {standby}"
     );
     // A server that has just joined may send a second join request and become a member again.
-    let _ = cluster.wait_for("told", |home, _| {
+    let _ = cluster.wait_for("reported", |home, _| {
         let said = home.shell(&line);
         said.stdout.contains("considers itself removed")
     });

@@ -15,8 +15,9 @@ fn document(more: &str, settings: &str) -> String {
 const UNREADABLE: &str = "{cache_size: 32k, default_lease_ttl: 1h, ui: perhaps}";
 
 #[test]
-fn what_a_server_cannot_read_is_refused_by_name_before_anything_is_touched() {
-    let vault = "software: vault, version: 1.21.1, ";
+fn an_invalid_setting_is_refused_by_name_before_any_change() {
+    let version = vaultyard_e2e::vault_version();
+    let vault = &*format!("software: vault, version: {version}, ");
     for (more, settings, fields) in [
         ("", UNREADABLE, ["cache_size: ", "ui: "].as_slice()),
         ("", "{plugin_directory: /not/there}", &["plugin_directory: "]),
@@ -24,7 +25,7 @@ fn what_a_server_cannot_read_is_refused_by_name_before_anything_is_touched() {
     ] {
         let home = Home::new();
         if more == vault {
-            home.has_vault("1.21.1");
+            home.has_vault(&version);
         }
         let file = home.write("cluster.yaml", &document(more, settings)).display().to_string();
         let check = home.run(&["check", "-f", &file]);
@@ -41,7 +42,7 @@ fn what_a_server_cannot_read_is_refused_by_name_before_anything_is_touched() {
 }
 
 #[test]
-fn a_running_cluster_is_told_from_somebody_else_and_takes_no_settings_that_it_cannot_read() {
+fn check_recognises_a_running_cluster_and_invalid_settings_are_refused() {
     let cluster = Cluster::single_server();
     let home = cluster.home();
     let check = home.run(&["check", "-f", "vaultyard.yaml"]);

@@ -3,7 +3,7 @@
 use std::net::{IpAddr, Ipv4Addr};
 use std::time::Duration;
 
-use vaultyard_e2e::{Cluster, Faults, Google, Home, journal, wait};
+use vaultyard_e2e::{Cluster, Faults, Google, Home, journal, vault_version, wait};
 
 use crate::rollout::{document, follows, versions};
 
@@ -20,9 +20,9 @@ fn home(version: &str) -> (Google, Home) {
 }
 
 #[test]
-fn they_lose_their_leader_and_no_acknowledged_write() {
-    let (google, home) = home("1.21.1");
-    let file = document(&home, "1.21.1", &of_software(&google));
+fn a_leader_failure_loses_no_acknowledged_write() {
+    let (google, home) = home(&vault_version());
+    let file = document(&home, &vault_version(), &of_software(&google));
     let mut cluster = Cluster::from_parts(home, &["-f", &file]);
     journal::provide(&cluster.access());
     let writing = cluster.start_writing();
@@ -35,7 +35,7 @@ fn they_lose_their_leader_and_no_acknowledged_write() {
     assert_eq!(refused.code, Some(2), "{refused:#?}");
 }
 
-pub(crate) fn they_change_their_version_without_a_failed_request() {
+pub(crate) fn servers_change_their_version_without_a_failed_request() {
     let (google, home) = home("1.21.0");
     home.has_vault("1.21.1");
     let servers = of_software(&google);
@@ -53,11 +53,11 @@ pub(crate) fn they_change_their_version_without_a_failed_request() {
 
 /// The keys are lost in that case, and the servers have no local data that could be wiped.
 #[test]
-fn a_lost_answer_asks_for_an_empty_bucket_and_begins_anew() {
-    let (google, home) = home("1.21.1");
+fn a_lost_init_response_requires_an_empty_bucket_and_starts_over() {
+    let (google, home) = home(&vault_version());
     let _ = home.write(
         "vaultyard.yaml",
-        &std::fs::read_to_string(document(&home, "1.21.1", &of_software(&google))).unwrap(),
+        &std::fs::read_to_string(document(&home, &vault_version(), &of_software(&google))).unwrap(),
     );
     let point = "keys/request/after".to_owned();
     home.up_until(&Faults { point, servers_live: false }).wait(SOON);

@@ -1,7 +1,7 @@
 //! The same guarantees hold with HashiCorp Vault instead of OpenBao.
 
 use serde_json::Value;
-use vaultyard_e2e::{Cluster, Faults, Home, journal};
+use vaultyard_e2e::{Cluster, Faults, Home, journal, vault_version};
 
 use crate::faults::{dies_at, is_whole};
 use crate::rekeys::dies_at_each_step;
@@ -24,13 +24,13 @@ fn parsed(home: &Home, words: &[&str]) -> Value {
 }
 
 #[test]
-fn it_is_kept_audited_opened_and_given_new_shares() {
-    let (mut cluster, _) = cluster_of("1.21.1");
+fn vault_is_managed_audited_unsealed_and_rekeyed() {
+    let (mut cluster, _) = cluster_of(&vault_version());
     let writing = cluster.start_writing();
     writing.wait_for(20);
     let leader = cluster.leader();
     let status = cluster.recovers_from(&[&leader], |cluster| cluster.kill(&[&leader]));
-    assert_eq!(versions(&status), ["1.21.1"; 3].map(str::to_owned));
+    assert_eq!(versions(&status), [(); 3].map(|()| vault_version()));
     let journal = writing.stop();
     assert_eq!(cluster.faults_of(&journal), []);
     for leads in [leader, cluster.leader()] {
@@ -60,12 +60,15 @@ fn audited(home: &Home, server: &str) -> bool {
 
 /// Covers the step that only Vault needs, and Vault's own error messages for invalid shares.
 #[test]
-fn a_death_where_it_differs_costs_nothing() {
+fn vault_recovers_from_crashes_at_its_own_fault_points() {
     let home = Home::new();
-    home.has_vault("1.21.1");
-    let text = "apiVersion: vaultyard.dev/v1alpha1\nkind: VaultCluster\nmetadata: {name: vault}\n\
-                spec: {servers: {version: 1.21.1, software: vault, replicas: 1}}\n";
-    let _ = home.write("vaultyard.yaml", text);
+    let version = vault_version();
+    home.has_vault(&version);
+    let text = format!(
+        "apiVersion: vaultyard.dev/v1alpha1\nkind: VaultCluster\nmetadata: {{name: vault}}\n\
+         spec: {{servers: {{version: {version}, software: vault, replicas: 1}}}}\n"
+    );
+    let _ = home.write("vaultyard.yaml", &text);
     for point in ["access/enable-audit/before", "access/enable-audit/after"] {
         dies_at(&home, &Faults { point: point.to_owned(), servers_live: false });
     }
@@ -74,7 +77,7 @@ fn a_death_where_it_differs_costs_nothing() {
     dies_at_each_step(cluster);
 }
 
-pub(crate) fn a_patch_release_of_it_comes_and_goes_without_a_failed_request() {
+pub(crate) fn a_vault_patch_release_is_rolled_out_and_back_without_a_failed_request() {
     let (mut cluster, file) = cluster_of("1.21.0");
     cluster.home().has_vault("1.21.1");
     follows(&mut cluster, "1.21.1", SOFTWARE);

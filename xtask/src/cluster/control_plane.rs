@@ -4,22 +4,25 @@
 use std::process::Command;
 use std::time::Duration;
 
-use crate::cluster::layout::{FABRIC, FABRIC_ADDRESS, Layout, NODES, Node, SERVICES, fill, within};
+use crate::cluster::layout::{FABRIC, Layout, Node, fill, within};
 use crate::cluster::process::{Daemon, Place, until_succeeds};
 use crate::cluster::programs::Programs;
 use crate::shell::{self, write};
 
-const STORE: &str = "http://127.0.0.1:2379";
+fn loopback_url(port: u16) -> String {
+    format!("http://127.0.0.1:{port}")
+}
 
 /// Returns etcd with fsync disabled, since the cluster's data is disposable.
 pub(super) fn store(layout: &Layout) -> Daemon {
     let data = format!("--data-dir={}", layout.state.join("etcd").display());
+    let port = layout.cluster.etcd_port;
     let words = [
         "etcd",
         &data,
-        &format!("--listen-client-urls={STORE}"),
-        &format!("--advertise-client-urls={STORE}"),
-        "--listen-peer-urls=http://127.0.0.1:2380",
+        &format!("--listen-client-urls={}", loopback_url(port)),
+        &format!("--advertise-client-urls={}", loopback_url(port)),
+        &format!("--listen-peer-urls={}", loopback_url(port + 1)),
         "--unsafe-no-fsync",
     ];
     in_fabric("etcd", &words)
@@ -36,10 +39,12 @@ pub(super) fn certify(layout: &Layout, programs: &Programs) -> Result<(), String
     let configuration = layout.kubernetes("kubeadm.yaml");
     let pki = layout.kubernetes("pki");
     let values = [
-        ("address", FABRIC_ADDRESS),
+        ("address", layout.cluster.address),
+        ("port", &layout.cluster.api_port.to_string()),
+        ("pods", layout.cluster.pods),
         ("pki", &pki.to_string_lossy()),
         ("version", &programs.version),
-        ("services", SERVICES),
+        ("services", &layout.cluster.services()),
     ];
     write(&configuration, fill(include_str!("templates/kubeadm.yaml"), &values))?;
     write(&layout.kubernetes("audit-policy.yaml"), include_str!("templates/audit-policy.yaml"))?;
@@ -63,7 +68,7 @@ pub(super) fn certify(layout: &Layout, programs: &Programs) -> Result<(), String
         write(&layout.kubernetes(&format!("{name}.conf")), made)
     };
     user("kube-proxy", &["system:kube-proxy"])?;
-    NODES.iter().try_for_each(|Node { name, .. }| {
+    layout.cluster.nodes.iter().try_for_each(|Node { name, .. }| {
         user(name, &[&format!("system:node:{name}"), "--org", "system:nodes"])
     })
 }
@@ -73,10 +78,10 @@ pub(super) fn api_server(layout: &Layout, programs: &Programs) -> Daemon {
     let mut words = vec![programs.path("kube-apiserver")];
     words.extend(
         [
-            ("advertise-address", FABRIC_ADDRESS),
-            ("secure-port", "6443"),
-            ("etcd-servers", STORE),
-            ("service-cluster-ip-range", SERVICES),
+            ("advertise-address", layout.cluster.address),
+            ("secure-port", &layout.cluster.api_port.to_string()),
+            ("etcd-servers", &loopback_url(layout.cluster.etcd_port)),
+            ("service-cluster-ip-range", &layout.cluster.services()),
             ("service-account-issuer", "https://kubernetes.default.svc.cluster.local"),
             ("authorization-mode", "Node,RBAC"),
             ("enable-admission-plugins", "NodeRestriction"),
@@ -110,21 +115,18 @@ pub(super) fn api_server(layout: &Layout, programs: &Programs) -> Daemon {
     in_fabric("apiserver", &words)
 }
 
-/// Returns the controller manager and the scheduler. Each has one instance, so leader election is off.
+/// Returns the controller manager and the scheduler. Each has one instance, so leader election is off. They serve
+/// no HTTPS, because both clusters would use the same ports.
 pub(super) fn deciders(layout: &Layout, programs: &Programs) -> [Daemon; 2] {
     let common = |program: &str, file: &str| {
-        let file = layout.kubernetes(file).display().to_string();
-        let mut words = vec![programs.path(program), "--leader-elect=false".to_owned()];
-        words.extend(
-            ["kubeconfig", "authentication-kubeconfig", "authorization-kubeconfig"]
-                .map(|name| format!("--{name}={file}")),
-        );
-        words
+        let kubeconfig = format!("--kubeconfig={}", layout.kubernetes(file).display());
+        let words =
+            [&programs.path(program), &kubeconfig, "--leader-elect=false", "--secure-port=0"];
+        words.map(str::to_owned).to_vec()
     };
     let mut manager = common("kube-controller-manager", "controller-manager.conf");
     manager.extend(
         [
-            ("client-ca-file", "ca.crt"),
             ("cluster-signing-cert-file", "ca.crt"),
             ("cluster-signing-key-file", "ca.key"),
             ("root-ca-file", "ca.crt"),

@@ -64,7 +64,7 @@ mod tests {
 
     #[test]
     fn a_part_is_found_by_its_name_and_an_unknown_one_is_refused_with_all_names() {
-        let layout = Layout { state: "/state".into() };
+        let layout = Layout::first("/state".into());
         let (checksum, version) = (String::new(), String::new());
         let programs = Programs { folder: "/programs".into(), checksum, version };
         let kubelet = named(&layout, &programs, "kubelet:node-b").unwrap();

@@ -1,9 +1,14 @@
 //! The names, addresses and files of the test cluster.
 
+mod topology;
+
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use crate::shell;
+
+pub(super) use topology::{Cluster, NODES, Node};
+use topology::{FIRST, SECOND};
 
 /// The network namespace that joins the nodes; registry, control plane and DNS run in it too.
 pub(super) const FABRIC: &str = "vaultyard-fabric";
@@ -20,53 +25,7 @@ pub(super) const NAMESPACES: &str = "/run/netns";
 /// The registry, as images name it.
 pub(super) const REGISTRY: &str = "10.99.0.1:5000";
 
-/// The Service CIDR.
-pub(super) const SERVICES: &str = "10.96.0.0/16";
-
-/// A simulated machine, with its own namespaces and cgroup.
-#[derive(Debug, PartialEq)]
-pub(super) struct Node {
-    pub name: &'static str,
-    pub zone: &'static str,
-    ordinal: u8,
-}
-
-/// One node per zone.
-pub(super) const NODES: [Node; 3] = [
-    Node { name: "node-a", zone: "local-a", ordinal: 1 },
-    Node { name: "node-b", zone: "local-b", ordinal: 2 },
-    Node { name: "node-c", zone: "local-c", ordinal: 3 },
-];
-
-impl Node {
-    /// Looks up a node by name.
-    pub(super) fn named(name: &str) -> Result<&'static Self, String> {
-        let named = NODES.iter().find(|node| node.name == name);
-        named
-            .ok_or_else(|| format!("there is no node {name:?}: they are node-a, node-b and node-c"))
-    }
-
-    /// Its network namespace; its cgroup has the same name.
-    pub(super) fn namespace(&self) -> String {
-        format!("vaultyard-{}", self.name)
-    }
-
-    /// Returns the name of its veth peer in the fabric.
-    pub(super) fn port(&self) -> String {
-        format!("port{}", self.ordinal)
-    }
-
-    pub(super) fn address(&self) -> String {
-        format!("10.99.0.1{}", self.ordinal)
-    }
-
-    /// Returns its pod CIDR.
-    pub(super) fn pods(&self) -> String {
-        format!("10.244.{}.0/24", self.ordinal)
-    }
-}
-
-/// All network namespaces of the cluster.
+/// Lists the network namespaces of the fabric and the first cluster.
 pub(super) fn namespaces() -> Vec<String> {
     let nodes = NODES.iter().map(Node::namespace);
     std::iter::once(FABRIC.to_owned()).chain(nodes).collect()
@@ -90,19 +49,29 @@ pub(super) fn within(namespace: &str, program: impl AsRef<std::ffi::OsStr>) -> C
 pub(super) struct Layout {
     /// Absolute, because servers start elsewhere and are given paths in it.
     pub state: PathBuf,
+    pub cluster: &'static Cluster,
+    logs: PathBuf,
 }
-
-/// The log directory, relative to the state directory.
-const LOGS: &str = "logs";
 
 impl Layout {
     pub(super) fn for_this_checkout() -> Self {
-        Self { state: shell::root().join("target/test-cluster") }
+        Self::first(shell::root().join("target/test-cluster"))
+    }
+
+    /// Returns the layout of the first cluster in this directory.
+    pub(super) fn first(state: PathBuf) -> Self {
+        Self { logs: state.join("logs"), state, cluster: &FIRST }
+    }
+
+    /// Returns the layout of the second cluster, which is nested in that of the first.
+    pub(super) fn second(&self) -> Self {
+        let name = SECOND.name;
+        Self { state: self.state.join(name), logs: self.logs.join(name), cluster: &SECOND }
     }
 
     /// Returns the log directory, which is retained until the next cluster is created.
     pub(super) fn logs(&self) -> PathBuf {
-        self.state.join(LOGS)
+        self.logs.clone()
     }
 
     pub(super) fn log(&self, process: &str) -> PathBuf {
@@ -113,7 +82,7 @@ impl Layout {
     pub(super) fn remains(&self) -> Vec<PathBuf> {
         let Ok(entries) = std::fs::read_dir(&self.state) else { return Vec::new() };
         let paths = entries.flatten().map(|entry| entry.path());
-        paths.filter(|path| !path.ends_with(LOGS)).collect()
+        paths.filter(|path| *path != self.logs).collect()
     }
 
     /// Returns the file with a process's PID and start time.
@@ -167,16 +136,9 @@ mod tests {
     }
 
     #[test]
-    fn a_node_that_is_none_is_refused_by_name() {
-        assert_eq!(Node::named("node-b").unwrap().address(), "10.99.0.12");
-        let refused = Node::named("node-d").unwrap_err();
-        assert_eq!(refused, "there is no node \"node-d\": they are node-a, node-b and node-c");
-    }
-
-    #[test]
     fn only_the_logs_do_not_count_as_remains() {
         let state = std::env::temp_dir().join(format!("vaultyard-remains-{}", std::process::id()));
-        let layout = Layout { state };
+        let layout = Layout::first(state);
         write(&layout.log("etcd"), "kept").unwrap();
         assert_eq!(layout.remains(), [] as [PathBuf; 0]);
         write(&layout.finished(), "programs").unwrap();

@@ -1,14 +1,12 @@
 //! Starts and removes the cluster, from whatever state an earlier run left.
 
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
-use crate::cluster::layout::{
-    FABRIC, FABRIC_ADDRESS, Layout, NODES, fill, namespace_file, namespaces,
-};
-use crate::cluster::process::{Process, names, running, start, until};
-use crate::cluster::programs::Programs;
+use crate::cluster::layout::{FABRIC, Layout, NODES, namespace_file, namespaces};
+use crate::cluster::process::{names, running, start};
+use crate::cluster::programs::{Origin, Programs};
 use crate::cluster::{
-    cgroups, control_plane, machine, network, node, ownership, places, programs, services, volumes,
+    components, machine, network, node, ownership, places, programs, services, volumes,
 };
 use crate::shell::{remove, write};
 
@@ -28,11 +26,11 @@ impl Steps {
 }
 
 /// Starts the cluster. If it is already up, only reconnects its nodes and recycles released volumes.
-pub(super) fn up(layout: &Layout) -> Result<(), String> {
+pub(super) fn up(layout: &Layout, origin: Origin) -> Result<(), String> {
     machine::require_root()?;
     let _held = ownership::lock()?;
     machine::check(layout)?;
-    let programs = programs::ready()?;
+    let programs = programs::ready(origin)?;
     match judge(&look(layout), &programs) {
         There::Whole => {
             println!("the cluster is already up");
@@ -136,40 +134,12 @@ fn make(layout: &Layout, programs: &Programs) -> Result<(), String> {
     ownership::claim(layout)?;
     remove(&layout.logs())?;
     places::make()?;
-    network::make()?;
-    steps.done("network");
-
-    services::configure(layout)?;
-    start(layout, &control_plane::store(layout))?;
+    network::make_fabric()?;
+    services::configure_registry(layout)?;
     start(layout, &services::registry(layout))?;
-    control_plane::certify(layout, programs)?;
-    start(layout, &control_plane::api_server(layout, programs))?;
-    steps.done("certificates");
-
-    NODES.iter().try_for_each(|node| node::found(layout, node))?;
     services::push_pause(layout)?;
-    steps.done("registry, and a container runtime on each node");
-
-    control_plane::await_api_server(layout, programs)?;
-    steps.done("API server");
-
-    for decider in control_plane::deciders(layout, programs) {
-        start(layout, &decider)?;
-    }
-    for node in &NODES {
-        start(layout, &node::kubelet(layout, programs, node))?;
-        start(layout, &node::proxy(layout, programs, node))?;
-    }
-    start(layout, &services::dns(layout, programs))?;
-    let objects = fill(include_str!("templates/objects.yaml"), &[("address", FABRIC_ADDRESS)]);
-    write(&layout.kubernetes("objects.yaml"), objects)?;
-    control_plane::apply(layout, programs, "objects.yaml")?;
-    volumes::make(layout, programs)?;
-    steps.done("storage class and volumes");
-
-    node::await_all(layout, programs)?;
-    steps.done("nodes Ready");
-    services::await_dns(layout)?;
+    steps.done("registry");
+    components::make(layout, programs, |step| steps.done(step))?;
     steps.done("DNS: the cluster is up");
     write(&layout.finished(), programs.note())
 }
@@ -179,37 +149,13 @@ fn clear(layout: &Layout) -> Result<(), String> {
     ownership::check(layout)?;
     remove(&layout.finished())?;
     if ownership::is_claimed() {
-        end_all(layout)?;
-        NODES.iter().try_for_each(cgroups::remove)?;
-        network::remove()?;
+        components::remove(&layout.second())?;
+        components::remove(layout)?;
+        network::remove_namespace(FABRIC)?;
         places::remove()?;
     }
     layout.remains().iter().try_for_each(|path| remove(path))?;
     ownership::forget()
-}
-
-fn end_all(layout: &Layout) -> Result<(), String> {
-    let started: Vec<_> = names(layout).iter().filter_map(|name| running(layout, name)).collect();
-    started.iter().for_each(|process| process.signal("KILL"));
-    for node in &NODES {
-        cgroups::end(node)?;
-        end_outside_of_pods(&node.namespace())?;
-        // A process that was starting when its parent was killed may have joined the cgroup since.
-        cgroups::end(node)?;
-    }
-    let all = "the control plane to exit";
-    until(Duration::from_secs(10), all, || Ok(!started.iter().any(|it| it.runs())))
-}
-
-/// Kills the processes in a node's network namespace: its own and those of host-network pods.
-fn end_outside_of_pods(namespace: &str) -> Result<(), String> {
-    let what = format!("all processes in {} to exit", namespace_file(namespace).display());
-    until(Duration::from_secs(10), &what, || {
-        let mut inside = Process::in_network_of(namespace);
-        inside.retain(|process| process.runs() && process.id() != std::process::id());
-        inside.iter().for_each(|process| process.signal("KILL"));
-        Ok(inside.is_empty())
-    })
 }
 
 /// Recycles released volumes.

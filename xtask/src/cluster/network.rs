@@ -6,56 +6,62 @@ use std::process::{Command, Stdio};
 use serde_json::Value;
 
 use crate::cluster::layout::{
-    FABRIC, FABRIC_ADDRESS, NODES, Node, SERVICES, namespace_file, namespaces, within,
+    Cluster, FABRIC, FABRIC_ADDRESS, Node, namespace_file, namespaces, within,
 };
 use crate::shell;
 
-/// Creates the namespaces, veth pairs and routes.
-pub(super) fn make() -> Result<(), String> {
-    for namespace in namespaces() {
-        shell::output(Command::new("ip").args(["netns", "add", &namespace]))?;
-    }
-    batch(FABRIC, &fabric())?;
-    for node in &NODES {
-        batch(&node.namespace(), &routes(node))?;
-    }
-    for namespace in namespaces() {
-        let mut forward = within(&namespace, "sh");
-        forward.args(["-c", "echo 1 > /proc/sys/net/ipv4/ip_forward"]);
-        shell::output(&mut forward)?;
-    }
-    Ok(())
-}
-
-/// Returns the `ip` commands for the bridge, veth pairs and fabric routes. The API server calls webhooks by Service
-/// address, which the first node's kube-proxy handles.
-fn fabric() -> String {
-    let mut lines = format!(
+/// Creates the fabric and its bridge.
+pub(super) fn make_fabric() -> Result<(), String> {
+    add_namespace(FABRIC)?;
+    let lines = format!(
         "link set lo up\nlink add bridge type bridge\nlink set bridge up\n\
          addr add {FABRIC_ADDRESS}/24 dev bridge\n"
     );
-    for node in &NODES {
+    batch(FABRIC, &lines)
+}
+
+/// Creates the namespaces, veth pairs and routes of a cluster's nodes.
+pub(super) fn make(cluster: &Cluster) -> Result<(), String> {
+    cluster.nodes.iter().try_for_each(|node| add_namespace(&node.namespace()))?;
+    batch(FABRIC, &fabric(cluster))?;
+    cluster.nodes.iter().try_for_each(|node| batch(&node.namespace(), &routes(node, cluster.nodes)))
+}
+
+/// Creates a namespace that forwards packets.
+fn add_namespace(namespace: &str) -> Result<(), String> {
+    shell::output(Command::new("ip").args(["netns", "add", namespace]))?;
+    let mut forward = within(namespace, "sh");
+    shell::output(forward.args(["-c", "echo 1 > /proc/sys/net/ipv4/ip_forward"])).map(drop)
+}
+
+/// Returns the `ip` commands for a cluster's address, veth pairs and routes in the fabric. The address and the routes
+/// may be left from an earlier start. The API server calls webhooks by Service address, which the first node's
+/// kube-proxy handles.
+fn fabric(cluster: &Cluster) -> String {
+    let mut lines = format!("addr replace {}/24 dev bridge\n", cluster.address);
+    for node in cluster.nodes {
         let (namespace, port) = (node.namespace(), node.port());
         lines += &format!(
-            "link add {port} type veth peer name eth0 netns {namespace}\n\
+            "link add {port} address {} type veth peer name eth0 netns {namespace}\n\
              link set {port} master bridge up\n\
-             route add {} via {}\n",
-            node.pods(),
+             route replace {} via {}\n",
+            node.port_mac(),
+            node.pods,
             node.address()
         );
     }
-    lines + &format!("route add {SERVICES} via {}\n", NODES[0].address())
+    lines + &format!("route replace {} via {}\n", cluster.services(), cluster.nodes[0].address())
 }
 
 /// Returns the `ip` commands for a node's address and its routes to other nodes' pods.
-fn routes(node: &Node) -> String {
+fn routes(node: &Node, nodes: &[Node]) -> String {
     let mut lines = format!(
         "link set lo up\naddr add {}/24 dev eth0\nlink set eth0 up\n\
          route add default via {FABRIC_ADDRESS}\n",
         node.address()
     );
-    for other in NODES.iter().filter(|other| *other != node) {
-        lines += &format!("route add {} via {}\n", other.pods(), other.address());
+    for other in nodes.iter().filter(|other| *other != node) {
+        lines += &format!("route add {} via {}\n", other.pods, other.address());
     }
     lines
 }
@@ -104,16 +110,18 @@ pub(super) fn present() -> Vec<String> {
     namespaces().into_iter().filter(|namespace| namespace_file(namespace).exists()).collect()
 }
 
-/// Removes the namespaces, and with them links, routes and rules.
-pub(super) fn remove() -> Result<(), String> {
-    for namespace in present() {
-        // A partly created namespace is a plain file. `ip` fails to unmount it, but still removes it.
-        let deleted = shell::output(Command::new("ip").args(["netns", "delete", &namespace]));
-        if namespace_file(&namespace).exists() {
-            deleted?;
-        }
-    }
-    Ok(())
+/// Removes a node's link and namespace.
+pub(super) fn remove(node: &Node) -> Result<(), String> {
+    // The kernel removes the links of a deleted namespace too late for an immediate restart. The link may not exist.
+    let _ = shell::output(Command::new("ip").args(["-n", FABRIC, "link", "delete", &node.port()]));
+    remove_namespace(&node.namespace())
+}
+
+/// Removes a namespace if it exists, and with it links, routes and rules.
+pub(super) fn remove_namespace(namespace: &str) -> Result<(), String> {
+    // A partly created namespace is a plain file. `ip` fails to unmount it, but still removes it.
+    let deleted = shell::output(Command::new("ip").args(["netns", "delete", namespace]));
+    if namespace_file(namespace).exists() { deleted.map(drop) } else { Ok(()) }
 }
 
 #[cfg(test)]
@@ -121,6 +129,7 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+    use crate::cluster::layout::NODES;
 
     #[test]
     fn a_cable_is_in_unless_somebody_has_pulled_it() {
@@ -133,7 +142,7 @@ mod tests {
 
     #[test]
     fn a_node_knows_the_way_to_the_pods_of_the_others_and_none_to_its_own() {
-        let lines = routes(&NODES[1]);
+        let lines = routes(&NODES[1], &NODES);
         assert!(lines.contains("route add 10.244.1.0/24 via 10.99.0.11\n"), "{lines}");
         assert!(lines.contains("route add 10.244.3.0/24 via 10.99.0.13\n"), "{lines}");
         assert!(!lines.contains("10.244.2.0/24"), "{lines}");

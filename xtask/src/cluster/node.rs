@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use crate::cluster::layout::{FABRIC_ADDRESS, Layout, NODES, Node, REGISTRY, fill};
+use crate::cluster::layout::{Layout, Node, REGISTRY, fill};
 use crate::cluster::process::{Daemon, Place, founder, until};
 use crate::cluster::programs::Programs;
 use crate::cluster::{cgroups, control_plane, places, process};
@@ -39,14 +39,15 @@ fn write_configuration(layout: &Layout, node: &Node) -> Result<(), String> {
         ("folder", &*folder.to_string_lossy()),
         ("pki", &*pki.to_string_lossy()),
         ("namespace", &node.namespace()),
-        ("pods", &node.pods()),
+        ("pods", node.pods),
+        ("dns", &layout.cluster.dns_service()),
         ("registry", REGISTRY),
         ("pause", &pause),
     ];
     let put = |file: PathBuf, template: &str| write(&file, fill(template, &values));
     put(folder.join("kubelet.yaml"), include_str!("templates/kubelet.yaml"))?;
     put(folder.join("containerd.toml"), include_str!("templates/containerd.toml"))?;
-    put(folder.join("resolv.conf"), &format!("nameserver {FABRIC_ADDRESS}\n"))?;
+    put(folder.join("resolv.conf"), &format!("nameserver {}\n", layout.cluster.address))?;
     let network = layout.own(node, places::CNI).join("10-bridge.conflist");
     put(network, include_str!("templates/cni.conflist"))?;
     let registry = layout.own(node, places::REGISTRIES).join(REGISTRY).join("hosts.toml");
@@ -86,7 +87,7 @@ pub(super) fn proxy(layout: &Layout, programs: &Programs, node: &'static Node) -
         programs.path("kube-proxy"),
         format!("--kubeconfig={}", layout.kubernetes("kube-proxy.conf").display()),
         "--proxy-mode=iptables".to_owned(),
-        "--cluster-cidr=10.244.0.0/16".to_owned(),
+        format!("--cluster-cidr={}", layout.cluster.pods),
         format!("--hostname-override={}", node.name),
         "--conntrack-max-per-core=0".to_owned(),
         "--conntrack-tcp-timeout-established=0s".to_owned(),
@@ -119,7 +120,7 @@ fn is_ready(node: &serde_json::Value) -> bool {
 pub(super) fn await_all(layout: &Layout, programs: &Programs) -> Result<(), String> {
     let logs = layout.log("kubelet:NODE");
     until(Duration::from_secs(90), "all nodes to be Ready", || {
-        ready(layout, programs).map(|ready| ready.len() == NODES.len())
+        ready(layout, programs).map(|ready| ready.len() == layout.cluster.nodes.len())
     })
     .map_err(|reason| format!("{reason}\nlogs: {}", logs.display()))
 }

@@ -143,7 +143,7 @@ mod tests {
     use super::*;
 
     fn layout() -> Layout {
-        Layout { state: "/ours".into() }
+        Layout::first("/ours".into())
     }
 
     #[test]

@@ -1,8 +1,45 @@
-//! The cluster's binaries, built from the Go module in `xtask/kubernetes`.
+//! The cluster's binaries, from conda-forge or built from the Go module in `xtask/kubernetes`.
 
 use std::path::PathBuf;
 
 use crate::go_build::{self, Build, Built};
+use crate::parts::conda::{self, Package};
+
+/// Which binaries a new cluster runs.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Origin {
+    /// The packages from conda-forge, if this machine can install them.
+    Prebuilt,
+    /// The newer version that the Go module requires.
+    Source,
+}
+
+const SERVER: Package = Package {
+    name: "kubernetes-server",
+    version: "1.34.3",
+    build: "h6950dcc_0",
+    sha256: "631a0431adb3dde7c9599b4dc0f8b8b2c53d2c7bb3b1dc558f66adef0024c907",
+};
+
+const PREBUILT: [Package; 4] = [
+    SERVER,
+    Package {
+        name: "kubernetes-node",
+        sha256: "d1f62e267993e810823d9feecd9937b0295115d285a703e345630a9df4131c16",
+        ..SERVER
+    },
+    Package {
+        name: "kubernetes-client",
+        sha256: "1d64241b9bc5bd6513094543b98e19ce80918b9df392cee6e001aebaafadcc8e",
+        ..SERVER
+    },
+    Package {
+        name: "coredns",
+        version: "1.8.4",
+        build: "ha8f183a_0",
+        sha256: "c08a38880c25d4e5ac2be81f308530d3be55a25b7ee6cbeea67552a449273c7e",
+    },
+];
 
 const PACKAGES: [&str; 8] = [
     "k8s.io/kubernetes/cmd/kube-apiserver",
@@ -47,8 +84,14 @@ impl Programs {
     }
 }
 
-/// Returns the binaries, building them unless they are cached.
-pub(super) fn ready() -> Result<Programs, String> {
+/// Returns the binaries, fetching or building them unless they are cached.
+pub(super) fn ready(origin: Origin) -> Result<Programs, String> {
+    if origin == Origin::Prebuilt
+        && let Some(folder) = conda::install("kubernetes", &PREBUILT)?
+    {
+        let (checksum, version) = (SERVER.sha256.to_owned(), format!("v{}", SERVER.version));
+        return Ok(Programs { folder, checksum, version });
+    }
     let version = version(&go_build::read("kubernetes/go.mod")?)?;
     let build = Build {
         name: "kubernetes".to_owned(),

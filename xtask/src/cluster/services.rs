@@ -4,24 +4,24 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use crate::cluster::control_plane;
-use crate::cluster::layout::{FABRIC, FABRIC_ADDRESS, Layout, NODES, REGISTRY, fill, within};
+use crate::cluster::layout::{FABRIC, Layout, REGISTRY, fill, within};
 use crate::cluster::process::{Daemon, until, until_succeeds};
 use crate::cluster::programs::Programs;
 use crate::shell::write;
 use crate::{image, shell};
 
-/// Writes the configuration of the registry and CoreDNS.
-pub(super) fn configure(layout: &Layout) -> Result<(), String> {
+/// Writes the configuration of the registry.
+pub(super) fn configure_registry(layout: &Layout) -> Result<(), String> {
     let folder = layout.state.join("registry");
+    let values = [("folder", &*folder.to_string_lossy()), ("registry", REGISTRY)];
+    write(&registry_configuration(layout), fill(include_str!("templates/registry.yaml"), &values))
+}
+
+/// Writes the configuration of CoreDNS.
+pub(super) fn configure_dns(layout: &Layout) -> Result<(), String> {
     let kubeconfig = layout.kubernetes("super-admin.conf");
-    let values = [
-        ("folder", &*folder.to_string_lossy()),
-        ("registry", REGISTRY),
-        ("address", FABRIC_ADDRESS),
-        ("kubeconfig", &*kubeconfig.to_string_lossy()),
-    ];
-    let registry = fill(include_str!("templates/registry.yaml"), &values);
-    write(&registry_configuration(layout), registry)?;
+    let values =
+        [("address", layout.cluster.address), ("kubeconfig", &kubeconfig.to_string_lossy())];
     write(&dns_configuration(layout), fill(include_str!("templates/Corefile"), &values))
 }
 
@@ -47,14 +47,16 @@ pub(super) fn dns(layout: &Layout, programs: &Programs) -> Daemon {
 
 /// Waits until a node gets an answer from DNS by the address of its Service.
 pub(super) fn await_dns(layout: &Layout) -> Result<(), String> {
+    let node = &layout.cluster.nodes[0];
+    let (dns, api) = (layout.cluster.dns_service(), layout.cluster.api_service());
     until_succeeds(Duration::from_secs(30), "the cluster's DNS", || {
-        let mut ask = within(&NODES[0].namespace(), "sh");
-        let dig = "dig +short +time=1 +tries=1 @10.96.0.10 kubernetes.default.svc.cluster.local";
-        ask.args(["-c", &format!("{dig} | grep -qx 10.96.0.1")]);
+        let mut ask = within(&node.namespace(), "sh");
+        let dig = "dig +short +time=1 +tries=1 kubernetes.default.svc.cluster.local";
+        ask.args(["-c", &format!("{dig} @{dns} | grep -qx {api}")]);
         ask
     })
     .map_err(|reason| {
-        let logs = [layout.log("coredns"), layout.log(&format!("kube-proxy:{}", NODES[0].name))];
+        let logs = [layout.log("coredns"), layout.log(&format!("kube-proxy:{}", node.name))];
         format!("{reason}\nlogs: {} and {}", logs[0].display(), logs[1].display())
     })
 }

@@ -5,18 +5,15 @@ use std::path::Path;
 use serde_json::{Value, json};
 
 use crate::cluster::control_plane::{apply, kubectl};
-use crate::cluster::layout::{Layout, NODES, Node};
+use crate::cluster::layout::{Layout, Node};
 use crate::cluster::programs::Programs;
 use crate::shell::{self, fault, remove, write};
-
-/// How many volumes a node has: enough for all clusters of a test run, one after another.
-const A_NODE: usize = 80;
 
 /// Creates all missing volumes.
 pub(super) fn make(layout: &Layout, programs: &Programs) -> Result<(), String> {
     let mut offers = Vec::new();
-    for node in &NODES {
-        for number in 0..A_NODE {
+    for node in layout.cluster.nodes {
+        for number in 0..layout.cluster.volumes_per_node {
             let folder = layout.volumes(node).join(format!("{number:02}"));
             empty(&folder)?;
             offers.push(offer(node, number, &folder));
@@ -40,8 +37,8 @@ pub(super) fn renew(layout: &Layout, programs: &Programs) -> Result<Vec<String>,
     delete.args(["delete", "persistentvolume", "--wait"]).args(&released);
     shell::output(&mut delete)?;
     let mut offers = Vec::new();
-    for node in &NODES {
-        for number in 0..A_NODE {
+    for node in layout.cluster.nodes {
+        for number in 0..layout.cluster.volumes_per_node {
             if released.contains(&name(node, number)) {
                 let folder = layout.volumes(node).join(format!("{number:02}"));
                 remove(&folder)?;

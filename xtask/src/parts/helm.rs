@@ -1,9 +1,20 @@
-//! Helm, built from source because none of the registries in use has an official package.
+//! Helm, from conda-forge or else built from source.
 
 use crate::go_build::Build;
+use crate::parts::conda::{self, Package};
 
-/// Builds Helm unless it is cached, and installs it where tests look for it.
+const PREBUILT: Package = Package {
+    name: "kubernetes-helm",
+    version: "4.2.0",
+    build: "h519d9b9_0",
+    sha256: "3ffe57d53a8e727ac8c896efad0c2cd334bda2aa9d79332a0b63beccbbff693b",
+};
+
+/// Installs Helm where tests look for it.
 pub(crate) fn fetch() -> Result<(), String> {
+    if let Some(programs) = conda::install("helm", &[PREBUILT])? {
+        return super::link(&programs, "helm");
+    }
     let build = Build {
         name: "helm".to_owned(),
         what: "Helm (once; some minutes)".to_owned(),

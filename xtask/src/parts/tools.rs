@@ -2,8 +2,8 @@
 
 use super::debian::{self, Debian};
 use super::{
-    AGE, BIND, CURL, DIG, DPKG, OPENSSL, PIP, POWERDNS, POWERDNS_ZONES, REGISTRY, SKOPEO, SOFTHSM,
-    VENV,
+    AGE, BIND, CURL, DIG, DPKG, OPENSSH, OPENSSL, PIP, POWERDNS, POWERDNS_ZONES, REGISTRY, SKOPEO,
+    SOFTHSM, VENV,
 };
 
 /// A selection of tests. Each entry is a test binary, as `PACKAGE/TARGET`, and a prefix of test names in it.
@@ -18,7 +18,7 @@ pub(crate) struct Tool {
 
 const PACKAGE_UPGRADE: (&str, &str) = ("e2e/local", "packages::a_package_is_upgraded");
 
-pub(crate) const TOOLS: [Tool; 10] = [
+pub(crate) const TOOLS: [Tool; 11] = [
     Tool {
         packages: &[CURL],
         tests: &[
@@ -37,13 +37,11 @@ pub(crate) const TOOLS: [Tool; 10] = [
     },
     Tool { packages: &[VENV], tests: &[("e2e/local", "packages::pip_installs"), PACKAGE_UPGRADE] },
     Tool { packages: &[DPKG], tests: &[("e2e/local", "packages::dpkg_installs"), PACKAGE_UPGRADE] },
+    Tool { packages: &[OPENSSH], tests: &[("e2e/local", "delivery::team::two_people")] },
     Tool { packages: &[DIG], tests: &[("e2e/local", "dns::")] },
     Tool {
         packages: &[AGE],
-        tests: &[
-            ("e2e/local", "keys::exported_shares"),
-            ("e2e/local", "rekeys::rewrap_encrypts"),
-        ],
+        tests: &[("e2e/local", "keys::exported_shares"), ("e2e/local", "rekeys::rewrap_encrypts")],
     },
     Tool { packages: &[SOFTHSM], tests: &[("keys/module", "")] },
     Tool {

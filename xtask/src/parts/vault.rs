@@ -1,15 +1,22 @@
-//! HashiCorp Vault, built from source because the registries in use have no package. Its licence (BUSL-1.1) lets us
-//! test with it, but not redistribute it.
+//! HashiCorp Vault, from conda-forge or else built from source. Its licence (BUSL-1.1) lets us test with it, but not
+//! redistribute it.
 
 use std::path::PathBuf;
 
 use crate::go_build::Build;
-use crate::parts::folder;
+use crate::parts::conda::{self, Package};
+use crate::parts::{folder, link};
+use crate::shell::write;
 
 /// The versions that soak tests and benchmarks upgrade between.
 pub(crate) const VERSIONS: [&str; 2] = ["1.21.0", "1.21.1"];
-/// The only version that tests use, since each takes minutes to build.
-const OF_TESTS: &str = "1.21.1";
+/// The version that the other tests use. Without it they use the last of [`VERSIONS`].
+const PREBUILT: Package = Package {
+    name: "vault",
+    version: "1.21.4",
+    build: "hfc2019e_0",
+    sha256: "bf36e0d86fe7df75851955037453084268d7209286ed57fb0f19c5c53b6dc1e4",
+};
 
 /// Returns the path of a built version.
 pub(crate) fn program(version: &str) -> PathBuf {
@@ -23,12 +30,18 @@ fn folder_of(version: &str) -> String {
 
 /// Builds all versions that are not cached, and installs them where tests look for them.
 pub(crate) fn build() -> Result<(), String> {
+    for_tests()?;
     VERSIONS.iter().try_for_each(|version| build_for_version(version).placed(&folder_of(version)))
 }
 
-/// Builds only the version that tests need.
+/// Installs one version, and records which one for the tests.
 pub(crate) fn for_tests() -> Result<(), String> {
-    build_for_version(OF_TESTS).placed(&folder_of(OF_TESTS))
+    let [.., built] = VERSIONS;
+    let version = match conda::install("vault", &[PREBUILT])? {
+        Some(programs) => link(&programs, &folder_of(PREBUILT.version)).map(|()| PREBUILT.version),
+        None => build_for_version(built).placed(&folder_of(built)).map(|()| built),
+    };
+    write(&folder().join("vault-version"), version?)
 }
 
 /// Returns the build of one version.

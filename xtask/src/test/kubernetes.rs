@@ -21,7 +21,7 @@ pub(super) fn unavailable() -> Option<String> {
     cluster::require().err().or_else(|| (!parts::can_install()).then(|| without_apt.to_owned()))
 }
 
-/// Builds Kubernetes and Helm, unless they are cached.
+/// Fetches or builds Kubernetes and Helm, unless they are cached.
 pub(super) fn build() -> Result<(), String> {
     cluster::build()?;
     parts::helm::fetch()
@@ -29,7 +29,7 @@ pub(super) fn build() -> Result<(), String> {
 
 /// Runs the tests. If the cluster is not up, starts it first and removes it afterwards.
 pub(super) fn run() -> Result<(), String> {
-    on_the_cluster(|tests| {
+    on_the_cluster(&["up"], |tests| {
         // The tests of the API server client.
         tests.run("real_cluster", &["--test-threads=4"])?;
         // The tests limit their own concurrency according to CPU load.
@@ -42,16 +42,19 @@ pub(super) fn run() -> Result<(), String> {
 pub(super) fn soak(name: &str) -> Result<(), String> {
     // A test starts it, and nothing can be fetched where tests run.
     cluster::policy_enforcer()?;
-    on_the_cluster(|tests| {
+    on_the_cluster(&["up", "--from-source"], |tests| {
         let tests = tests.with_the_released_program()?;
         let name = format!("soak::{name}");
         tests.run("kubernetes", &[&name, "--nocapture", "--test-threads=1"])
     })
 }
 
-fn on_the_cluster(work: impl FnOnce(Tests) -> Result<(), String>) -> Result<(), String> {
+fn on_the_cluster(
+    up: &[&str],
+    work: impl FnOnce(Tests) -> Result<(), String>,
+) -> Result<(), String> {
     let was_up = cluster::is_up();
-    cluster::run(&["up"])?;
+    cluster::run(up)?;
     let worked = Tests::ready().and_then(work);
     if was_up { worked } else { worked.and(cluster::run(&["down"])) }
 }

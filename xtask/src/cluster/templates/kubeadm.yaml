@@ -1,13 +1,13 @@
 apiVersion: kubeadm.k8s.io/v1beta4
 kind: InitConfiguration
-localAPIEndpoint: {advertiseAddress: {{address}}, bindPort: 6443}
+localAPIEndpoint: {advertiseAddress: {{address}}, bindPort: {{port}}}
 nodeRegistration: {name: fabric, criSocket: "unix:///run/containerd/containerd.sock"}
 ---
 apiVersion: kubeadm.k8s.io/v1beta4
 kind: ClusterConfiguration
 certificatesDir: {{pki}}
 clusterName: vaultyard-test
-controlPlaneEndpoint: {{address}}:6443
+controlPlaneEndpoint: {{address}}:{{port}}
 encryptionAlgorithm: ECDSA-P256
 kubernetesVersion: {{version}}
-networking: {dnsDomain: cluster.local, serviceSubnet: {{services}}, podSubnet: 10.244.0.0/16}
+networking: {dnsDomain: cluster.local, serviceSubnet: {{services}}, podSubnet: {{pods}}}

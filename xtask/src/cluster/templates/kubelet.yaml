@@ -4,7 +4,7 @@ authentication: {anonymous: {enabled: false}, webhook: {enabled: true}, x509: {c
 authorization: {mode: Webhook}
 cgroupDriver: cgroupfs
 cgroupRoot: /{{namespace}}
-clusterDNS: [10.96.0.10]
+clusterDNS: [{{dns}}]
 clusterDomain: cluster.local
 containerRuntimeEndpoint: unix:///run/containerd/containerd.sock
 # Both are as the machine has them.
@@ -20,5 +20,7 @@ resolvConf: {{folder}}/resolv.conf
 nodeStatusUpdateFrequency: 5s
 # By default a container that ended some times is away for up to five minutes; tests end many.
 crashLoopBackOff: {maxContainerRestartPeriod: 1s}
+# The setting above requires this gate, which is off by default before Kubernetes 1.35.
+featureGates: {KubeletCrashLoopBackOffMax: true}
 # By default a Secret or ConfigMap that changes comes to the pods that read it after a minute or more.
 syncFrequency: 10s

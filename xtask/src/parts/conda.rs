@@ -1,0 +1,52 @@
+//! Prebuilt programs from conda-forge. They replace source builds that take about ten minutes each.
+
+use std::path::PathBuf;
+use std::process::Command;
+
+use serde_json::Value;
+
+use crate::parts::folder;
+use crate::shell::{self, fault, remove, write};
+
+/// A package for Linux on x86-64.
+pub(crate) struct Package {
+    pub(crate) name: &'static str,
+    pub(crate) version: &'static str,
+    pub(crate) build: &'static str,
+    pub(crate) sha256: &'static str,
+}
+
+/// The file that lists the verified packages of a complete installation.
+const ORIGIN: &str = "origin";
+
+/// Installs the packages unless they are present, and returns the directory of their programs. Returns `None` if this
+/// machine has no `micromamba` or another architecture.
+pub(crate) fn install(name: &str, packages: &[Package]) -> Result<Option<PathBuf>, String> {
+    let prefix = folder().join("conda").join(name);
+    let origin: String = packages.iter().map(|package| format!("{}\n", package.sha256)).collect();
+    if std::fs::read_to_string(prefix.join(ORIGIN)).is_ok_and(|noted| noted == origin) {
+        return Ok(Some(prefix.join("bin")));
+    }
+    let has_micromamba = shell::output(Command::new("micromamba").arg("--version")).is_ok();
+    if !has_micromamba || std::env::consts::ARCH != "x86_64" {
+        return Ok(None);
+    }
+    eprintln!("fetching {name} from conda-forge");
+    remove(&prefix)?;
+    let mut create = Command::new("micromamba");
+    create.args(["create", "--quiet", "--yes", "--no-deps", "--override-channels"]);
+    create.args(["--channel", "conda-forge", "--prefix"]).arg(&prefix);
+    create.args(packages.iter().map(|it| format!("{}={}={}", it.name, it.version, it.build)));
+    shell::output(&mut create)?;
+    for Package { name, version, build, sha256 } in packages {
+        // micromamba has verified the download against the checksum in this record.
+        let path = prefix.join(format!("conda-meta/{name}-{version}-{build}.json"));
+        let record = std::fs::read(&path).map_err(|error| fault(&path, &error))?;
+        let record: Value = serde_json::from_slice(&record).map_err(|error| error.to_string())?;
+        if record["sha256"] != *sha256 {
+            return Err(format!("cannot use {name} {version}: its SHA-256 is not {sha256}"));
+        }
+    }
+    write(&prefix.join(ORIGIN), origin)?;
+    Ok(Some(prefix.join("bin")))
+}
