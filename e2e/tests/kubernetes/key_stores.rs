@@ -213,7 +213,7 @@ fn an_identity_of_age_that_comes_later_than_the_cluster() {
     hand_in(&cluster, &secret, &[&identity]);
     let up = cluster.up(&[]);
     assert_eq!(up.code, Some(0), "{up:#?}\n{}", cluster.all_there_is());
-    assert!(!up.stderr.contains("beside data") && !up.stderr.contains(&note), "{up:#?}");
+    assert!(!up.stderr.contains("stored with data") && !up.stderr.contains(&note), "{up:#?}");
     keeps(&cluster, "\"age/");
     comes_to_another_identity(&cluster, recipient.trim());
 }

@@ -5,8 +5,8 @@ use std::thread::scope;
 use std::time::Duration;
 
 use rustix::process::Signal;
-use vaultyard_e2e::kubernetes::{Container, Kube, Machines, SINGLE, image};
-use vaultyard_e2e::{Said, journal, wait_until_logged};
+use vaultyard_e2e::kubernetes::{BRIDGE, Container, Kube, Machines, SINGLE, image};
+use vaultyard_e2e::{Cluster, Google, Home, Said, journal, vault_version, wait_until_logged};
 
 use crate::changes::rollouts::{declared, versions};
 
@@ -32,13 +32,14 @@ pub(crate) fn a_field_that_was_added_with_kubectl_is_removed(cluster: &Kube) {
 
 pub(crate) fn a_deleted_login_is_named_and_repaired(cluster: &Kube) {
     // Disabling the auth method also revokes the token that asks for it.
-    let _ = as_administrator(cluster, "bao auth disable cert");
+    let _ =
+        as_administrator(cluster, "bao auth disable cert; bao auth disable vaultyard-kubernetes");
     cluster.wait_for("explained", |status| {
         status.reason.contains("auth/cert") && status.reason.contains("keys repair-login")
     });
     let _ = cluster.vaultyard(&["keys", "repair-login"]).done();
-    cluster.wait_until_ready();
     let _ = as_administrator(cluster, "bao secrets list").done();
+    cluster.wait_until_ready();
 }
 
 pub(crate) fn a_leader_that_cannot_write_its_audit_file_hands_over(cluster: &Kube) {
@@ -131,4 +132,29 @@ fn three_servers_roll_back_to_the_old_minor_and_its_snapshot() {
     let _ = as_administrator(&cluster, "bao write kv/since v=1").done();
     let _ = cluster.vaultyard(&restore).done();
     let _ = as_administrator(&cluster, "bao read kv/since").done();
+}
+
+/// No server container is created, so the test needs no Vault image.
+#[test]
+fn no_server_starts_on_the_data_bucket_of_another_cluster() {
+    let _machines = Machines::shared();
+    let (google, version) = (Google::start(BRIDGE.into()), vault_version());
+    let shared = google.shared_by_servers();
+    let spec =
+        format!("  servers: {{software: vault, version: {version}, replicas: 1, {shared}}}\n");
+    let home = Home::new();
+    home.has_vault(&version);
+    let header = "apiVersion: vaultyard.dev/v1alpha1\nkind: VaultCluster\nmetadata: {name: first}";
+    let _ = home.write("vaultyard.yaml", &format!("{header}\nspec:\n{spec}"));
+    let state = home.state().display().to_string();
+    let _owner = Cluster::from_parts(home, &[]);
+
+    let cluster = Kube::declared(&spec);
+    assert_ne!(cluster.up_within("5s", &[]).code, Some(0));
+    cluster.wait_for("the owner is named", |status| status.reason.contains(&state));
+    let pod = cluster.object(&["pod", &cluster.server(0)]).unwrap();
+    let server = &pod["status"]["containerStatuses"][0];
+    assert!(server["containerID"].is_null(), "{server:#}");
+    let adopted = cluster.vaultyard(&["keys", "adopt", "--yes", cluster.name()]).done();
+    assert!(adopted.contains("This cluster now owns"), "{adopted}");
 }

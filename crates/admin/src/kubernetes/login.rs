@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use tokio::task::JoinSet;
+use tokio::time::{Instant, sleep};
 use vaultyard_certificates::tls::client_config;
 use vaultyard_controllers::trust;
 use vaultyard_model::access::{SERVICE_ACCOUNT_MOUNT, ServiceIdentity};
@@ -24,6 +25,8 @@ use crate::{AdminSession, Endpoint};
 
 /// The timeout for the login request. A proxy may hold it until there is a leader.
 const DEADLINE: Duration = Duration::from_secs(30);
+/// How long an unsealer may take to configure ServiceAccount logins again. It checks them every 30 s.
+const RECONFIGURED: Duration = Duration::from_secs(60);
 
 /// Returns the Ingress or Gateway address, and whether it serves a certificate from the cluster's own CA.
 pub fn external_address(cluster: &Cluster) -> Option<(String, bool)> {
@@ -77,6 +80,22 @@ pub async fn as_administrator<T>(
     tokio::select! {
         done = done => done,
         failure = forward.run() => Err(failure),
+    }
+}
+
+/// Waits until the administrator can log in. The leader's unsealer configures a restored auth method at its next check.
+pub async fn until_possible(cluster: &ClusterHandle) -> Result<(), Failure> {
+    let deadline = Instant::now() + RECONFIGURED;
+    loop {
+        let tried = as_administrator(cluster, async |client, login| {
+            client.with_token(&login.token).revoke_self().await.ok();
+        });
+        match tried.await {
+            // This user may not log in at all.
+            Err(failure) if failure.kind() == Kind::Refused => return Ok(()),
+            Err(_) if Instant::now() < deadline => sleep(Duration::from_secs(1)).await,
+            result => return result,
+        }
     }
 }
 

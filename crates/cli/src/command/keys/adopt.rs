@@ -4,6 +4,7 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use vaultyard_admin::kubernetes::exec;
+use vaultyard_controllers::key_store;
 use vaultyard_daemon as local;
 use vaultyard_model::ClusterName;
 use vaultyard_runtime::failure::{Failure, bad_input, failed};
@@ -34,14 +35,23 @@ pub(super) async fn on_this_machine(
     output::data(adopted.map_err(failed)?).map(|()| ExitCode::SUCCESS)
 }
 
-/// Runs in a server's pod, which has the credentials for the stores.
+/// Runs in a server's pod, which has the credentials for the stores. No pod starts while the data bucket has another
+/// owner, so that case needs the user's credentials.
 pub(super) async fn on_kubernetes(common: &Common, yes: Option<&str>) -> Result<ExitCode, Failure> {
     let found = common.cluster().await?;
-    let name = found.document().await?.cluster.name;
-    confirm(&name, yes)?;
-    let first = name.server(0);
-    let said = exec::run(&found.api, (&found.names, first.as_str()), &["adopt"], None).await?;
-    output::data(said.expose_text().unwrap_or_default().trim_end()).map(|()| ExitCode::SUCCESS)
+    let cluster = found.document().await?.cluster;
+    confirm(&cluster.name, yes)?;
+    let first = cluster.name.server(0);
+    let report = match exec::run(&found.api, (&found.names, first.as_str()), &["adopt"], None).await
+    {
+        Ok(printed) => printed.expose_text().unwrap_or_default().to_owned(),
+        Err(_) if cluster.servers.bucket.is_some() => {
+            let stores = key_store::stores_from_outside(&found.api, &cluster).await?;
+            stores.adopt().await.map_err(failed)?
+        }
+        Err(failure) => return Err(failure),
+    };
+    output::data(report.trim_end()).map(|()| ExitCode::SUCCESS)
 }
 
 fn confirm(cluster: &ClusterName, yes: Option<&str>) -> Result<(), Failure> {

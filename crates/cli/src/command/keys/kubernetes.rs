@@ -5,7 +5,7 @@ use std::path::Path;
 use std::process::ExitCode;
 use std::sync::Arc;
 
-use vaultyard_admin::kubernetes::exec;
+use vaultyard_admin::kubernetes::{exec, login};
 use vaultyard_api::keys::MadeRootToken;
 use vaultyard_api::operation::Work;
 use vaultyard_controllers::{declared, key_store};
@@ -76,6 +76,7 @@ pub(crate) async fn run(common: &Common, keys: &Keys) -> Result<ExitCode, Failur
             let status = found.status().await?;
             let at = (&found.names, root_token::leader(&status)?);
             exec::run(&found.api, at, &["repair-login"], None).await?;
+            login::until_possible(&found).await?;
             root_token::repaired(common)
         }
         Keys::GenerateRoot { yes } => generate_root(common, yes.as_deref()).await,
