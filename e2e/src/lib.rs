@@ -30,6 +30,7 @@ pub mod plugins;
 mod processes;
 mod released;
 mod status;
+mod team;
 pub mod verdict;
 mod wait;
 
@@ -45,4 +46,5 @@ pub use https::{Access, Answer, Client, NoAnswer, Tls};
 pub use outside::Outside;
 pub use processes::Processes;
 pub use status::{Certificate, Condition, Controller, Server, Status};
+pub use team::Team;
 pub use wait::{wait, wait_until_logged};

@@ -13,6 +13,7 @@ pub mod held_requests;
 mod import;
 pub mod install;
 pub mod login;
+mod observe;
 pub mod operations;
 mod plan;
 pub mod plugins;
@@ -47,7 +48,7 @@ use vaultyard_vault::verification::replay::Replayed;
 use self::connect::ClusterHandle;
 use crate::{
     AdminSession, Applied, ApplyRequest, ClusterAdmin, Declared, DestroyOptions, DestroyPlan,
-    Endpoint, KubernetesLocation, Location, Plan, Protection, RestorePlan, Result,
+    Endpoint, KubernetesLocation, Location, Observation, Plan, Protection, RestorePlan, Result,
 };
 
 /// A cluster on Kubernetes.
@@ -84,6 +85,10 @@ impl ClusterAdmin for Kubernetes {
 
     async fn status(&self) -> Result<Status> {
         self.cluster().await?.status().await
+    }
+
+    async fn observe(&self, cluster: &Cluster) -> Result<Observation> {
+        observe::observe(self, cluster).await
     }
 
     async fn declared(&self) -> Result<Declared> {

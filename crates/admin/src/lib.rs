@@ -9,6 +9,7 @@ pub mod images;
 pub mod kubernetes;
 pub mod local;
 mod location;
+mod observation;
 mod plan;
 mod request;
 mod rollback;
@@ -32,8 +33,9 @@ use vaultyard_vault::verification::replay::Replayed;
 
 pub use endpoint::{AdminSession, Endpoint};
 pub use location::{Caller, DELIVERY_VARIABLE, KubernetesLocation, Location};
+pub use observation::{Activity, Observation};
 pub use plan::{DestroyPlan, Plan, RestorePlan};
-pub use request::{Applied, ApplyRequest, DestroyOptions, Protection, ServerChange};
+pub use request::{Applied, ApplyRequest, DestroyOptions, Protection, ServerChange, Takeover};
 pub use rollback::Declared;
 pub use saved_plan::SavedPlan;
 pub use servers::refuse_unknown_server;
@@ -63,6 +65,9 @@ pub trait ClusterAdmin {
     async fn status_with_snapshots(&self) -> Result<Status> {
         self.status().await
     }
+
+    /// Returns the identity and the state of the cluster with this name and namespace, which need not exist.
+    async fn observe(&self, cluster: &Cluster) -> Result<Observation>;
 
     /// Returns the current document, and what is needed to undo the last change.
     async fn declared(&self) -> Result<Declared>;

@@ -5,6 +5,7 @@ mod copy;
 mod destroy;
 mod guard;
 mod import;
+mod observe;
 mod plan;
 mod rekey;
 mod restore;
@@ -35,7 +36,7 @@ pub use self::start::until_restarted;
 use crate::endpoint::refuse_login_to_copy;
 use crate::{
     AdminSession, Applied, ApplyRequest, Caller, ClusterAdmin, Declared, DestroyOptions,
-    DestroyPlan, Endpoint, Location, Plan, Protection, RestorePlan, Result,
+    DestroyPlan, Endpoint, Location, Observation, Plan, Protection, RestorePlan, Result,
 };
 
 /// The timeout for listing the snapshots in a bucket.
@@ -96,6 +97,10 @@ impl ClusterAdmin for Local {
         let snapshots =
             stored.ok().and_then(Result::ok).map(|all| all.into_iter().map(listed).collect());
         Ok(Status { snapshots, ..status })
+    }
+
+    async fn observe(&self, _: &Cluster) -> Result<Observation> {
+        observe::observe(self).await
     }
 
     async fn declared(&self) -> Result<Declared> {

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use vaultyard_daemon::document::{find, named_or_default};
+use vaultyard_daemon::document::{file_for, find, named_or_default};
 use vaultyard_daemon::state;
 use vaultyard_manifest::{Target, with_namespace};
 use vaultyard_model::Namespace;
@@ -61,6 +61,14 @@ impl Location {
             }
             (_, None) => self.place("the built-in document", document::built_in(self.target())?),
         }
+    }
+
+    /// Returns the user's file that a change should be written to: the given one, else `./vaultyard.yaml`.
+    pub fn file(&self, named: Option<&Path>) -> Result<Option<PathBuf>> {
+        Ok(match self {
+            Self::Local(directory) => file_for(named, &state::folder(directory.as_deref())?),
+            Self::Kubernetes(_) => named_or_default(named),
+        })
     }
 
     /// Sets the namespace of a document, if the location has one. `name` identifies the document in errors.

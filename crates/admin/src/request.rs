@@ -21,8 +21,8 @@ pub struct ApplyRequest {
     pub document: Document,
     /// The images to run on Kubernetes.
     pub images: ImageOptions,
-    /// Whether to adopt Kubernetes objects that have another owner.
-    pub adopt: bool,
+    /// What to take from other managers on Kubernetes.
+    pub takeover: Takeover,
     /// Whether to take a snapshot before a version change.
     pub snapshot: bool,
     /// How long to wait until the cluster is ready.
@@ -37,7 +37,15 @@ impl ApplyRequest {
     /// Creates a request that takes a snapshot before a version change and adopts nothing.
     pub fn new(document: Document, images: ImageOptions, timeout: Duration) -> Self {
         let admitted = OnceCell::new();
-        Self { document, images, adopt: false, snapshot: true, timeout, edit: None, admitted }
+        Self {
+            document,
+            images,
+            takeover: Takeover::Nothing,
+            snapshot: true,
+            timeout,
+            edit: None,
+            admitted,
+        }
     }
 
     /// Creates a request for images that a cluster already runs, or that were admitted before.
@@ -54,6 +62,24 @@ impl ApplyRequest {
     /// Writes the document to the user's file, if there is one to edit.
     pub(crate) fn edit_file(&self) -> Result<()> {
         self.edit.as_ref().map_or(Ok(()), |edit| edit.make(&self.document.text))
+    }
+}
+
+/// What an apply takes from other managers on Kubernetes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Takeover {
+    /// Nothing: a conflict is an error.
+    Nothing,
+    /// The fields of Vaultyard's own objects, such as one that `kubectl edit` changed.
+    Fields,
+    /// Also the objects that have another owner.
+    Objects,
+}
+
+impl Takeover {
+    /// Returns the meaning of `--adopt`.
+    pub fn from_flag(adopt: bool) -> Self {
+        if adopt { Self::Objects } else { Self::Nothing }
     }
 }
 

@@ -52,16 +52,46 @@ fn for_pipeline_error(error: &PipelineError) -> Option<String> {
     use PipelineError as E;
     let advice = match error {
         E::NoImages => "set spec.images in the pipeline, or pass --image and --server-image",
-        E::NoAuthor => "pass --author",
+        E::NoAuthor => "pass --author, or commit the files to Git",
+        E::Outdated(newest, _) => {
+            return Some(format!(
+                "nothing was changed; update this checkout, for example with `git pull`. If these files are meant to \
+                 replace that release, run `vaultyard deliver --supersede {newest}`"
+            ));
+        }
+        E::Superseded(_, newest) => {
+            return Some(format!(
+                "run `vaultyard releases show {newest}` to review the newest release; to return to an earlier one, \
+                 revert the files and deliver them"
+            ));
+        }
+        E::OtherCluster { environment, id, .. } => {
+            return Some(format!(
+                "nothing was changed; run the command on the machine or with the context that has this cluster. If \
+                 {environment} is meant to use another cluster or an empty one, add `replacesCluster: \"{id}\"` to it in \
+                 the pipeline"
+            ));
+        }
+        E::Abandoned(name) => {
+            return Some(format!(
+                "if you renamed it, add `renamedFrom: {name}` to the environment; to stop managing it, add \
+                 `removed: [{name}]` to the pipeline's spec"
+            ));
+        }
+        E::ExceptionNeedsApprovals(release, environment) => {
+            return Some(format!(
+                "each approver runs `vaultyard approve {release} --environment {environment} --exception --reason TEXT`"
+            ));
+        }
         E::NoRelease(_) | E::Ambiguous(_) => {
-            "`vaultyard deliver` prints the newest release, and `vaultyard history` lists earlier ones"
+            "`vaultyard releases` shows the newest release, and `vaultyard history` lists earlier ones"
         }
         E::DoesNotCount(Refused { why: Refusal::UnknownKey, .. }) => {
             "a new key counts only after the current approvers have approved the release that adds it"
         }
         E::WhichEnvironment(_) => "select one with --environment",
         E::NeverVerified { .. } => {
-            "use `vaultyard promote` to deploy another release; approvals still apply"
+            "to deploy another release, change the files and run `vaultyard deliver`"
         }
         E::NoRollback { environment, restores: true, .. } => {
             return Some(format!(
@@ -70,13 +100,11 @@ fn for_pipeline_error(error: &PipelineError) -> Option<String> {
         }
         E::NeedsMaintenance(environment) => {
             return Some(format!(
-                "run `vaultyard approve maintenance --environment {environment} --key SSH_KEY --reason TEXT \
+                "run `vaultyard approve maintenance --environment {environment} --reason TEXT \
                  --valid-for 1h`, then `vaultyard maintenance {environment}`"
             ));
         }
-        E::NoMaintenance(..) => {
-            "run `vaultyard approve maintenance --key SSH_KEY --reason TEXT --valid-for 1h`"
-        }
+        E::NoMaintenance(..) => "run `vaultyard approve maintenance --reason TEXT --valid-for 1h`",
         E::Untrusted(_, Untrusted::Unsigned | Untrusted::Stranger(_)) => {
             "if you have just changed spec.signing or its signers, run `vaultyard history sign` to sign the logs as they are"
         }

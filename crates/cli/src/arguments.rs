@@ -19,7 +19,8 @@ use vaultyard_model::Version;
 
 pub(crate) use certificates::{Certificates, CertificatesCommand};
 pub(crate) use delivery::{
-    Approve, Deliver, History, HistoryCommand, Maintenance, PipelineFile, Promote, Rollback,
+    Approve, Deliver, History, HistoryCommand, Maintenance, Promote, Reject, Releases,
+    ReleasesCommand, Rollback, Signature,
 };
 pub(crate) use dns::{Dns, DnsCommand, DnsNaming, DnsOwnership, DnsPlan, DnsPolicy};
 pub(crate) use keys::{Keys, TakeOver};
@@ -44,6 +45,9 @@ Examples:
   vaultyard login                  get a token for one hour
   vaultyard run -- make test       run a command with a temporary cluster";
 
+/// The default of `--pipeline`.
+pub(crate) const PIPELINE: &str = "pipeline.yaml";
+
 /// Options shared by all commands.
 #[derive(Args)]
 #[command(next_help_heading = "Global options")]
@@ -57,6 +61,12 @@ pub(crate) struct Common {
     pub(crate) target: Target,
     #[command(flatten)]
     pub(crate) kubernetes: Kubernetes,
+    /// An environment of the pipeline, which selects its cluster and its merged document
+    #[arg(long, global = true, value_name = "NAME")]
+    pub(crate) environment: Option<String>,
+    /// The pipeline document
+    #[arg(long, global = true, value_name = "FILE", default_value = PIPELINE)]
+    pub(crate) pipeline: PathBuf,
     /// Print errors only
     #[arg(long, short, global = true)]
     pub(crate) quiet: bool,
@@ -120,8 +130,12 @@ Examples:
     Rollback(Rollback),
     /// Create a release from the current files and deploy it through the pipeline
     Deliver(Deliver),
+    /// Show which release runs where, and what the newest one is waiting for
+    Releases(Releases),
     /// Approve a release, signed with your SSH key
     Approve(Approve),
+    /// Block a release, and withdraw your approval of it
+    Reject(Reject),
     /// Promote a release to an environment
     Promote(Promote),
     /// Allow manual changes to a protected environment for an approved period
@@ -170,7 +184,11 @@ operations namespace.")]
         print: bool,
     },
     /// Stop the cluster, and keep its data
-    Down,
+    Down {
+        /// Stop all environments of the pipeline that run on this machine
+        #[arg(long, conflicts_with = "environment")]
+        all: bool,
+    },
     /// Switch to a new Vaultyard binary without stopping the servers
     #[command(after_help = "\
 To upgrade Vaultyard itself, replace its binary and then run this command. The servers keep running, and new \
@@ -550,11 +568,6 @@ pub(crate) struct Status {
     /// Keep the status on screen until Ctrl-C
     #[arg(long, short)]
     pub(crate) watch: bool,
-    /// An environment of a pipeline
-    #[arg(long, value_name = "NAME")]
-    pub(crate) environment: Option<String>,
-    #[command(flatten)]
-    pub(crate) pipeline: PipelineFile,
 }
 
 /// The `--output` option.

@@ -36,15 +36,15 @@ use vaultyard_runtime::failure::{Failure, Kind, cannot};
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::stops::Stops;
 
-use crate::arguments::{self, Arguments, Certificates, Command, Common, Dns, DnsCommand, Target};
+use crate::arguments::{Arguments, Certificates, Command, Common, Dns, DnsCommand, Target};
 
 /// Runs the parsed command.
 pub(crate) fn run(arguments: Arguments) -> Result<ExitCode, Failure> {
     use Target::{Kubernetes, Local};
 
-    let Arguments { mut common, command } = arguments;
-    if let Command::Status(arguments::Status { environment: Some(name), pipeline, .. }) = &command {
-        wait(delivery::look_at(&mut common, pipeline, name))?;
+    let Arguments { mut common, mut command } = arguments;
+    if let Some(name) = common.environment.clone() {
+        wait(delivery::select::environment(&mut common, &mut command, &name))?;
     }
     let common = &common;
     match (command, common.target) {
@@ -67,8 +67,10 @@ pub(crate) fn run(arguments: Arguments) -> Result<ExitCode, Failure> {
             None if back.restore => wait(apply::rollback::with_restore(common, &back)),
             None => wait(apply::rollback::run(common, &back.change)),
         },
-        (Command::Deliver(deliver), _) => wait(delivery::deliver(common, &deliver)),
-        (Command::Approve(approve), _) => wait(delivery::approve::run(common, &approve)),
+        (Command::Deliver(deliver), _) => wait(delivery::deliver::run(common, &deliver)),
+        (Command::Releases(releases), _) => wait(delivery::releases::run(common, &releases)),
+        (Command::Approve(approve), _) => wait(delivery::approve::approve(common, &approve)),
+        (Command::Reject(reject), _) => wait(delivery::approve::reject(common, &reject)),
         (Command::Promote(promote), _) => wait(delivery::promote(common, &promote)),
         (Command::History(history), _) => wait(delivery::history::run(common, &history)),
         (Command::Maintenance(asked), _) => wait(delivery::maintenance(common, &asked)),
@@ -86,7 +88,8 @@ pub(crate) fn run(arguments: Arguments) -> Result<ExitCode, Failure> {
             wait(env::kubernetes::forward(common, session))
         }
         (Command::Login { print }, _) => wait(login::run(common, print)),
-        (Command::Down, _) => wait(down::run(common)),
+        (Command::Down { all: false }, _) => wait(down::run(common)),
+        (Command::Down { all: true }, _) => wait(delivery::down(common)),
         (Command::Restart, Local) => wait(restart::run(common)),
         (Command::Restart, Kubernetes) => local_only("restart"),
         (Command::Replace { .. }, Local) => {

@@ -10,8 +10,8 @@ use crate::arguments::Arguments;
 const PAGE: &str = "../../docs/commands.md";
 const MORE: &str = "../../docs/commands-delivery.md";
 /// The commands of the second page.
-const OF_DELIVERY: [&str; 6] =
-    ["deliver", "approve", "promote", "maintenance", "history", "images"];
+const OF_DELIVERY: [&str; 8] =
+    ["deliver", "releases", "approve", "reject", "promote", "maintenance", "history", "images"];
 
 #[test]
 fn the_pages_about_the_commands_are_fresh() {

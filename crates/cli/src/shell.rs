@@ -4,7 +4,10 @@ use std::path::Path;
 
 use vaultyard_runtime::shell::quoted;
 
-use crate::arguments::{Common, Target};
+use crate::arguments::{Common, PIPELINE, Target};
+
+/// The commands that work on a whole pipeline, or name their environment themselves.
+const OF_PIPELINE: [&str; 5] = ["deliver", "releases", "promote", "maintenance", "history"];
 
 /// Quotes a path for a shell.
 pub(crate) fn quoted_path(path: &Path) -> String {
@@ -40,13 +43,18 @@ impl SameCluster {
             options.extend(kubernetes.context.clone().map(|name| ("--context", name)));
             options.extend(kubernetes.namespace.clone().map(|name| ("--namespace", name)));
         }
+        let pipeline = Some(common.pipeline.display().to_string()).filter(|it| it != PIPELINE);
+        options.extend(pipeline.map(|file| ("--pipeline", file)));
+        options.extend(common.environment.clone().map(|name| ("--environment", name)));
         Self(options)
     }
 
     /// Formats a `vaultyard` command with the options.
     pub(crate) fn command(&self, command: &str) -> String {
         let said = |name: &str| command.split(' ').any(|word| word == name);
-        let missing = self.0.iter().filter(|(name, _)| !said(name));
+        let is_of_pipeline = OF_PIPELINE.iter().any(|name| command.split(' ').next() == Some(name));
+        let fits = |name: &str| !(said(name) || name == "--environment" && is_of_pipeline);
+        let missing = self.0.iter().filter(|(name, _)| fits(name));
         let options: String =
             missing.map(|(name, value)| format!(" {name} {}", quoted(value))).collect();
         format!("vaultyard{options} {command}")

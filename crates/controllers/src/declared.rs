@@ -79,7 +79,8 @@ pub async fn want_snapshot(
 /// version change has started.
 pub(crate) fn wants_snapshot(object: &Value, version: &Version) -> bool {
     let said = || {
-        let (annotated, at) = VaultCluster::new(object).annotations.without_snapshot?.split_once(' ')?;
+        let (annotated, at) =
+            VaultCluster::new(object).annotations.without_snapshot?.split_once(' ')?;
         let at: Timestamp = at.parse().ok()?;
         let is_open = version_change::read(object).is_none_or(|change| {
             change.taken < at || change.towards == *version && change.snapshot.is_none()

@@ -45,7 +45,7 @@ pub(crate) fn in_pod(names: &Names) -> Identify {
 }
 
 /// Reads the id through the API server. A cluster that does not exist yet owns nothing.
-pub(crate) async fn from_outside(api: &Api, names: &Names) -> Result<Identify, Failure> {
+pub async fn from_outside(api: &Api, names: &Names) -> Result<Identify, Failure> {
     let secret = Reference::within(SECRET, names.namespace(), &names.identities());
     let us = match api.get(&secret).await.map_err(failed)? {
         Some(secret) => entry_of(secret, ENTRY).map(|id| from_id(names, id)),

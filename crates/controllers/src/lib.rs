@@ -14,7 +14,7 @@ pub mod error;
 pub mod gauges;
 pub mod holding;
 pub mod images;
-mod instance;
+pub mod instance;
 pub mod key_commands;
 pub mod key_store;
 pub mod leader_access;

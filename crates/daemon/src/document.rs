@@ -12,10 +12,21 @@ const DEFAULT_FILE: &str = "vaultyard.yaml";
 
 /// Reads the first of: the named file, `./vaultyard.yaml`, the document last applied in `folder`, the built-in one.
 pub fn find(named: Option<&Path>, folder: &Path) -> Result<Document, Failure> {
-    match named_or_default(named) {
+    match file_for(named, folder) {
         Some(path) => from_file(&path),
         None => last_or_built_in(folder),
     }
+}
+
+/// Like [`named_or_default`], but an environment of a pipeline ignores `./vaultyard.yaml`, which lacks its overlay.
+pub fn file_for(named: Option<&Path>, folder: &Path) -> Option<PathBuf> {
+    named_or_default(named).filter(|_| named.is_some() || pipeline_directory(folder).is_none())
+}
+
+/// Returns the state directory of the pipeline, if this is that of one of its environments.
+pub fn pipeline_directory(folder: &Path) -> Option<&Path> {
+    let has_log = folder.with_extension("log").is_file();
+    folder.parent().filter(|parent| has_log && parent.join("releases").is_dir())
 }
 
 /// Returns the named file, or else `./vaultyard.yaml` if it exists.

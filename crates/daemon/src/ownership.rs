@@ -35,14 +35,18 @@ fn stores_as(cluster: &Cluster, us: Instance, own_keys: &Path) -> Result<Arc<Sto
     Ok(Stores::for_cluster(cluster, keys, outside, Arc::new(move || Some(us.clone()))))
 }
 
+/// Returns the name of this machine.
+pub fn host_name() -> String {
+    std::fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default().trim().to_owned()
+}
+
 fn instance(state: &StateDirectory) -> Instance {
-    let host = std::fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
     let root = state.paths().root();
     let root = root.canonicalize().unwrap_or_else(|_| root.to_owned());
     Instance {
         id: state.instance_id(),
         cluster: state.cluster().to_string(),
-        location: format!("{} on {}", root.display(), host.trim()),
+        location: format!("{} on {}", root.display(), host_name()),
     }
 }
 

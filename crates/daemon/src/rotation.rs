@@ -20,5 +20,6 @@ pub fn advance(known: &LocalState, asked: &Asked) -> Result<(), Failure> {
     let mut folder = Folder::new(known.state.paths().pki().join("ca"));
     let needed = certificates::needed(cluster, &known.layout);
     let name_and_leaves = (&cluster.name, needed.as_slice());
-    rotation::advance(&mut folder, asked, given.as_ref(), name_and_leaves, &SystemRandom, now).map_err(failed)
+    rotation::advance(&mut folder, asked, given.as_ref(), name_and_leaves, &SystemRandom, now)
+        .map_err(failed)
 }

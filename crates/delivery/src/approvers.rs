@@ -11,6 +11,7 @@
 //! error. Names are case-insensitive. Certificate authorities are rejected. A key whose line has only patterns such as
 //! `*@example.com` approves nothing, because it identifies no person.
 
+mod author;
 mod fault;
 mod line;
 mod patterns;
@@ -125,6 +126,14 @@ impl Approver {
     /// Returns whether the key may sign as this principal.
     pub(crate) fn is_of(&self, name: &str) -> bool {
         self.patterns.match_text(&name.to_lowercase())
+    }
+
+    /// Returns whether this approver is the author, in any form in which Git or a CI system writes the name.
+    pub(crate) fn is_author(&self, written: &str) -> bool {
+        let author = author::Name::new(written);
+        self.is_of(written)
+            || author.address.as_deref().is_some_and(|address| self.is_of(address))
+            || self.names.iter().any(|name| author.is(&author::Name::new(name)))
     }
 
     /// Returns whether the key may sign in this namespace.

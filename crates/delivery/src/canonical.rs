@@ -23,8 +23,13 @@ impl Digest {
     /// The digest of these bytes.
     #[must_use]
     pub fn compute(bytes: &[u8]) -> Self {
-        let digest = digest(&SHA256, bytes);
-        let digits = digest.as_ref().iter().map(|byte| format!("{byte:02x}"));
+        Self::from_sum(digest(&SHA256, bytes).as_ref())
+    }
+
+    /// Formats a SHA-256 sum.
+    #[must_use]
+    pub fn from_sum(sum: &[u8]) -> Self {
+        let digits = sum.iter().map(|byte| format!("{byte:02x}"));
         Self(digits.fold(ALGORITHM.to_owned(), |text, digits| text + &digits))
     }
 

@@ -5,15 +5,18 @@
 //! | The environment | Next step |
 //! |---|---|
 //! | is frozen | wait for an operator to resume it |
-//! | runs the desired release verified, or has rehearsed it successfully | done |
+//! | runs the desired release verified | done, or wait until it is healthy |
+//! | has rehearsed the release for this change, or its original runs it | done |
+//! | cannot be reached, or rehearses a cluster without a leader | wait for that cluster |
 //! | was interrupted with the desired release | resume that step, regardless of windows |
 //! | was interrupted with another release | switch to the desired one, or resume the step if a row below would wait |
 //! | had the release fail or rolled back | wait for an operator to promote it again |
-//! | has a predecessor or rehearsal that lacks the release | wait for that environment |
-//! | lacks approvals | wait for them |
+//! | has a predecessor or rehearsal that lacks the release or is unhealthy | wait for that environment |
+//! | has a rejection, or lacks approvals | wait for the approvers |
 //! | requires manual promotion, which has not happened | wait for an operator |
-//! | has a predecessor that has not run the release long enough | wait for the soak time |
-//! | is outside its windows, or in a freeze | wait until it opens |
+//! | has a predecessor that has not been healthy for long enough | wait for the soak time |
+//! | is outside its windows or in a freeze, and has no exception | wait until it opens |
+//! | has a soak time that has not ended with checks | run the predecessor's checks again |
 //! | matches none of these | apply or rehearse the release |
 //!
 //! An environment's predecessors are its `after` list and its rehearsals, transitively. A release that was rolled back
@@ -24,38 +27,21 @@
 //! Manual gates are reported before time gates, so that operators can act while they wait. Steps run one at a time
 //! ([`first_step`]): interrupted steps first, then the environments in order.
 
+mod gates;
+mod situation;
 mod why;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use jiff::Timestamp;
 use vaultyard_model::ClusterName;
-use vaultyard_model::pipeline::{Environment, Pipeline, Promotion};
+use vaultyard_model::pipeline::{Environment, Pipeline};
 
 use crate::canonical::Digest;
-use crate::log::{Cause, EnvironmentState, Interrupted, Step};
-use crate::window::may_change;
+use crate::log::{Interrupted, Step};
 
+pub use situation::{Health, Situation};
 pub use why::Why;
-
-/// The known state of one environment.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Situation {
-    /// The state derived from its log.
-    pub env_state: EnvironmentState,
-    /// Whether the desired release has the approvals that the active policy requires here, or else what is missing.
-    pub approvals: Result<(), String>,
-    /// When an operator last promoted the desired release here. A promotion before a failure does not count after it.
-    pub promoted: Option<Timestamp>,
-}
-
-impl Default for Situation {
-    /// Returns an environment with no history and no approvals.
-    fn default() -> Self {
-        let approvals = Err("they have not been checked".to_owned());
-        Self { env_state: EnvironmentState::default(), approvals, promoted: None }
-    }
-}
 
 /// The next step in one environment.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -81,11 +67,16 @@ pub enum Next {
     Verify,
     /// Copy the rehearsed environment, test the release on the copy, and destroy it.
     Rehearse,
+    /// Run the checks in this predecessor again, to end its soak time.
+    Recheck(ClusterName),
+    /// Stop managing the environment.
+    Remove,
     /// Wait.
     Wait(Why),
 }
 
-/// Returns the next step for each environment, in pipeline order. An unknown one counts as [`Situation::default`].
+/// Returns the next step for each environment, in pipeline order, followed by those that are to be removed. An unknown
+/// one counts as [`Situation::default`].
 #[must_use]
 pub fn next_steps(
     pipeline: &Pipeline,
@@ -95,7 +86,11 @@ pub fn next_steps(
 ) -> Vec<Stage> {
     let unknown = Situation::default();
     let course = StepPlanner { pipeline, wanted, situations, unknown: &unknown, now };
-    pipeline.environments.iter().map(|environment| course.stage(environment)).collect()
+    let removed = pipeline.removed.iter().filter_map(|name| {
+        let next = situations.get(name)?.is_approved().map_or_else(Next::Wait, |()| Next::Remove);
+        Some(Stage { environment: name.clone(), release: wanted.clone(), next, goes_on: false })
+    });
+    pipeline.environments.iter().map(|it| course.stage(it)).chain(removed).collect()
 }
 
 /// Returns the step to run next, or `None` if every environment is done or waiting.
@@ -106,13 +101,12 @@ pub fn first_step(stages: &[Stage]) -> Option<&Stage> {
     interrupted.or_else(|| stages.iter().find(is_step))
 }
 
-/// Returns whether every permanent environment has the release. `stages` must come from [`course`] for this pipeline.
+/// Returns whether every permanent environment has the release, and no removal is pending.
 #[must_use]
 pub fn has_arrived(pipeline: &Pipeline, stages: &[Stage]) -> bool {
-    let mut lasting = pipeline.environments.iter().filter(|it| it.rehearsal.is_none());
-    lasting.all(|environment| {
-        let mut of_it = stages.iter().filter(|stage| stage.environment == environment.name);
-        of_it.any(|stage| stage.next == Next::Done)
+    let rehearsals = || pipeline.environments.iter().filter(|it| it.rehearsal.is_some());
+    stages.iter().all(|stage| {
+        stage.next == Next::Done || rehearsals().any(|it| it.name == stage.environment)
     })
 }
 
@@ -143,108 +137,51 @@ impl StepPlanner<'_> {
         if self.has(environment) {
             return stage(self.wanted, Next::Done, false);
         }
+        if let Some(why) = self.outage(environment) {
+            return stage(self.wanted, Next::Wait(why), false);
+        }
         let begin = if environment.rehearsal.is_some() { Next::Rehearse } else { Next::Apply };
+        let next = self.may_begin(environment).map(|recheck| match recheck {
+            Some(predecessor) => Next::Recheck(predecessor.clone()),
+            None => begin.clone(),
+        });
         match &env_state.interrupted {
             Some(it) if it.release == *self.wanted => stage(self.wanted, go_on(it, begin), true),
-            Some(it) if environment.rehearsal.is_none() => match self.may_begin(environment) {
-                Ok(()) => stage(self.wanted, begin, true),
+            Some(it) if environment.rehearsal.is_none() => match next {
+                Ok(next) => stage(self.wanted, next, true),
                 Err(_) => stage(&it.release, go_on(it, begin), true),
             },
-            _ => match self.may_begin(environment) {
-                Ok(()) => stage(self.wanted, begin, false),
-                Err(why) => stage(self.wanted, Next::Wait(why), false),
-            },
+            _ => stage(self.wanted, next.unwrap_or_else(Next::Wait), false),
         }
     }
 
     /// Returns whether the environment has the desired release and does not block its promotion.
     fn has(&self, environment: &Environment) -> bool {
-        let env_state = &self.situation(&environment.name).env_state;
-        let has = match environment.rehearsal {
-            Some(_) => env_state.rehearsed.contains(self.wanted),
-            None => {
-                env_state.running.as_ref() == Some(self.wanted)
-                    && env_state.verified_since.is_some()
-                    && env_state.interrupted.is_none()
+        let own = self.situation(&environment.name);
+        let has = match &environment.rehearsal {
+            Some(rehearsal) => {
+                let original = self.situation(&rehearsal.of);
+                let change = (self.wanted.clone(), original.env_state.change.rollbacks);
+                own.env_state.change.rehearsed == Some(change) || original.runs(self.wanted)
             }
+            None => own.runs(self.wanted) && own.problem().is_none(),
         };
-        has && env_state.frozen.is_none()
+        has && own.env_state.frozen.is_none()
     }
 
-    /// Checks whether the desired release may be applied or rehearsed here.
-    fn may_begin(&self, environment: &Environment) -> Result<(), Why> {
-        let situation = self.situation(&environment.name);
-        self.is_not_refused(&environment.name)?;
-        let exists =
-            |name: &ClusterName| self.pipeline.environments.iter().any(|it| it.name == *name);
-        if let Some(unknown) = environment.after.iter().find(|name| !exists(name)) {
-            return Err(Why::Environment(unknown.clone()));
-        }
-        let before = self.all_before(environment);
-        if let Some(missing) = before.iter().find(|it| !self.has(it)) {
-            return Err(self.missing(&missing.name));
-        }
-        situation.approvals.clone().map_err(Why::Approvals)?;
-        if environment.promotion == Promotion::Manual && situation.promoted.is_none() {
-            return Err(Why::Promotion);
-        }
-        self.has_soaked(environment, &before)?;
-        may_change(environment, self.now).map_err(Why::Closed)
-    }
-
-    /// Returns the environment's transitive predecessors, in pipeline order.
-    fn all_before(&self, environment: &Environment) -> Vec<&Environment> {
-        let environments = &self.pipeline.environments;
-        let mut found = BTreeSet::new();
-        let mut open = vec![environment];
-        while let Some(later) = open.pop() {
-            let is_before = |it: &&Environment| {
-                let rehearses = it.rehearsal.as_ref().is_some_and(|it| it.of == later.name);
-                rehearses || later.after.contains(&it.name)
-            };
-            let before = environments.iter().filter(is_before);
-            open.extend(before.filter(|it| found.insert(&it.name)));
-        }
-        environments.iter().filter(|it| found.contains(&it.name)).collect()
-    }
-
-    /// Checks that the release has not failed here, or was promoted again since.
-    fn is_not_refused(&self, name: &ClusterName) -> Result<(), Why> {
-        let situation = self.situation(name);
-        let Some(refusal) = situation.env_state.refused.get(self.wanted) else { return Ok(()) };
-        if situation.promoted.is_some_and(|promoted| promoted > refusal.at) {
-            return Ok(());
-        }
-        let reason = refusal.reason.clone();
-        Err(match refusal.cause {
-            Cause::Verification => Why::VerificationFailed { reason },
-            Cause::Rollback => Why::RolledBack { reason },
-            Cause::Rehearsal => Why::RehearsalFailed { rehearsal: name.clone(), reason },
-        })
-    }
-
-    /// Returns the reason that an environment without the release blocks its successors.
-    fn missing(&self, name: &ClusterName) -> Why {
-        match self.is_not_refused(name) {
-            Err(failed @ Why::RehearsalFailed { .. }) => failed,
-            _ => Why::Environment(name.clone()),
-        }
-    }
-
-    /// Checks the soak time in the predecessors, which all have the release. Rehearsals have no soak time.
-    fn has_soaked(&self, environment: &Environment, before: &[&Environment]) -> Result<(), Why> {
-        let lasting = before.iter().filter(|it| it.rehearsal.is_none());
-        let ends = lasting.filter_map(|before| {
-            let since = self.situation(&before.name).env_state.verified_since?;
-            let until = since.checked_add(environment.soak).unwrap_or(Timestamp::MAX);
-            Some((until, &before.name))
-        });
-        match ends.max() {
-            Some((until, name)) if until > self.now => {
-                Err(Why::Soak { environment: name.clone(), until })
-            }
-            _ => Ok(()),
-        }
+    /// Returns the problem with a cluster that no step here can solve. A new release may fix a reachable cluster.
+    fn outage(&self, environment: &Environment) -> Option<Why> {
+        let Some(rehearsal) = &environment.rehearsal else {
+            let own = self.situation(&environment.name);
+            let blocks = own.runs(self.wanted) || matches!(own.health, Health::Unreachable(_));
+            return own.problem().filter(|_| blocks).map(|it| Why::Unhealthy(it.to_owned()));
+        };
+        let (Health::Down(reason) | Health::Unreachable(reason)) =
+            &self.situation(&rehearsal.of).health
+        else {
+            return None;
+        };
+        Some(Why::Original { environment: rehearsal.of.clone(), reason: reason.clone() })
     }
 }
 

@@ -3,6 +3,7 @@
 //! Each line contains the digest of the previous line, so modification, deletion and insertion are detectable.
 //! Truncation is detectable if the last line's digest is recorded elsewhere ([`Log::holds`]).
 
+mod change;
 mod entry;
 mod environment_state;
 mod signature;
@@ -13,7 +14,8 @@ use vaultyard_model::ClusterName;
 
 use crate::canonical::{self, Digest};
 
-pub use entry::{Approved, Entry, Event, FORMAT};
+pub use change::Change;
+pub use entry::{Approved, Entry, Event, FORMAT, Proposal};
 pub use environment_state::{Cause, EnvironmentState, Interrupted, Refusal, Step};
 pub use signature::{NotSigned, Untrusted};
 

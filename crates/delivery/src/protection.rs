@@ -34,6 +34,9 @@ pub struct Protection {
     pub pipeline: String,
     /// The cluster's environment.
     pub environment: String,
+    /// The environment's previous names, under which earlier releases have its document.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    formerly: Vec<String>,
     /// The policy of the last accepted release.
     policy: Policy,
     /// The accepted releases and their acceptance times, newest first.
@@ -65,9 +68,19 @@ impl Permit {
     pub fn judge(&self, before: Option<&Protection>, now: Timestamp) -> Result<Permitted, String> {
         let (mut release, digest) = Release::read(&self.release).map_err(|why| why.to_string())?;
         let name = format!("{}-{}", release.pipeline, digest.short());
-        // Use the stored environment, so that a permit cannot pass off acceptance approvals as production ones.
-        let environment = before.map_or(&self.environment, |it| &it.environment).clone();
-        let content = release.environments.remove(&environment);
+        let renamed_from = release.environments.get(&self.environment);
+        let renamed_from = renamed_from.and_then(|content| content.renamed_from.clone());
+        let mut formerly = before.map(|it| it.formerly.clone()).unwrap_or_default();
+        let environment = match before.map(|it| it.environment.clone()) {
+            // Use the stored environment, so that a permit cannot pass off acceptance approvals as production ones.
+            Some(stored) if renamed_from.as_ref() != Some(&stored) => stored,
+            stored => {
+                formerly.extend(stored);
+                self.environment.clone()
+            }
+        };
+        let mut names = std::iter::once(&environment).chain(formerly.iter().rev());
+        let content = names.find_map(|name| release.environments.remove(name));
         let content = content.ok_or_else(|| format!("{name} has no environment {environment}"))?;
         let permitted = |protection| Permitted {
             document: content.document,
@@ -78,7 +91,7 @@ impl Permit {
         if let Some(before) = before {
             let known = before.accepted.iter().position(|(it, _)| *it == digest);
             let used = known.map(|place| before.accepted[place].1);
-            let of = (&digest, environment.as_str(), release.author.as_deref());
+            let of = (&digest, environment.as_str(), release.author.as_slice());
             match (known, enough(of, &before.policy, &self.approvals, used, now)) {
                 // Rolling back to a release does not restore its approvers.
                 (Some(0), _) | (Some(_), Err(_)) => return Ok(permitted(Some(before.clone()))),
@@ -93,6 +106,7 @@ impl Permit {
         Ok(permitted(content.policy.map(|policy| Protection {
             pipeline,
             environment,
+            formerly,
             policy,
             accepted,
         })))
@@ -103,7 +117,7 @@ impl Protection {
     /// Returns whether the approvers currently allow manual changes to the cluster.
     #[must_use]
     pub fn is_in_maintenance(&self, permit: &Permit, now: Timestamp) -> bool {
-        let of = (&maintenance(&self.pipeline), self.environment.as_str(), None);
+        let of = (&maintenance(&self.pipeline), self.environment.as_str(), [].as_slice());
         enough(of, &self.policy, &permit.maintenance, None, now).is_ok()
     }
 }

@@ -25,7 +25,8 @@ pub struct Release {
     pub format: u8,
     /// The name of the pipeline.
     pub pipeline: String,
-    /// The author's name in the approvers file, such as an email address. The author's approvals do not count.
+    /// The author, in releases of earlier versions. The log records authors now, so that only content identifies a
+    /// release.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub author: Option<String>,
     /// The content for each environment, by name.
@@ -33,7 +34,10 @@ pub struct Release {
     /// The text of the document with the checks.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub verification: Option<String>,
-    /// The container images. `None` if the clusters run on one machine.
+    /// The digests of the scripts that the checks run, by path.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub scripts: BTreeMap<String, Digest>,
+    /// The container images. `None` if all clusters run on one machine.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub images: Option<Images>,
     /// The pipeline document, so that lifting a freeze or dropping a rehearsal creates a new release.
@@ -52,7 +56,7 @@ pub struct Images {
 }
 
 /// The desired state of one environment.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Content {
     /// The document of its cluster, after the overlay was applied.
@@ -63,6 +67,15 @@ pub struct Content {
     /// The image policy's verdicts at release creation; empty without a policy.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub verdicts: Vec<Verdict>,
+    /// The digests of the files that the servers run and the document has no checksum for, by path.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub files: BTreeMap<String, Digest>,
+    /// Whether it runs on one machine although the release has images for other environments.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub local: bool,
+    /// The environment's previous name.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub renamed_from: Option<String>,
 }
 
 /// The image policy's verdict on one image or on the server binary.
@@ -139,6 +152,13 @@ pub enum ReleaseError {
 }
 
 impl Release {
+    /// Returns the images of an environment, or `None` if it runs on one machine.
+    #[must_use]
+    pub fn images_of(&self, environment: &str) -> Option<&Images> {
+        let is_local = self.environments.get(environment).is_some_and(|content| content.local);
+        self.images.as_ref().filter(|_| !is_local)
+    }
+
     /// Returns the canonical text, from which the digest is computed.
     ///
     /// # Errors
@@ -236,7 +256,7 @@ mod tests {
     fn release() -> Release {
         let policy =
             Policy { required: 2, valid_for_seconds: 604_800, approvers: "a b c\n".to_owned() };
-        let content = |document, policy| Content { document, policy, verdicts: Vec::new() };
+        let content = |document, policy| Content { document, policy, ..Content::default() };
         Release {
             format: FORMAT,
             pipeline: "vault".to_owned(),
@@ -246,6 +266,7 @@ mod tests {
                 ("production".to_owned(), content(json!({"servers": 5}), Some(policy))),
             ]),
             verification: None,
+            scripts: BTreeMap::new(),
             images: None,
             definition: None,
         }

@@ -1,10 +1,8 @@
-//! Deployment windows and freezes. All times are UTC.
+//! Deployment windows and freezes.
 
 use std::fmt;
 
 use jiff::Timestamp;
-use jiff::civil::{Date, Time};
-use jiff::tz::Offset;
 use vaultyard_model::pipeline::{Environment, Freeze, Window};
 
 /// Why an environment may not change now.
@@ -60,14 +58,15 @@ pub fn may_change(environment: &Environment, now: Timestamp) -> Result<(), Close
 /// Returns the first time at or after `from` at which changes are allowed. Each iteration but the last skips a freeze
 /// or finds a window start, so there are at most two iterations per freeze, plus one.
 fn next_open(environment: &Environment, from: Timestamp) -> Option<Timestamp> {
+    let windows = &environment.windows;
     let mut moment = from;
     loop {
         if let Some(freeze) = freeze(environment, moment) {
             moment = freeze.until;
-        } else if environment.windows.is_empty() || is_in_window(environment, moment) {
+        } else if windows.is_empty() || windows.iter().any(|it| contains(it, moment)) {
             return Some(moment);
         } else {
-            let begins = environment.windows.iter().filter_map(|it| next_begin(it, moment));
+            let begins = windows.iter().filter_map(|it| next_begin(it, moment));
             moment = begins.min()?;
         }
     }
@@ -77,33 +76,33 @@ fn freeze(environment: &Environment, moment: Timestamp) -> Option<&Freeze> {
     environment.freezes.iter().find(|it| it.from <= moment && moment < it.until)
 }
 
-fn is_in_window(environment: &Environment, moment: Timestamp) -> bool {
-    let today = Offset::UTC.to_datetime(moment).date();
-    // A window that ends on the next day can have begun yesterday.
-    let days = [today.yesterday().ok(), Some(today)];
-    environment.windows.iter().any(|window| {
-        days.iter().flatten().filter(|day| window.days.contains(&day.weekday())).any(|day| {
-            let last_day = if window.until > window.from { Ok(*day) } else { day.tomorrow() };
-            // If there is no representable next day, the window never closes.
-            let end = last_day.ok().and_then(|day| at(day, window.until));
-            at(*day, window.from).is_some_and(|begin| begin <= moment)
-                && end.is_none_or(|end| moment < end)
-        })
-    })
+/// Returns whether the wall clock in the window's time zone is within the window. When daylight saving time changes,
+/// skipped times therefore do not count, and repeated times count twice.
+fn contains(window: &Window, moment: Timestamp) -> bool {
+    let clock = window.time_zone.to_datetime(moment);
+    let (today, time) = (clock.weekday(), clock.time());
+    let has_begun = window.days.contains(&today) && window.from <= time;
+    if window.from < window.until {
+        has_begun && time < window.until
+    } else {
+        has_begun || (window.days.contains(&today.previous()) && time < window.until)
+    }
 }
 
-/// Returns the window's first start after this moment, at most a week away.
+/// Returns the window's first opening after this moment. It searches two weeks, because a clock change can skip one.
 fn next_begin(window: &Window, moment: Timestamp) -> Option<Timestamp> {
-    let today = Offset::UTC.to_datetime(moment).date();
+    let zone = &window.time_zone;
+    let today = zone.to_datetime(moment).date();
+    // A clock change can also jump into the middle of the window.
+    let change = zone.following(moment).next().map(|it| it.timestamp());
     std::iter::successors(Some(today), |day| day.tomorrow().ok())
-        .take(8)
-        .filter(|day| window.days.contains(&day.weekday()))
-        .filter_map(|day| at(day, window.from))
-        .find(|begin| *begin > moment)
-}
-
-fn at(day: Date, time: Time) -> Option<Timestamp> {
-    Offset::UTC.to_timestamp(day.to_datetime(time)).ok()
+        .take(15)
+        .map(|day| zone.to_ambiguous_timestamp(day.to_datetime(window.from)))
+        .flat_map(|begin| [begin.earlier(), begin.later()])
+        .filter_map(Result::ok)
+        .chain(change)
+        .filter(|begin| *begin > moment && contains(window, *begin))
+        .min()
 }
 
 #[cfg(test)]

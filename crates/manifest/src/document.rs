@@ -45,7 +45,8 @@ pub(crate) use keys::Keys;
 pub(crate) use kubernetes::{Effect, Kubernetes, Operator, Placement, Toleration};
 pub(crate) use monitoring::Monitoring;
 pub(crate) use pipeline::{
-    Approvals, Day, Environment, Freeze, Notifications, Pipeline, Promotion, Window,
+    Approvals, Day, Environment, Freeze, KubernetesPlace, Notifications, Pipeline, Promotion,
+    Window,
 };
 pub(crate) use seal::Seal;
 pub(crate) use servers::{Resources, Servers, Software};

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use jiff::civil::Date;
+use jiff::tz::TimeZone;
 use vaultyard_model::cluster::{
     AgeRecipient, AwsKey, AwsRegion, AzurePart, Bucket, Checksum, Cpu, EnginePath, GoogleKey,
     GoogleName, GooglePart, Guarded, ImageReference, KmipServer, Label, NameServer, Network,
@@ -64,11 +65,12 @@ pub(crate) enum Format {
     File,
     TimeOfDay,
     Moment,
+    TimeZone,
     RequestPath,
 }
 
 impl Format {
-    const ALL: [Self; 38] = [
+    const ALL: [Self; 39] = [
         Self::ClusterName,
         Self::Namespace,
         Self::Zone,
@@ -106,6 +108,7 @@ impl Format {
         Self::File,
         Self::TimeOfDay,
         Self::Moment,
+        Self::TimeZone,
         Self::RequestPath,
     ];
 
@@ -149,6 +152,7 @@ impl Format {
             Self::File => "file",
             Self::TimeOfDay => "time-of-day",
             Self::Moment => "moment",
+            Self::TimeZone => "time-zone",
             Self::RequestPath => "request-path",
         }
     }
@@ -182,7 +186,7 @@ impl Format {
             Self::Quantity | Self::Memory => Some(r"^[0-9]+(\.[0-9]+)?([KMGTPE]i|[kMGTPE])?$"),
             Self::Network => Some(r"^[0-9a-fA-F.:]+(/[0-9]+)?$"),
             Self::AbsolutePath => Some("^/"),
-            Self::Guarded | Self::Label => None,
+            Self::Guarded | Self::Label | Self::TimeZone => None,
             Self::Prefix | Self::EnginePath => Some("^[A-Za-z0-9._-]+(/[A-Za-z0-9._-]+)*$"),
             Self::ObjectName => {
                 Some(r"^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
@@ -281,6 +285,7 @@ impl Format {
             Self::File => "a file path, relative to this file",
             Self::TimeOfDay => "a time of day, such as \"09:00\"",
             Self::Moment => "a date or a time, such as 2027-01-31 or 2027-01-31T18:00:00Z",
+            Self::TimeZone => "an IANA time zone, such as Europe/Amsterdam",
             Self::RequestPath => "a path after /v1/, such as sys/health",
         }
     }
@@ -323,6 +328,7 @@ impl Format {
             Self::Period => "7d",
             Self::File => "acceptance.yaml",
             Self::TimeOfDay => "09:00",
+            Self::TimeZone => "Europe/Amsterdam",
             Self::RequestPath => "sys/health",
         }
     }
@@ -367,6 +373,7 @@ impl Format {
             Self::File => File::read(text).map(drop),
             Self::TimeOfDay => TimeOfDay::read(text).map(drop),
             Self::Moment => Moment::read(text).map(drop),
+            Self::TimeZone => TimeZone::read(text).map(drop),
             Self::RequestPath => RequestPath::read(text).map(drop),
         }
     }

@@ -5,9 +5,10 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 use jiff::civil::{Time, Weekday};
+use jiff::tz::TimeZone;
 
-use crate::ClusterName;
 use crate::cluster::{Page, Store};
+use crate::{ClusterName, Namespace};
 
 /// The environments of a cluster, and the gates that a release must pass.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -18,6 +19,8 @@ pub struct Pipeline {
     pub base: PathBuf,
     /// The environments, in dependency order. Names are unique.
     pub environments: Vec<Environment>,
+    /// The environments that the pipeline no longer manages. Their clusters keep running.
+    pub removed: Vec<ClusterName>,
     /// The document with the checks that a release must pass in every environment.
     pub verification: Option<PathBuf>,
     /// The webhook that receives events.
@@ -53,6 +56,12 @@ pub struct Webhook {
 pub struct Environment {
     /// Its name.
     pub name: ClusterName,
+    /// Its location on Kubernetes; `None` if `--target` decides, and for a rehearsal.
+    pub kubernetes: Option<KubernetesPlace>,
+    /// Its previous name, whose cluster, history and approvers it keeps.
+    pub renamed_from: Option<ClusterName>,
+    /// The ID of the cluster that it leaves. The next release goes to its present location.
+    pub replaces_cluster: Option<String>,
     /// The overlay document, whose fields replace those of the base.
     pub overlay: Option<PathBuf>,
     /// The environments that must have a release before this one gets it.
@@ -69,6 +78,15 @@ pub struct Environment {
     pub windows: Vec<Window>,
     /// The periods in which changes are not allowed.
     pub freezes: Vec<Freeze>,
+}
+
+/// The location of an environment on Kubernetes.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct KubernetesPlace {
+    /// The kubeconfig context; `None` for the current one.
+    pub context: Option<String>,
+    /// The namespace, which overrides `metadata.namespace` of the document.
+    pub namespace: Option<Namespace>,
 }
 
 /// See [`Environment::rehearsal`].
@@ -100,7 +118,7 @@ pub struct Approvals {
     pub valid_for: Duration,
 }
 
-/// A weekly deployment window, in UTC. If `until` is earlier than `from`, it ends on the next day.
+/// A weekly deployment window. If `until` is earlier than `from`, it ends on the next day.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Window {
     /// The days on which it begins.
@@ -109,6 +127,8 @@ pub struct Window {
     pub from: Time,
     /// When it ends.
     pub until: Time,
+    /// The time zone of the days and times.
+    pub time_zone: TimeZone,
 }
 
 /// A period in which an environment must not be changed.

@@ -1,162 +1,126 @@
-//! Signs, stores and checks the approvals of releases.
-
-use std::time::Duration;
+//! Reads and counts the stored approvals, exceptions and rejections.
 
 use jiff::{SignedDuration, Timestamp};
-use ssh_key::PrivateKey;
 use vaultyard_delivery::approval::{
-    self, Accepted, FORMAT, Signed, Statement, enough, judge, unattainable,
+    Accepted, Signed, Statement, Tally, Vote, Votes, enough, unattainable,
 };
 use vaultyard_delivery::canonical::Digest;
-use vaultyard_delivery::log::{Event, Log};
+use vaultyard_delivery::log::{Entry, EnvironmentState, Event};
 use vaultyard_delivery::protection::{Permit, maintenance};
 use vaultyard_delivery::release::{Policy, Release};
 use vaultyard_model::ClusterName;
-use vaultyard_model::pipeline::Pipeline;
-use vaultyard_runtime::failure::{Failure, bad_input, cannot, failed, refused};
+use vaultyard_runtime::failure::{Failure, bad_input, cannot, failed};
 
 use crate::folder::APPROVALS;
-use crate::{Folder, PipelineError, environment_of};
+use crate::{Folder, PipelineError};
 
-/// An approval to sign.
-pub struct Approval<'a> {
-    /// The decrypted signing key.
-    pub key: &'a PrivateKey,
-    /// The reason for the approval.
-    pub reason: &'a str,
-    /// How long it is valid.
-    pub valid_for: Duration,
-}
+/// How long an expired approval is still mentioned.
+const MENTIONED: SignedDuration = SignedDuration::from_hours(24 * 7);
 
-/// The subject of an approval: a release or a maintenance.
-pub struct Subject<'a> {
-    digest: Digest,
-    release: Option<&'a Release>,
-}
-
-impl<'a> Subject<'a> {
-    /// Returns the subject for a release.
-    pub fn release((digest, release): &'a (Digest, Release)) -> Self {
-        Self { digest: digest.clone(), release: Some(release) }
-    }
-
-    /// Returns the subject for a maintenance, which allows manual changes to an environment.
-    pub fn maintenance(pipeline: &Pipeline) -> Self {
-        Self { digest: maintenance(pipeline.name.as_str()), release: None }
-    }
-
-    fn author(&self) -> Option<&str> {
-        self.release?.author.as_deref()
-    }
+/// Returns the people who cannot approve this release.
+pub(crate) fn authors(
+    (digest, release): &(Digest, Release),
+    state: &EnvironmentState,
+) -> Vec<String> {
+    let mut all =
+        state.change.proposal_of(digest).map(|it| it.source.authors.clone()).unwrap_or_default();
+    all.extend(release.author.clone());
+    all.into_iter().collect()
 }
 
 impl Folder {
-    /// Returns the named environment, or the only one that requires approvals for `subject`.
-    ///
-    /// # Errors
-    /// No environment or more than one matches, or the named one requires no approvals.
-    pub fn to_approve_for<'a>(
-        &self,
-        pipeline: &'a Pipeline,
-        named: Option<&str>,
-        subject: &Subject<'_>,
-    ) -> Result<&'a ClusterName, Failure> {
-        let mut wants = Vec::new();
-        for name in pipeline.environments.iter().map(|it| &it.name) {
-            wants.extend(self.policy(name, &self.history(name)?, subject.release)?.map(|_| name));
-        }
-        match (named.map(|name| environment_of(pipeline, name)).transpose()?, &wants[..]) {
-            (Some(named), _) if wants.contains(&named) => Ok(named),
-            (None, [only]) => Ok(only),
-            (Some(named), _) => Err(bad_input(PipelineError::NotProtected(named.clone()))),
-            (None, []) => Err(bad_input(PipelineError::NotProtected(pipeline.name.clone()))),
-            (None, several) => {
-                let several: Vec<_> = several.iter().map(|it| it.as_str()).collect();
-                Err(bad_input(PipelineError::WhichEnvironment(several.join(", "))))
-            }
-        }
-    }
-
-    /// Signs and stores an approval. Returns a description of what is still missing.
-    ///
-    /// # Errors
-    /// The approval would not count, or cannot be signed or stored.
-    pub async fn approve(
-        &self,
-        environment: &ClusterName,
-        subject: &Subject<'_>,
-        of: &Approval<'_>,
-        now: Timestamp,
-    ) -> Result<Option<String>, Failure> {
-        let lasts = SignedDuration::try_from(of.valid_for).unwrap_or(SignedDuration::MAX);
-        let statement = Statement {
-            format: FORMAT,
-            release: subject.digest.clone(),
-            environment: environment.to_string(),
-            principal: None,
-            reason: of.reason.to_owned(),
-            made: now,
-            until: now.saturating_add(lasts).map_err(failed)?,
-        };
-        let signed = approval::sign(&statement, of.key).map_err(bad_input)?;
-        let log = self.history(environment)?;
-        if let Some(policy) = self.policy(environment, &log, subject.release)? {
-            let (digest, alone) = (&subject.digest, std::slice::from_ref(&signed));
-            let judged = judge(digest, environment.as_str(), subject.author(), &policy, alone, now);
-            if let Some(refusal) = judged.refused.into_iter().next() {
-                return Err(refused(PipelineError::DoesNotCount(refusal)));
-            }
-        }
-        // No lock is needed, because this replaces nothing. A delivery may be holding it.
-        let bytes = serde_json::to_vec_pretty(&signed).map_err(failed)?;
-        let name = format!(
-            "{}-{environment}-{}.json",
-            subject.digest.short(),
-            Digest::compute(&bytes).short()
-        );
-        self.create(APPROVALS, &name, &bytes).await?;
-        Ok(self.approved(environment, subject, &log, now)?.err())
-    }
-
     /// Returns the policy of the last accepted release, so that a release cannot both change the approvers and be
     /// approved by the new ones. The first release with a policy is checked against its own.
     pub(crate) fn policy(
         &self,
         environment: &ClusterName,
-        log: &Log,
+        state: &EnvironmentState,
         release: Option<&Release>,
     ) -> Result<Option<Policy>, Failure> {
-        let before = log.environment_state().accepted.map(|it| self.release(&it)).transpose()?;
+        let before = state.accepted.as_ref().map(|it| self.release(it)).transpose()?;
         let of = |release: &Release| release.environments.get(environment.as_str())?.policy.clone();
         Ok(before.iter().chain(release).find_map(of))
     }
 
-    /// Returns the valid approvals of `subject` for an environment, or a description of what is missing.
-    pub(crate) fn approved(
+    /// Refuses a release whose own policy, which applies to the next release, could not be met.
+    pub(crate) fn refuse_unattainable(
         &self,
         environment: &ClusterName,
-        subject: &Subject<'_>,
-        log: &Log,
+        (digest, release): &(Digest, Release),
+        state: &EnvironmentState,
+        now: Timestamp,
+    ) -> Result<(), Failure> {
+        let next = release.environments.get(environment.as_str()).and_then(|it| it.policy.as_ref());
+        let next = next.filter(|_| state.accepted.as_ref() != Some(digest));
+        match next.and_then(|policy| unattainable(policy, now)) {
+            Some(obstacle) => {
+                Err(bad_input(PipelineError::Unattainable(environment.clone(), obstacle)))
+            }
+            None => Ok(()),
+        }
+    }
+
+    /// Counts the votes on a release for the environment's current change.
+    pub(crate) fn tally(
+        &self,
+        environment: &ClusterName,
+        release: &(Digest, Release),
+        now: Timestamp,
+    ) -> Result<Tally, Failure> {
+        let (digest, state) = (&release.0, self.state(environment)?);
+        self.refuse_unattainable(environment, release, &state, now)?;
+        let Some(policy) = &self.policy(environment, &state, Some(&release.1))? else {
+            return Ok(Tally::default());
+        };
+        let mut void = state.change.void.clone();
+        if state.change.proposal_of(digest).is_none() {
+            void.extend(self.approvals_to_void(environment, digest)?);
+        }
+        let votes = Votes {
+            release: digest,
+            environment: environment.as_str(),
+            policy,
+            approvals: self.signed(digest, environment)?,
+            exceptions: self.signed(&Vote::Exception.subject(digest), environment)?,
+            rejections: self.signed(&Vote::Rejection.subject(digest), environment)?,
+        };
+        let is_void = |signed: &Signed| void.contains(&signed.id()) || is_old(signed, now);
+        Ok(votes.tally(&authors(release, &state), is_void, now))
+    }
+
+    /// Returns the ids of the approvals and exceptions that do not count if a change to this release starts now.
+    pub(crate) fn approvals_to_void(
+        &self,
+        environment: &ClusterName,
+        release: &Digest,
+    ) -> Result<Vec<Digest>, Failure> {
+        let history = self.history(environment)?;
+        let state = EnvironmentState::after(&history);
+        let mut all = self.signed(release, environment)?;
+        all.extend(self.signed(&Vote::Exception.subject(release), environment)?);
+        if state.change.proposal.is_none() {
+            // Earlier versions logged no proposals. What was approved since their last change stays valid.
+            let ends_change = |entry: &&Entry| match entry.event {
+                Event::Accepted { .. } => entry.release.as_ref() != Some(release),
+                ref other => matches!(other, Event::RolledBack { .. }),
+            };
+            let changed = history.iter().rfind(ends_change).map(|entry| entry.at);
+            all.retain(|it| {
+                Statement::read(&it.statement).is_ok_and(|it| Some(it.made) <= changed)
+            });
+        }
+        Ok(all.iter().map(Signed::id).filter(|id| !state.change.void.contains(id)).collect())
+    }
+
+    /// Returns the valid approvals of a maintenance, or a description of what is missing.
+    pub(crate) fn maintenance_approvals(
+        &self,
+        environment: &ClusterName,
+        (subject, policy): (&Digest, &Policy),
         now: Timestamp,
     ) -> Result<Result<Vec<Accepted>, String>, Failure> {
-        let Subject { digest, release } = subject;
-        // The release's own policy applies to the next release, so it must be possible to meet it.
-        let is_new = log.environment_state().accepted.as_ref() != Some(digest);
-        let next =
-            release.and_then(|it| it.environments.get(environment.as_str())?.policy.as_ref());
-        if let Some(obstacle) = next.filter(|_| is_new).and_then(|it| unattainable(it, now)) {
-            return Err(bad_input(PipelineError::Unattainable(environment.clone(), obstacle)));
-        }
-        let Some(policy) = self.policy(environment, log, *release)? else {
-            return Ok(Ok(Vec::new()));
-        };
-        let accepted =
-            log.entries().iter().rev().filter(|it| matches!(it.event, Event::Accepted { .. }));
-        // Approvals are used up once another release was accepted after theirs.
-        let used = accepted.enumerate().find(|(_, it)| it.release.as_ref() == Some(digest));
-        let used = used.filter(|(since, _)| *since > 0).map(|(_, it)| it.at);
-        let of = (digest, environment.as_str(), subject.author());
-        Ok(enough(of, &policy, &self.signed(digest, environment, now)?, used, now))
+        let signed = self.recent(subject, environment, now)?;
+        Ok(enough((subject, environment.as_str(), &[]), policy, &signed, None, now))
     }
 
     /// Builds the permit that allows an environment's cluster to run this release.
@@ -166,39 +130,51 @@ impl Folder {
         digest: &Digest,
         now: Timestamp,
     ) -> Result<Permit, Failure> {
-        let (release, log) = (self.release(digest)?, self.history(environment)?);
+        let (release, history) = (self.stored(digest)?, self.history(environment)?);
         // Approvals of a maintenance count only once its start is in the log.
-        let mut events = log.entries().iter().map(|it| &it.event);
-        let has_begun =
-            events.any(|it| matches!(it, Event::Maintenance { until, .. } if *until > now));
-        let maintenance = self.signed(&maintenance(&release.pipeline), environment, now)?;
+        let has_begun = crate::manual::is_in_maintenance(&history, now);
+        let maintenance = self.recent(&maintenance(&release.pipeline), environment, now)?;
         Ok(Permit {
             environment: environment.to_string(),
             release: release.text().map_err(failed)?,
-            approvals: self.signed(digest, environment, now)?,
+            approvals: self.recent(digest, environment, now)?,
             maintenance: if has_begun { maintenance } else { Vec::new() },
-            last_good: log.environment_state().last_good,
+            last_good: EnvironmentState::after(&history).last_good,
         })
     }
 
-    /// Reads the signed approvals, except those that expired more than a week ago.
-    fn signed(
+    /// Returns whether the release has an approval for any environment.
+    pub(crate) fn has_votes(&self, release: &Digest) -> bool {
+        self.names(APPROVALS).is_ok_and(|all| all.iter().any(|it| it.starts_with(release.short())))
+    }
+
+    fn recent(
         &self,
-        digest: &Digest,
+        subject: &Digest,
         environment: &ClusterName,
         now: Timestamp,
     ) -> Result<Vec<Signed>, Failure> {
-        let is_old =
-            |it: Statement| now.duration_since(it.until) > SignedDuration::from_hours(24 * 7);
-        let (mut all, prefix) = (Vec::new(), format!("{}-{environment}", digest.short()));
+        Ok(self.signed(subject, environment)?.into_iter().filter(|it| !is_old(it, now)).collect())
+    }
+
+    /// Reads the signed statements about a subject.
+    pub(crate) fn signed(
+        &self,
+        subject: &Digest,
+        environment: &ClusterName,
+    ) -> Result<Vec<Signed>, Failure> {
+        let (mut all, prefix) = (Vec::new(), format!("{}-{environment}", subject.short()));
         let is_of_it = |name: &String| name.rsplit_once('-').is_some_and(|(of, _)| of == prefix);
         for name in self.names(APPROVALS)?.into_iter().filter(is_of_it) {
             let path = self.root().join(APPROVALS).join(name);
             let bytes = std::fs::read(&path).map_err(cannot("read", &path))?;
             all.push(serde_json::from_slice::<Signed>(&bytes).map_err(cannot("read", &path))?);
         }
-        all.retain(|it| !Statement::read(&it.statement).is_ok_and(is_old));
         all.sort_unstable();
         Ok(all)
     }
+}
+
+fn is_old(signed: &Signed, now: Timestamp) -> bool {
+    Statement::read(&signed.statement).is_ok_and(|it| now.duration_since(it.until) > MENTIONED)
 }

@@ -10,7 +10,6 @@ use async_trait::async_trait;
 use futures_util::stream::{self, StreamExt, TryStreamExt};
 use vaultyard_durable as durable;
 use vaultyard_model::ClusterName;
-use vaultyard_model::pipeline::Pipeline;
 use vaultyard_model::port::snapshots::{PIECE, Pieces, SnapshotStore};
 use vaultyard_runtime::failure::{Failure, cannot, failed};
 use vaultyard_runtime::faults;
@@ -51,7 +50,7 @@ impl Folder {
     }
 
     /// Synchronises the directory and the bucket in both directions.
-    pub(crate) async fn synchronise(&self, pipeline: &Pipeline) -> Result<(), Failure> {
+    pub(crate) async fn synchronise(&self) -> Result<(), Failure> {
         let Some(bucket) = self.bucket.as_deref() else { return Ok(()) };
         let _lock = self.wait_for(LOCK).await?;
         let there: BTreeSet<_> =
@@ -69,8 +68,11 @@ impl Folder {
                 };
             }
         }
-        for environment in &pipeline.environments {
-            self.synchronise_log(bucket, &environment.name, &there).await?;
+        let logged = there.iter().filter_map(|it| it.strip_prefix("log-")?.split('.').next());
+        let mut environments = self.environments()?;
+        environments.extend(logged.filter_map(|name| ClusterName::new(name).ok()));
+        for environment in &environments {
+            self.synchronise_log(bucket, environment, &there).await?;
         }
         Ok(())
     }

@@ -1,9 +1,12 @@
 //! An environment's cluster, as one release declares it.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use vaultyard_admin::images::ImageOptions;
-use vaultyard_admin::{ApplyRequest, ClusterAdmin, KubernetesLocation, Location};
+use vaultyard_admin::{ApplyRequest, ClusterAdmin, KubernetesLocation, Location, Takeover};
+use vaultyard_delivery::canonical::Digest;
+use vaultyard_delivery::identity::Place;
 use vaultyard_delivery::release::Release;
 use vaultyard_durable as durable;
 use vaultyard_model::ClusterName;
@@ -11,8 +14,8 @@ use vaultyard_runtime::document::parse;
 use vaultyard_runtime::failure::{Failure, cannot};
 use vaultyard_runtime::progress::{Progress, Show};
 
-use crate::DeliveryContext;
-use crate::documents::{document, namespace};
+use crate::documents::{document, namespace, original};
+use crate::{DeliveryContext, executables};
 
 /// How long a cluster may take to become ready.
 const TIMEOUT: Duration = Duration::from_secs(600);
@@ -27,6 +30,8 @@ pub(crate) struct Cluster<'a> {
     pub(crate) request: ApplyRequest,
     /// Reports under the environment's name.
     pub(crate) progress: Progress,
+    /// The files that its servers run.
+    files: BTreeMap<String, Digest>,
 }
 
 impl DeliveryContext<'_> {
@@ -37,23 +42,27 @@ impl DeliveryContext<'_> {
         release: &Release,
     ) -> Result<Cluster<'a>, Failure> {
         let document = document(self.pipeline, release, environment)?;
-        let location = match release.images {
+        let original = original(self.pipeline, environment);
+        let images = release.images_of(original.as_str()).cloned();
+        let location = match images {
             None => Location::Local(Some(self.folder.environment(environment))),
-            Some(_) => {
-                let namespace = Some(namespace(&document).to_owned());
-                Location::Kubernetes(KubernetesLocation { namespace, ..self.kubernetes.clone() })
-            }
+            Some(_) => Location::Kubernetes(KubernetesLocation {
+                kubeconfig: self.kubernetes.kubeconfig.clone(),
+                context: self.kubeconfig_context(original)?,
+                namespace: Some(namespace(&document).to_owned()),
+            }),
         };
         let name = environment.as_str();
         let document =
             location.place(name, parse(name, format!("{document:#}"), location.target())?)?;
-        let (image, server_image) =
-            release.images.clone().map(|it| (it.vaultyard, it.server)).unzip();
-        let request = ApplyRequest::new(
+        let (image, server_image) = images.map(|it| (it.vaultyard, it.server)).unzip();
+        let mut request = ApplyRequest::new(
             document,
             ImageOptions { image, server_image, ..self.images.clone() },
             TIMEOUT,
         );
+        request.takeover = Takeover::Fields;
+        let files = release.environments.get(original.as_str()).map(|it| it.files.clone());
         let progress =
             Progress::to(Prefixed { environment: environment.clone(), to: self.progress.clone() });
         Ok(Cluster {
@@ -63,6 +72,21 @@ impl DeliveryContext<'_> {
             location,
             request,
             progress,
+            files: files.unwrap_or_default(),
+        })
+    }
+
+    /// Returns the declared context, else that of `--context`, else the one that the environment was found with.
+    fn kubeconfig_context(&self, environment: &ClusterName) -> Result<Option<String>, Failure> {
+        let declared = self.declaration(environment).and_then(|it| it.kubernetes.as_ref());
+        let named =
+            declared.and_then(|it| it.context.as_ref()).or(self.kubernetes.context.as_ref());
+        if named.is_some() || declared.is_some() || self.kubernetes.kubeconfig.is_some() {
+            return Ok(named.cloned());
+        }
+        Ok(match self.folder.state(environment)?.identity.map(|identity| identity.place) {
+            Some(Place::Kubernetes { context, .. }) => context,
+            _ => None,
         })
     }
 }
@@ -70,11 +94,25 @@ impl DeliveryContext<'_> {
 impl Cluster<'_> {
     /// Applies the release, and waits until the cluster is ready.
     pub(crate) async fn apply(&self) -> Result<(), Failure> {
+        executables::verify(&self.files)?;
         self.share_binaries()?;
         if self.admin.needs_restart(&self.request.document) && self.admin.status().await.is_ok() {
             self.context.progress.done(format!("{}: {RESTART}", self.environment));
         }
         self.admin.up(&self.request, &self.progress).await
+    }
+
+    /// Stops the servers if they were started from files that this release has replaced.
+    pub(crate) async fn stop_if_replaced(&self, running: &Release) -> Result<(), Failure> {
+        let before = running.environments.get(self.environment.as_str());
+        if before.is_some_and(|before| executables::are_replaced(&before.files, &self.files))
+            && executables::verify(&self.files).is_ok()
+            && self.admin.status().await.is_ok()
+        {
+            self.context.progress.done(format!("{}: {RESTART}", self.environment));
+            self.admin.down(&self.progress).await?;
+        }
+        Ok(())
     }
 
     /// Returns the plan for applying the release, as text and, if the cluster has computed it, as data.

@@ -1,15 +1,15 @@
 //! The port through which a pipeline reaches its clusters, as their administrator and as a client.
 
 use std::net::IpAddr;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use async_trait::async_trait;
 use vaultyard_admin::{Caller, ClusterAdmin, Endpoint, Location};
 use vaultyard_dns::client::name_servers;
 use vaultyard_keys::encryption::read_private;
-use vaultyard_model::Secret;
 use vaultyard_model::port::zone::{RecordKind, RecordName};
 use vaultyard_model::verification::{ExpectedName, Verification};
+use vaultyard_model::{ClusterName, Secret};
 use vaultyard_runtime::failure::Failure;
 use vaultyard_runtime::system::{SystemClock, SystemRandom};
 use vaultyard_vault::verification::{Means, Outcome, Resolver, run};
@@ -25,11 +25,15 @@ pub trait Clusters {
         &self,
         endpoint: &Endpoint,
         checks: &Verification,
+        environment: &ClusterName,
     ) -> Result<Vec<Outcome>, Failure>;
 }
 
 /// The clusters on this machine and on Kubernetes.
-pub struct RealClusters;
+pub struct RealClusters {
+    /// The directory of the pipeline file, in which the commands of checks run.
+    pub directory: PathBuf,
+}
 
 #[async_trait(?Send)]
 impl Clusters for RealClusters {
@@ -41,6 +45,7 @@ impl Clusters for RealClusters {
         &self,
         endpoint: &Endpoint,
         checks: &Verification,
+        environment: &ClusterName,
     ) -> Result<Vec<Outcome>, Failure> {
         let read_secret = |path: &Path| {
             let read = read_private(path).map_err(|error| error.to_string())?;
@@ -51,6 +56,8 @@ impl Clusters for RealClusters {
             clock: &SystemClock,
             random: &SystemRandom,
             resolver: &Names,
+            directory: &self.directory,
+            environment: environment.as_str(),
         };
         Ok(run(checks, &endpoint.target()?, means).await)
     }

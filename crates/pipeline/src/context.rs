@@ -4,7 +4,8 @@ use vaultyard_admin::KubernetesLocation;
 use vaultyard_admin::images::ImageOptions;
 use vaultyard_delivery::canonical::Digest;
 use vaultyard_delivery::release::Release;
-use vaultyard_model::pipeline::Pipeline;
+use vaultyard_model::ClusterName;
+use vaultyard_model::pipeline::{Environment, Pipeline};
 use vaultyard_model::port::clock::Clock;
 use vaultyard_runtime::progress::Progress;
 
@@ -18,7 +19,7 @@ pub struct DeliveryContext<'a> {
     pub pipeline: &'a Pipeline,
     /// Access to their clusters.
     pub clusters: &'a dyn Clusters,
-    /// The API server, for a release with images.
+    /// The kubeconfig, and the context for environments that declare none.
     pub kubernetes: &'a KubernetesLocation,
     /// How to reach registries and advisories. The images are those of the release.
     pub images: &'a ImageOptions,
@@ -33,4 +34,17 @@ pub struct DeliveryContext<'a> {
 /// Returns the display name of a release.
 pub(crate) fn name(context: &DeliveryContext<'_>, digest: &Digest) -> String {
     format!("{}-{}", context.pipeline.name, digest.short())
+}
+
+impl DeliveryContext<'_> {
+    /// Returns the declaration of an environment, unless it was removed from the pipeline.
+    pub(crate) fn declaration(&self, name: &ClusterName) -> Option<&Environment> {
+        self.pipeline.environments.iter().find(|environment| environment.name == *name)
+    }
+
+    /// Returns the names of the environments that are not rehearsals.
+    pub(crate) fn permanent(&self) -> impl Iterator<Item = &ClusterName> {
+        let all = self.pipeline.environments.iter();
+        all.filter(|environment| environment.rehearsal.is_none()).map(|it| &it.name)
+    }
 }

@@ -1,7 +1,7 @@
 //! Resolves a release's document for each environment.
 
 use serde_json::Value;
-use vaultyard_delivery::release::{Images, Release};
+use vaultyard_delivery::release::Release;
 use vaultyard_manifest::Target;
 use vaultyard_model::pipeline::{Pipeline, Rehearsal};
 use vaultyard_model::{Cluster, ClusterName};
@@ -28,8 +28,9 @@ pub(crate) fn document(
 /// Parses the document of a permanent environment.
 pub(crate) fn declared(release: &Release, environment: &ClusterName) -> Result<Cluster, Failure> {
     let text = format!("{:#}", written(release, environment)?);
-    let parsed =
-        vaultyard_manifest::parse(environment.as_str(), text, target(release.images.as_ref()));
+    let images = release.images_of(environment.as_str());
+    let target = images.map_or(Target::Local, |_| Target::Kubernetes);
+    let parsed = vaultyard_manifest::parse(environment.as_str(), text, target);
     parsed.map_err(|findings| bad_input(RuntimeError::Document(findings)))
 }
 
@@ -41,9 +42,12 @@ pub(crate) fn rehearsal_of<'a>(
     pipeline.environments.iter().find(|it| it.name == *environment)?.rehearsal.as_ref()
 }
 
-/// Returns the target of a release. Only releases for Kubernetes have images.
-pub(crate) fn target(images: Option<&Images>) -> Target {
-    images.map_or(Target::Local, |_| Target::Kubernetes)
+/// Returns the environment that this one rehearses, or else this one. It determines the location.
+pub(crate) fn original<'a>(
+    pipeline: &'a Pipeline,
+    environment: &'a ClusterName,
+) -> &'a ClusterName {
+    rehearsal_of(pipeline, environment).map_or(environment, |rehearsal| &rehearsal.of)
 }
 
 /// Returns the Kubernetes namespace of a document's cluster.

@@ -20,8 +20,8 @@ pub enum PipelineError {
     NoAuthor,
     /// Two environments would use the same namespace.
     #[error(
-        "{one} and {other} are both in the namespace {namespace}; give one of them another metadata.namespace in its \
-         overlay"
+        "{one} and {other} are both in the namespace {namespace}; set kubernetes.namespace or kubernetes.context \
+         for one of them"
     )]
     SameNamespace {
         /// One of them.
@@ -72,6 +72,45 @@ pub enum PipelineError {
     /// There is no such environment.
     #[error("the pipeline has no environment {0}")]
     NoEnvironment(String),
+    /// There is no such environment. Holds the names of the others.
+    #[error("the pipeline has no environment {0}; it has {1}")]
+    UnknownEnvironment(String, String),
+    /// The files are older than the newest release. Holds its name and origin.
+    #[error("cannot deliver these files: they do not follow the newest release, {0}{1}")]
+    Outdated(String, String),
+    /// The first release was replaced by the second.
+    #[error("{0} is superseded by {1}")]
+    Superseded(String, String),
+    /// The cluster at an environment's location is not the one in its log.
+    #[error("{environment} {expected}, but {here}")]
+    OtherCluster {
+        /// The environment.
+        environment: ClusterName,
+        /// What the log says.
+        expected: String,
+        /// What was found.
+        here: String,
+        /// The value for `replacesCluster`.
+        id: String,
+    },
+    /// Two locations lead to one cluster.
+    #[error("{0} and {1} are the same cluster; give {1} another location, or use renamedFrom")]
+    SameCluster(ClusterName, ClusterName),
+    /// An environment with a cluster is missing from the pipeline.
+    #[error("cannot deliver: the environment {0} has a cluster, but is no longer in the pipeline")]
+    Abandoned(ClusterName),
+    /// An environment has the previous name of another one.
+    #[error("cannot use the name {0}: it is the previous name of {1}; choose another name")]
+    NameReused(ClusterName, ClusterName),
+    /// A file that the servers run is not the one in the release.
+    #[error("cannot run {}: it is missing or differs from the file in the release; restore it, or deliver a release with the new file", .0.display())]
+    FileChanged(PathBuf),
+    /// What the user confirmed is out of date.
+    #[error("{0} has changed since the plan was shown; run the command again")]
+    ChangedMeanwhile(ClusterName),
+    /// `promote --exception` was used for a protected environment.
+    #[error("cannot grant an exception for {0}: {1} requires approvals")]
+    ExceptionNeedsApprovals(String, ClusterName),
     /// The environment has no approval policy.
     #[error("{0} does not require approvals")]
     NotProtected(ClusterName),
@@ -79,7 +118,7 @@ pub enum PipelineError {
     #[error("more than one environment requires approvals: {0}")]
     WhichEnvironment(String),
     /// The new approval is invalid, and is not stored.
-    #[error("an approval by {} does not count: {}", .0.who, .0.why)]
+    #[error("the signature of {} does not count: {}", .0.who, .0.why)]
     DoesNotCount(Refused),
     /// The log of an environment cannot be trusted.
     #[error("the log of {environment}, {}, is corrupt: {why}", file.display())]

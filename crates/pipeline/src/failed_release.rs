@@ -1,7 +1,7 @@
 //! Handles a failed release: the environment is rolled back if that loses no data, and stopped otherwise.
 
 use vaultyard_delivery::canonical::Digest;
-use vaultyard_delivery::log::{Event, Log, Refusal};
+use vaultyard_delivery::log::{Entry, EnvironmentState, Event};
 use vaultyard_delivery::release::Release;
 use vaultyard_model::ClusterName;
 use vaultyard_plan::rollback_class::RollbackClass;
@@ -16,7 +16,12 @@ pub(crate) fn between(
     environment: &ClusterName,
 ) -> Result<RollbackClass, Failure> {
     let (before, after) = (declared(old, environment)?, declared(new, environment)?);
-    Ok(RollbackClass::between(&before, &after, old.images != new.images))
+    let software = |release: &Release| {
+        let files = release.environments.get(environment.as_str()).map(|it| it.files.clone());
+        (release.images_of(environment.as_str()).cloned(), files)
+    };
+    let has_other_software = software(old) != software(new);
+    Ok(RollbackClass::between(&before, &after, has_other_software))
 }
 
 /// Returns why the environment cannot safely roll back to this release. Only fully applied releases count: the cluster
@@ -24,10 +29,10 @@ pub(crate) fn between(
 pub(crate) fn barred(
     context: &DeliveryContext<'_>,
     environment: &ClusterName,
-    log: &Log,
+    history: &[Entry],
     to: &Digest,
 ) -> Result<Option<RollbackClass>, Failure> {
-    let applied = log.entries().iter().rfind(|it| it.event == Event::Applied);
+    let applied = history.iter().rfind(|it| it.event == Event::Applied);
     let Some(applied) = applied.and_then(|it| it.release.as_ref()) else { return Ok(None) };
     let class =
         between([&context.folder.release(to)?, &context.folder.release(applied)?], environment)?;
@@ -35,8 +40,8 @@ pub(crate) fn barred(
 }
 
 /// Returns whether the last decision was a rollback that has not passed its checks yet.
-pub(crate) fn is_under_way(log: &Log) -> bool {
-    let decided = log.entries().iter().rev().find_map(|entry| match entry.event {
+pub(crate) fn is_under_way(history: &[Entry]) -> bool {
+    let decided = history.iter().rev().find_map(|entry| match entry.event {
         Event::RolledBack { .. } => Some(true),
         Event::Accepted { .. } | Event::Promoted { .. } | Event::Verified { .. } => Some(false),
         _ => None,
@@ -47,29 +52,27 @@ pub(crate) fn is_under_way(log: &Log) -> bool {
 /// Rolls back or stops each environment with an unhandled failed release. Returns a message for each.
 pub(crate) async fn decide(context: &DeliveryContext<'_>) -> Result<Vec<String>, Failure> {
     let mut messages = Vec::new();
-    for environment in context.pipeline.environments.iter().filter(|it| it.rehearsal.is_none()) {
-        let environment = &environment.name;
-        let log = context.folder.history(environment)?;
-        let env_state = log.environment_state();
-        // A later manual promotion counts as handling it.
-        let since = |refusal: &&Refusal| env_state.promoted.values().all(|at| *at <= refusal.at);
-        let (Some(refusal), Some(running)) =
-            (env_state.undecided().filter(since), &env_state.running)
+    for environment in context.permanent() {
+        let history = context.folder.history(environment)?;
+        let env_state = EnvironmentState::after(&history);
+        let newest = env_state.change.proposal.as_ref();
+        let moves = newest.is_some_and(|(_, proposal)| proposal.destination.is_some());
+        let (Some(refusal), Some(running), false) =
+            (env_state.undecided(), &env_state.running, moves)
         else {
             continue;
         };
         let back = match env_state.last_good.clone() {
-            _ if is_under_way(&log) => Err("the rollback failed too".to_owned()),
+            _ if is_under_way(&history) => Err("the rollback failed too".to_owned()),
             None => Err("there is no earlier release to roll back to".to_owned()),
-            Some(to) => {
-                barred(context, environment, &log, &to)?.map_or(Ok(to), |it| Err(it.to_string()))
-            }
+            Some(to) => barred(context, environment, &history, &to)?
+                .map_or(Ok(to), |it| Err(it.to_string())),
         };
         let reason = refusal.reason.clone();
         let event = match back {
             Ok(to) => {
                 messages.push(format!("{environment} is rolled back to {}", name(context, &to)));
-                Event::RolledBack { to, reason }
+                rollback(context, environment, to, reason, None)?
             }
             Err(why) => {
                 messages.push(format!("delivery to {environment} is stopped: {why}"));
@@ -79,4 +82,19 @@ pub(crate) async fn decide(context: &DeliveryContext<'_>) -> Result<Vec<String>,
         context.note(environment, running, event).await?;
     }
     Ok(messages)
+}
+
+/// Returns the event for a rollback, after which the newest release needs its approvals again.
+pub(crate) fn rollback(
+    context: &DeliveryContext<'_>,
+    environment: &ClusterName,
+    to: Digest,
+    reason: String,
+    by: Option<String>,
+) -> Result<Event, Failure> {
+    let void = match context.folder.state(environment)?.change.proposal {
+        Some((newest, _)) => context.folder.approvals_to_void(environment, &newest)?,
+        None => Vec::new(),
+    };
+    Ok(Event::RolledBack { to, reason, by, void })
 }

@@ -1,9 +1,8 @@
 //! Reads a pipeline from its files, and builds the release that they describe.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use serde_json::Value;
 use vaultyard_delivery::approvers::Approvers;
 use vaultyard_delivery::release::{Content, FORMAT, Images, Policy, Release};
 use vaultyard_manifest::{Encoding, Findings, Target, Verification};
@@ -12,8 +11,8 @@ use vaultyard_model::pipeline::{Approvals, Environment, Pipeline, Rehearsal};
 use vaultyard_runtime::error::RuntimeError;
 use vaultyard_runtime::failure::{Failure, bad_input};
 
-use crate::documents::{declared, target};
-use crate::{PipelineError, isolation};
+use crate::documents::declared;
+use crate::{PipelineError, executables, isolation};
 
 /// A pipeline and the release built from its current files.
 pub struct PipelineFiles {
@@ -21,6 +20,10 @@ pub struct PipelineFiles {
     pub pipeline: Pipeline,
     /// The release, still without verdicts.
     pub release: Release,
+    /// The files that the release was built from, except those with approvers.
+    pub documents: Vec<PathBuf>,
+    /// The files with approvers.
+    pub approvers: Vec<PathBuf>,
 }
 
 /// Reads the pipeline in this file.
@@ -44,19 +47,19 @@ pub fn pipeline_of(release: &Release, now: Pipeline) -> Result<Pipeline, Failure
         let same = now.environments.iter().filter(|it| it.name == environment.name);
         environment.freezes.extend(same.flat_map(|it| it.freezes.clone()));
     }
-    Ok(Pipeline { environments, ..now })
+    Ok(Pipeline { environments, removed: then.removed, ..now })
 }
 
 impl PipelineFiles {
-    /// Reads the pipeline in this file and every file that it refers to. With `images`, the clusters run on Kubernetes,
-    /// and a given Vaultyard or server image overrides the pipeline's.
+    /// Reads the pipeline in this file and every file that it refers to. The environments in `on_kubernetes` run
+    /// there, and a given Vaultyard or server image overrides the pipeline's.
     ///
     /// # Errors
-    /// A file is missing or invalid, or approvals are required and there is no author.
+    /// A file is missing or invalid.
     pub fn read(
         file: &Path,
-        author: Option<String>,
-        images: Option<[Option<String>; 2]>,
+        on_kubernetes: &BTreeSet<ClusterName>,
+        [own, server]: [Option<String>; 2],
     ) -> Result<Self, Failure> {
         let written =
             vaultyard_manifest::written_pipeline(&file.display().to_string(), read(file)?);
@@ -67,47 +70,85 @@ impl PipelineFiles {
                 .filter(|it| it.contains("@sha256:"))
                 .ok_or_else(|| bad_input(PipelineError::NoImages))
         };
-        let images = match images {
-            Some([own, server]) => {
-                Some(Images { vaultyard: image(own, 0)?, server: image(server, 1)? })
-            }
-            None => None,
+        let images = match on_kubernetes.is_empty() {
+            true => None,
+            false => Some(Images { vaultyard: image(own, 0)?, server: image(server, 1)? }),
         };
-        let target = target(images.as_ref());
-        let beside = |named: &Path| beside(file, named);
-        let base = beside(&pipeline.base);
-        let content = |environment: &Environment| -> Result<Content, Failure> {
-            let overlay = environment.overlay.as_deref().map(beside);
-            let policy = environment.approvals.as_ref();
-            Ok(Content {
-                document: overlaid(&base, overlay, target)?,
-                policy: policy.map(|it| self::policy(it, &beside(&it.approvers))).transpose()?,
-                verdicts: Vec::new(),
-            })
-        };
-        let lasting = pipeline.environments.iter().filter(|it| it.rehearsal.is_none());
-        let environments = lasting.map(|it| Ok((it.name.as_str().to_owned(), content(it)?)));
-        let environments: BTreeMap<_, _> = environments.collect::<Result<_, Failure>>()?;
-        if author.is_none() && environments.values().any(|content| content.policy.is_some()) {
-            return Err(bad_input(PipelineError::NoAuthor));
+        let permanent = || pipeline.environments.iter().filter(|it| it.rehearsal.is_none());
+        let mut environments = BTreeMap::new();
+        for environment in permanent() {
+            let is_local = !on_kubernetes.contains(&environment.name);
+            let target = if is_local { Target::Local } else { Target::Kubernetes };
+            let content = content(file, &pipeline, environment, target)?;
+            let content = Content { local: is_local && images.is_some(), ..content };
+            environments.insert(environment.name.to_string(), content);
         }
-        let verification = pipeline.verification.as_deref().map(beside).map(|file| {
-            let text = text(&file)?;
-            all_would_run(&pipeline, checks(&file.display().to_string(), &text)?).map(|()| text)
-        });
+        let (mut verification, mut scripts) = (None, BTreeMap::new());
+        if let Some(named) = &pipeline.verification {
+            let path = beside(file, named);
+            let checks = checks(&path.display().to_string(), verification.insert(text(&path)?))?;
+            all_would_run(&pipeline, checks.clone())?;
+            for Environment { name, rehearsal, .. } in &pipeline.environments {
+                let own = checks.clone().for_environment(name, rehearsal.as_ref().map(|it| &it.of));
+                scripts.extend(executables::of_checks(&own, &beside(file, Path::new(""))));
+            }
+        }
+        let overlays = permanent().filter_map(|it| it.overlay.as_deref());
+        let named = [pipeline.base.as_path()].into_iter().chain(overlays);
+        let named =
+            named.chain(pipeline.verification.as_deref()).chain(scripts.keys().map(Path::new));
+        let documents = named.map(|it| beside(file, it)).chain([file.to_owned()]).collect();
+        let approvers = permanent().filter_map(|it| it.approvals.as_ref());
+        let approvers = approvers.map(|it| beside(file, &it.approvers)).collect();
         let release = Release {
             format: FORMAT,
             pipeline: pipeline.name.as_str().to_owned(),
-            author,
+            author: None,
             environments,
-            verification: verification.transpose()?,
+            verification,
+            scripts,
             images,
             definition: Some(definition),
         };
         can_be_copied(&pipeline, &release)?;
         isolation::check(&pipeline, &release)?;
-        Ok(Self { pipeline, release })
+        Ok(Self { pipeline, release, documents, approvers })
     }
+}
+
+/// Reads an environment's part of the release.
+fn content(
+    file: &Path,
+    pipeline: &Pipeline,
+    environment: &Environment,
+    target: Target,
+) -> Result<Content, Failure> {
+    let base = beside(file, &pipeline.base);
+    let bytes = read(&base)?;
+    let overlay = environment.overlay.as_deref().map(|overlay| beside(file, overlay));
+    let overlay = overlay.map(|it| read(&it).map(|bytes| (it.display().to_string(), bytes)));
+    let overlay = overlay.transpose()?;
+    let overlay = overlay.as_ref().map(|(name, bytes)| (name.as_str(), bytes.as_slice()));
+    let merged =
+        vaultyard_manifest::overlaid((&base.display().to_string(), &bytes), overlay, target);
+    let mut document = merged.map_err(wrong)?.document;
+    if let Some(namespace) = environment.kubernetes.as_ref().and_then(|it| it.namespace.as_ref()) {
+        document["metadata"]["namespace"] = namespace.as_str().into();
+    }
+    let cluster =
+        vaultyard_manifest::parse(environment.name.as_str(), document.to_string(), target);
+    let files = match target {
+        Target::Local => executables::of_servers(&cluster.map_err(wrong)?),
+        Target::Kubernetes => BTreeMap::new(),
+    };
+    let approvals = environment.approvals.as_ref();
+    Ok(Content {
+        document,
+        policy: approvals.map(|it| policy(it, &beside(file, &it.approvers))).transpose()?,
+        files,
+        renamed_from: environment.renamed_from.as_ref().map(ToString::to_string),
+        ..Content::default()
+    })
 }
 
 fn can_be_copied(pipeline: &Pipeline, release: &Release) -> Result<(), Failure> {
@@ -146,16 +187,6 @@ pub(crate) fn signers(file: &Path) -> Result<(Approvers, String), Failure> {
 /// Parses the checks in this text.
 pub(crate) fn checks(name: &str, text: &str) -> Result<Verification, Failure> {
     vaultyard_manifest::verification(name, text).map_err(wrong)
-}
-
-fn overlaid(base: &Path, overlay: Option<PathBuf>, target: Target) -> Result<Value, Failure> {
-    let bytes = read(base)?;
-    let over = overlay.map(|file| read(&file).map(|bytes| (file, bytes))).transpose()?;
-    let name = |file: &Path| file.display().to_string();
-    let over = over.as_ref().map(|(file, bytes)| (name(file), bytes));
-    let over = over.as_ref().map(|(name, bytes)| (name.as_str(), bytes.as_slice()));
-    let merged = vaultyard_manifest::overlaid((&name(base), &bytes), over, target);
-    Ok(merged.map_err(wrong)?.document)
 }
 
 fn policy(approvals: &Approvals, approvers: &Path) -> Result<Policy, Failure> {

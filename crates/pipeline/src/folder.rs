@@ -4,18 +4,22 @@
 //! |---|---|
 //! | `lock`, `*.lock` | nothing; one command at a time changes the pipeline or the logs |
 //! | `releases/DIGEST.json` | a release |
-//! | `approvals/DIGEST-ENVIRONMENT-ID.json` | an approval of it |
+//! | `approvals/DIGEST-ENVIRONMENT-ID.json` | an approval, exception or rejection |
 //! | `notified.json` | how many entries of each log were sent to the webhook |
 //! | `metrics.prom` | the state of each environment, for the textfile collector of Prometheus' node exporter |
 //! | `binaries/` | the server binaries, for all environments |
 //! | `ENVIRONMENT.log` | the environment's audit log |
 //! | `ENVIRONMENT.plan` | the plan of the pending release |
-//! | `ENVIRONMENT/` | the state directory of its cluster |
+//! | `ENVIRONMENT.*.yaml` | its merged document, for commands with `--environment` |
+//! | `ENVIRONMENT/` | the state directory of its cluster, under the environment's first name |
 
+use std::cell::RefCell;
+use std::collections::BTreeMap;
 use std::fs::{File, TryLockError};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use vaultyard_daemon::document::pipeline_directory;
 use vaultyard_delivery::approvers::Approvers;
 use vaultyard_durable as durable;
 use vaultyard_model::ClusterName;
@@ -26,6 +30,7 @@ use vaultyard_runtime::key_store;
 
 use crate::PipelineError;
 use crate::files::{beside, signers};
+use crate::history::Preview;
 
 /// The directories of immutable files.
 pub(crate) const RELEASES: &str = "releases";
@@ -38,6 +43,10 @@ pub struct Folder {
     pub(crate) signing: Option<(PathBuf, Approvers)>,
     /// Where releases, approvals and logs are written first.
     pub(crate) bucket: Option<Arc<dyn SnapshotStore>>,
+    /// The previous name of each renamed environment.
+    pub(crate) renames: BTreeMap<ClusterName, ClusterName>,
+    /// Set in a dry run, which writes here instead.
+    pub(crate) preview: RefCell<Option<Preview>>,
 }
 
 impl Folder {
@@ -58,6 +67,8 @@ impl Folder {
                 default.with_file_name("vaultyard-pipelines").join(pipeline.name.as_str())
             }
         };
+        // After `eval "$(vaultyard env)"`, VAULTYARD_STATE names the directory of an environment.
+        let root = pipeline_directory(&root).unwrap_or(&root).to_owned();
         if root.join("state.json").exists() {
             return Err(bad_input(PipelineError::OfACluster(root)));
         }
@@ -66,8 +77,10 @@ impl Folder {
         };
         let signing = pipeline.signing.as_ref().map(signing).transpose()?;
         let bucket = pipeline.store.as_ref().and_then(key_store::for_snapshots);
-        let folder = Self { root, signing, bucket };
-        folder.synchronise(pipeline).await?;
+        let (renames, preview) = Default::default();
+        let mut folder = Self { root, signing, bucket, renames, preview };
+        folder.synchronise().await?;
+        folder.renames = folder.read_renames(pipeline)?;
         Ok(folder)
     }
 
@@ -80,7 +93,24 @@ impl Folder {
     /// Returns the state directory of an environment's cluster.
     #[must_use]
     pub fn environment(&self, name: &ClusterName) -> PathBuf {
-        self.root.join(name.as_str())
+        self.root.join(self.lineage(name).last().unwrap_or(&name).as_str())
+    }
+
+    /// Writes an environment's merged document, and returns the path. `origin` distinguishes its versions.
+    ///
+    /// # Errors
+    /// The directory is not writable.
+    pub fn write_document(
+        &self,
+        environment: &ClusterName,
+        origin: &str,
+        text: &str,
+    ) -> Result<PathBuf, Failure> {
+        let file = self.environment_file(environment, &format!("{origin}.yaml"));
+        durable::make_private_folder(&self.root)
+            .and_then(|()| durable::replace(&file, text.as_bytes(), durable::PRIVATE))
+            .map_err(cannot("write", &file))?;
+        Ok(file)
     }
 
     pub(crate) fn environment_file(&self, environment: &ClusterName, ending: &str) -> PathBuf {

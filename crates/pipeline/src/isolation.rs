@@ -13,19 +13,19 @@ use vaultyard_runtime::error::RuntimeError;
 use vaultyard_runtime::failure::{Failure, bad_input};
 
 use crate::PipelineError;
-use crate::documents::{declared, document};
+use crate::documents::{declared, document, original};
 
 /// Refuses environments that share a store, a host name or, on Kubernetes, a namespace.
 pub(crate) fn check(pipeline: &Pipeline, release: &Release) -> Result<(), Failure> {
-    if release.images.is_some() {
-        namespaces(pipeline, release)?;
-    }
+    namespaces(pipeline, release)?;
     let mut users = BTreeMap::new();
     // A rehearsal copy has no external stores or DNS records.
     for name in pipeline.environments.iter().filter(|it| it.rehearsal.is_none()).map(|it| &it.name)
     {
         let (cluster, written) = (declared(release, name)?, document(pipeline, release, name)?);
-        for (field, what) in resources(&cluster, &written, release.images.is_none()) {
+        for (field, what) in
+            resources(&cluster, &written, release.images_of(name.as_str()).is_none())
+        {
             if let Some(one) = users.insert(what.clone(), name).filter(|one| *one != name) {
                 let (one, other) = (one.clone(), name.clone());
                 return Err(bad_input(PipelineError::Shared { one, other, what, field }));
@@ -71,12 +71,18 @@ fn directory(path: &Path) -> String {
 fn namespaces(pipeline: &Pipeline, release: &Release) -> Result<(), Failure> {
     let mut seen = BTreeMap::new();
     for name in pipeline.environments.iter().map(|it| &it.name) {
+        let original = original(pipeline, name);
+        if release.images_of(original.as_str()).is_none() {
+            continue;
+        }
+        let declared = pipeline.environments.iter().find(|it| it.name == *original);
+        let context = declared.and_then(|it| it.kubernetes.as_ref()?.context.as_ref());
         let text = format!("{:#}", document(pipeline, release, name)?);
         // The namespace of a rehearsal may be too long.
         let parsed = vaultyard_manifest::parse(name.as_str(), text, Target::Kubernetes);
         let parsed = parsed.map_err(|findings| bad_input(RuntimeError::Document(findings)))?;
         let namespace = parsed.namespace.to_string();
-        if let Some(one) = seen.insert(namespace.clone(), name.to_string()) {
+        if let Some(one) = seen.insert((context, namespace.clone()), name.to_string()) {
             let other = name.to_string();
             return Err(bad_input(PipelineError::SameNamespace { one, other, namespace }));
         }

@@ -4,41 +4,53 @@
 //! is recorded in the environment's log (`logs`), from which the next call resumes.
 
 mod approvals;
+mod ballot;
 mod bucket;
 mod cluster;
 mod clusters;
 mod context;
 mod deliver;
 mod documents;
+mod environments;
 mod error;
+mod executables;
 mod failed_release;
 mod files;
 mod folder;
+mod health;
+mod history;
+mod identity;
 mod isolation;
 mod load;
 mod logs;
 mod manual;
 mod metrics;
 mod notify;
+mod order;
 mod plan;
+mod proposal;
 mod rehearsal;
 mod releases;
 mod rollback;
 mod steps;
+mod survey;
 #[cfg(test)]
 mod tests;
 mod verdicts;
 mod verify;
 mod vulnerabilities;
 
-pub use approvals::{Approval, Subject};
+pub use ballot::{Ballot, Subject};
 pub use clusters::{Clusters, RealClusters};
 pub use context::DeliveryContext;
-pub use deliver::{Ending, deliver, deliver_written, environment_of};
+pub use deliver::{deliver, deliver_files};
 pub use error::PipelineError;
 pub use files::{PipelineFiles, pipeline, pipeline_of};
 pub use folder::Folder;
-pub use manual::{begin_maintenance, promote};
+pub use identity::{Selected, select};
+pub use manual::{Operator, begin_maintenance, promote};
+pub use order::{Checkout, Since};
 pub use plan::Plan;
 pub use rollback::{Data, plan_restore, roll_back};
+pub use survey::{Ending, EnvironmentReport, preview, survey};
 pub use vulnerabilities::Vulnerabilities;

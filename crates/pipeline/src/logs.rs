@@ -22,7 +22,7 @@ impl Folder {
     ///
     /// # Errors
     /// The log is corrupt, or not signed as the pipeline requires.
-    pub fn history(&self, environment: &ClusterName) -> Result<Log, Failure> {
+    pub fn log(&self, environment: &ClusterName) -> Result<Log, Failure> {
         let (log, _) = self.whole(environment)?;
         self.signer(environment, &log)?;
         Ok(log)
@@ -76,6 +76,12 @@ impl Folder {
         event: Event,
         now: Timestamp,
     ) -> Result<(), Failure> {
+        if let Some(preview) = self.preview.borrow_mut().as_mut() {
+            let (entry, _) =
+                self.log(environment)?.next(now, release.cloned(), event).map_err(failed)?;
+            preview.entries.push(entry);
+            return Ok(());
+        }
         let _lock = self.wait_for(LOCK).await?;
         let path = self.environment_file(environment, "log");
         let (log, whole) = self.whole(environment)?;

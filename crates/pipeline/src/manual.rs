@@ -3,11 +3,20 @@
 use jiff::Timestamp;
 use vaultyard_admin::Protection;
 use vaultyard_delivery::canonical::Digest;
-use vaultyard_delivery::log::{Approved, Event, Log};
+use vaultyard_delivery::log::{Approved, Entry, Event};
+use vaultyard_delivery::protection::maintenance;
 use vaultyard_model::ClusterName;
 use vaultyard_runtime::failure::{Failure, bad_input, refused};
 
-use crate::{DeliveryContext, PipelineError, Subject, notify};
+use crate::{DeliveryContext, PipelineError, identity, notify};
+
+/// The person who promotes or rolls back a release.
+pub struct Operator {
+    /// Their name, which is not verified.
+    pub name: String,
+    /// Their reason.
+    pub reason: String,
+}
 
 /// Records on an environment's cluster, if it exists, which release it may run and whether manual changes are allowed.
 pub(crate) async fn protect(
@@ -15,25 +24,29 @@ pub(crate) async fn protect(
     environment: &ClusterName,
     digest: &Digest,
 ) -> Result<(), Failure> {
-    let (DeliveryContext { folder, .. }, log) = (context, context.folder.history(environment)?);
+    let folder = context.folder;
     let protection = Protection {
         permit: folder.permit(environment, digest, context.clock.now())?,
-        needs_approval: folder.policy(environment, &log, None)?.is_some(),
-        maintenance_until: maintenance_end(&log),
+        needs_approval: folder.policy(environment, &folder.state(environment)?, None)?.is_some(),
+        maintenance_until: maintenance_end(&folder.history(environment)?),
     };
     let cluster = context.cluster(environment, &folder.release(digest)?)?;
     cluster.admin.protect(&cluster.request.document.cluster, &protection).await
 }
 
-/// Returns when the last maintenance ends.
-pub(crate) fn maintenance_end(log: &Log) -> Option<Timestamp> {
-    log.entries().iter().rev().find_map(|entry| match entry.event {
+/// Returns whether manual changes are allowed now.
+pub(crate) fn is_in_maintenance(history: &[Entry], now: Timestamp) -> bool {
+    maintenance_end(history).is_some_and(|until| until > now)
+}
+
+fn maintenance_end(history: &[Entry]) -> Option<Timestamp> {
+    history.iter().rev().find_map(|entry| match entry.event {
         Event::Maintenance { until, .. } => Some(until),
         _ => None,
     })
 }
 
-/// Allows manual changes to an environment that runs `way`'s release, until the maintenance approvals expire.
+/// Allows manual changes to an environment that runs `context.release`, until the maintenance approvals expire.
 ///
 /// # Errors
 /// There are not enough approvals.
@@ -42,12 +55,13 @@ pub async fn begin_maintenance(
     environment: &ClusterName,
 ) -> Result<Timestamp, Failure> {
     let _lock = context.folder.lock()?;
-    let (log, subject) =
-        (context.folder.history(environment)?, Subject::maintenance(context.pipeline));
-    let policy = context.folder.policy(environment, &log, None)?;
+    identity::require(context, environment).await?;
+    let policy = context.folder.policy(environment, &context.folder.state(environment)?, None)?;
     let policy =
         policy.ok_or_else(|| bad_input(PipelineError::NotProtected(environment.clone())))?;
-    let approved = context.folder.approved(environment, &subject, &log, context.clock.now())?;
+    let subject = (&maintenance(context.pipeline.name.as_str()), &policy);
+    let approved =
+        context.folder.maintenance_approvals(environment, subject, context.clock.now())?;
     let mut approved =
         approved.map_err(|why| refused(PipelineError::NoMaintenance(environment.clone(), why)))?;
     approved.sort_by_key(|it| std::cmp::Reverse(it.until));
@@ -60,19 +74,26 @@ pub async fn begin_maintenance(
     Ok(until)
 }
 
-/// Records a manual promotion of the release to an environment.
+/// Records a manual promotion of the release to an environment, optionally with an exception from freezes and windows.
 ///
 /// # Errors
-/// Its log cannot be written.
+/// The release is superseded, the exception needs approvals, or the log cannot be written.
 pub async fn promote(
     context: &DeliveryContext<'_>,
     environment: &ClusterName,
-    reason: &str,
+    Operator { name, reason }: Operator,
+    exception: bool,
 ) -> Result<(), Failure> {
-    let _lock = context.folder.lock()?;
-    let note = |event| context.note(environment, &context.release.0, event);
-    if context.folder.history(environment)?.environment_state().frozen.is_some() {
-        note(Event::Resumed { reason: reason.to_owned() }).await?;
+    let DeliveryContext { folder, release, .. } = context;
+    let (_lock, state) = (folder.lock()?, folder.state(environment)?);
+    folder.refuse_superseded(release)?;
+    if exception && folder.policy(environment, &state, Some(&release.1))?.is_some() {
+        let release = crate::context::name(context, &release.0);
+        return Err(refused(PipelineError::ExceptionNeedsApprovals(release, environment.clone())));
     }
-    note(Event::Promoted { reason: reason.to_owned() }).await
+    let note = |event| context.note(environment, &release.0, event);
+    if state.frozen.is_some() {
+        note(Event::Resumed { reason: reason.clone() }).await?;
+    }
+    note(Event::Promoted { reason, by: Some(name), exception }).await
 }

@@ -16,7 +16,7 @@ pub(crate) fn write(context: &DeliveryContext<'_>, stages: &[Stage]) -> Result<(
         family("verified_timestamp_seconds", "The time at which the running release was verified.");
     for stage in stages {
         let environment = &stage.environment;
-        let env_state = context.folder.history(environment)?.environment_state();
+        let env_state = context.folder.state(environment)?;
         // Cluster names contain no characters that need escaping.
         let labels =
             format!("pipeline=\"{}\",environment=\"{environment}\"", context.pipeline.name);

@@ -56,13 +56,13 @@ async fn send_all(context: &DeliveryContext<'_>, webhook: &Webhook) -> Result<()
     let sent = sent_counts(context.folder)?;
     let secret = secret(&webhook.secret_file)?;
     let http = reqwest::Client::builder().timeout(TIMEOUT).build().map_err(failed)?;
-    for environment in &context.pipeline.environments {
-        let log = context.folder.history(&environment.name)?;
-        let known = sent.get(environment.name.as_str()).copied().unwrap_or_default();
+    for environment in &context.folder.environments()? {
+        let log = context.folder.log(environment)?;
+        let known = sent.get(environment.as_str()).copied().unwrap_or_default();
         for (line, entry) in log.entries().iter().enumerate().skip(known) {
             let (name, now) = (context.pipeline.name.as_str(), context.clock.now());
             send(&http, webhook.url.as_str(), &secret, (name, entry), now).await?;
-            pass_over(context.folder, &environment.name, line..line + 1)?;
+            pass_over(context.folder, environment, line..line + 1)?;
         }
     }
     Ok(())

@@ -1,11 +1,12 @@
 //! The plan of a release for one environment, which approvers review.
 
+mod review;
+
 use jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use vaultyard_api::plan as api;
 use vaultyard_delivery::canonical::Digest;
-use vaultyard_delivery::course::{Next, Stage, Why};
 use vaultyard_delivery::difference::{Difference, differences};
 use vaultyard_delivery::release::{Release, Verdict};
 use vaultyard_durable as durable;
@@ -13,12 +14,13 @@ use vaultyard_model::ClusterName;
 use vaultyard_runtime::failure::{Failure, cannot, failed};
 use vaultyard_runtime::images::gate::Inventories;
 
+use self::review::Review;
 use crate::{DeliveryContext, Folder, Vulnerabilities, failed_release, vulnerabilities};
 
 /// How long the results from the cluster and the images are cached.
 const FRESH: SignedDuration = SignedDuration::from_mins(15);
 
-/// The plan of a release. For an environment without a release, it has only the verdicts.
+/// The plan of a release. For an environment without a release, it has only the verdicts and the review.
 #[derive(Default, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Plan {
@@ -36,6 +38,9 @@ pub struct Plan {
     pub vulnerabilities: Option<Vulnerabilities>,
     /// The release's verdicts for this environment.
     pub verdicts: Vec<Verdict>,
+    /// The origin of the release, and the effects that no changed field shows.
+    #[serde(flatten)]
+    pub review: Review,
 }
 
 /// The cached part of a plan. It requires the cluster, registries and advisories, which an approver may not reach.
@@ -49,40 +54,43 @@ struct CachedPlan {
     vulnerabilities: Option<Vulnerabilities>,
 }
 
-/// Returns the plan for a stage. The cluster and images are queried only if it is waiting for a person.
-pub(crate) async fn for_stage(
+/// Returns the plan for an environment. With `query`, its cluster and the images are consulted too.
+pub(crate) async fn for_environment(
     context: &DeliveryContext<'_>,
-    stage: &Stage,
+    environment: &ClusterName,
+    query: bool,
     inventories: &mut Inventories,
 ) -> Result<Plan, Failure> {
-    let (DeliveryContext { folder, release: (digest, release), .. }, environment) =
-        (context, &stage.environment);
-    let (running, at) =
-        (folder.history(environment)?.environment_state().running, context.clock.now());
-    if let (Some(running), Next::Wait(Why::Approvals(_) | Why::Promotion)) = (running, &stage.next)
-    {
-        let between = [running, digest.clone()];
-        if folder
-            .found(environment, &between)
-            .is_none_or(|it| at.duration_since(it.at).abs() > FRESH)
-        {
-            let (steps, cluster_plan) = context.cluster(environment, release)?.plan().await;
-            let releases = [&folder.release(&between[0])?, release];
-            let vulnerabilities =
-                vulnerabilities::between(context, environment, releases, inventories).await?;
-            let text = serde_json::to_vec(&CachedPlan {
-                between,
-                at,
-                steps,
-                cluster_plan,
-                vulnerabilities,
-            })
-            .map_err(failed)?;
-            let file = folder.environment_file(environment, "plan");
-            durable::replace(&file, &text, 0o600).map_err(cannot("write", &file))?;
-        }
+    let DeliveryContext { folder, release: (digest, release), .. } = context;
+    let (at, is_preview) = (context.clock.now(), folder.preview.borrow().is_some());
+    let Some(running) = folder.replaced(&context.release, environment)?.filter(|_| query) else {
+        return folder.plan(&context.release, environment, at);
+    };
+    let between = [running, digest.clone()];
+    let is_fresh = |it: &CachedPlan| !is_preview && at.duration_since(it.at).abs() <= FRESH;
+    if folder.found(environment, &between).is_some_and(|it| is_fresh(&it)) {
+        return folder.plan(&context.release, environment, at);
     }
-    folder.plan(&context.release, environment)
+    let (steps, cluster_plan) = context.cluster(environment, release)?.plan().await;
+    let releases = [&folder.release(&between[0])?, release];
+    let vulnerabilities =
+        vulnerabilities::between(context, environment, releases, inventories).await?;
+    let found = CachedPlan { between, at, steps, cluster_plan, vulnerabilities };
+    if !is_preview {
+        let (file, text) =
+            (folder.environment_file(environment, "plan"), serde_json::to_vec(&found));
+        durable::replace(&file, &text.map_err(failed)?, 0o600).map_err(cannot("write", &file))?;
+    }
+    Ok(folder.plan(&context.release, environment, at)?.with(Some(found)))
+}
+
+impl Plan {
+    fn with(self, found: Option<CachedPlan>) -> Self {
+        let Some(CachedPlan { steps, cluster_plan, vulnerabilities, .. }) = found else {
+            return self;
+        };
+        Self { steps: Some(steps), cluster_plan, vulnerabilities, ..self }
+    }
 }
 
 impl Folder {
@@ -92,33 +100,46 @@ impl Folder {
     /// The running release or the log cannot be read.
     pub fn plan(
         &self,
-        (digest, release): &(Digest, Release),
+        wanted: &(Digest, Release),
         environment: &ClusterName,
+        now: Timestamp,
     ) -> Result<Plan, Failure> {
-        let running = self.history(environment)?.environment_state().running;
-        if running.as_ref() == Some(digest) {
+        let ((digest, release), state) = (wanted, self.state(environment)?);
+        let moves = state.change.proposal_of(digest).is_some_and(|it| it.destination.is_some());
+        let content = release.environments.get(environment.as_str());
+        let is_rehearsal = content.is_none() && state.accepted.is_none();
+        if is_rehearsal || (state.running.as_ref() == Some(digest) && !moves) {
             return Ok(Plan::default());
         }
-        let verdicts = release
-            .environments
-            .get(environment.as_str())
-            .map(|it| it.verdicts.clone())
-            .unwrap_or_default();
-        let Some(running) = running else { return Ok(Plan { verdicts, ..Plan::default() }) };
+        let verdicts = content.map(|it| it.verdicts.clone()).unwrap_or_default();
+        let plan =
+            Plan { verdicts, review: self.review(wanted, environment, now)?, ..Plan::default() };
+        let (Some(running), Some(_)) = (state.running, content) else { return Ok(plan) };
         let before = self.release(&running)?;
+        let changes = differences(&shown(&before, environment), &shown(release, environment));
+        if moves {
+            return Ok(Plan { changes, ..plan });
+        }
         let back = failed_release::between([&before, release], environment)?;
-        let found = self.found(environment, &[running, digest.clone()]);
-        let cluster_plan = found.as_ref().and_then(|it| it.cluster_plan.clone());
-        let (steps, vulnerabilities) = found.map(|it| (it.steps, it.vulnerabilities)).unzip();
-        Ok(Plan {
-            changes: differences(&content(&before, environment), &content(release, environment)),
+        let plan = Plan {
+            changes,
             rollback_class: Some(back.class()),
             rollback: Some(back.to_string()),
-            steps,
-            cluster_plan,
-            vulnerabilities: vulnerabilities.flatten(),
-            verdicts,
-        })
+            ..plan
+        };
+        Ok(plan.with(self.found(environment, &[running, digest.clone()])))
+    }
+
+    /// Returns the release that this one would replace in the environment's present cluster.
+    fn replaced(
+        &self,
+        (digest, release): &(Digest, Release),
+        environment: &ClusterName,
+    ) -> Result<Option<Digest>, Failure> {
+        let state = self.state(environment)?;
+        let stays = release.environments.contains_key(environment.as_str())
+            && state.change.proposal_of(digest).is_none_or(|it| it.destination.is_none());
+        Ok(state.running.filter(|running| stays && running != digest))
     }
 
     fn found(&self, environment: &ClusterName, between: &[Digest; 2]) -> Option<CachedPlan> {
@@ -134,7 +155,8 @@ fn by_name(mut spec: Value, list: &str) -> Value {
     spec
 }
 
-fn content(release: &Release, environment: &ClusterName) -> Value {
+/// Returns everything in a release that affects an environment, as one document.
+fn shown(release: &Release, environment: &ClusterName) -> Value {
     let Some(content) = release.environments.get(environment.as_str()) else { return Value::Null };
     let lines = |text: &str| text.lines().map(str::to_owned).collect::<Vec<_>>();
     let mut shown = content.document.clone();
@@ -156,8 +178,11 @@ fn content(release: &Release, environment: &ClusterName) -> Value {
             pipeline["images"] = Value::Null;
             fields.insert("pipeline".to_owned(), pipeline);
         }
-        if let Some(images) = &release.images {
+        if let Some(images) = release.images_of(environment.as_str()) {
             fields.insert("images".to_owned(), json!(images));
+        }
+        for (file, digest) in content.files.iter().chain(&release.scripts) {
+            fields.insert(format!("file {file}"), json!(digest));
         }
     }
     shown

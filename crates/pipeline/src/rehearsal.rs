@@ -4,10 +4,12 @@ use tokio::time::timeout;
 use vaultyard_delivery::canonical::Digest;
 use vaultyard_delivery::log::Event;
 use vaultyard_model::ClusterName;
+use vaultyard_model::pipeline::Rehearsal;
 use vaultyard_runtime::failure::{Failure, Kind, failed};
 
 use crate::context::{DeliveryContext, name};
 use crate::documents::rehearsal_of;
+use crate::identity::Sightings;
 use crate::verify::Client;
 use crate::{PipelineError, load};
 
@@ -24,7 +26,8 @@ pub(crate) async fn rehearse(
     let tried = timeout(rehearsal.time_limit, attempt(context, environment, &rehearsal.of, digest));
     let reason = match tried.await {
         Ok(Ok(Ok(()))) => {
-            context.note(environment, digest, Event::Rehearsed).await?;
+            let rollbacks = context.folder.state(&rehearsal.of)?.change.rollbacks;
+            context.note(environment, digest, Event::Rehearsed { rollbacks }).await?;
             context
                 .progress
                 .done(format!("{} was rehearsed in {environment}", name(context, digest)));
@@ -52,8 +55,6 @@ async fn attempt(
         if let Err(why) = load::apply(&copy, &original, &release).await? {
             return Ok(Err(why));
         }
-    } else if context.folder.history(of)?.environment_state().verified_since.is_some() {
-        return Ok(Err(format!("cannot find the cluster of {of} where the release declares it")));
     } else {
         // The original does not exist yet, so the release will create a new cluster.
         copy.apply().await?;
@@ -62,10 +63,15 @@ async fn attempt(
 }
 
 /// Destroys the copies of finished or abandoned rehearsals.
-pub(crate) async fn clear_away(context: &DeliveryContext<'_>) -> Result<(), Failure> {
-    for environment in context.pipeline.environments.iter().filter(|it| it.rehearsal.is_some()) {
+pub(crate) async fn clear_away(
+    context: &DeliveryContext<'_>,
+    sightings: &Sightings,
+) -> Result<(), Failure> {
+    let is_reachable = |it: &Rehearsal| sightings.get(&it.of).is_some_and(Result::is_ok);
+    let all = context.pipeline.environments.iter();
+    for environment in all.filter(|it| it.rehearsal.as_ref().is_some_and(is_reachable)) {
         let environment = &environment.name;
-        let log = context.folder.history(environment)?;
+        let log = context.folder.log(environment)?;
         let began = log.entries().iter().rfind(|it| it.event == Event::Began);
         if let Some(digest) =
             began.and_then(|it| it.release.as_ref()).filter(|_| log.environment_state().exists)

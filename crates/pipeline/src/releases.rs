@@ -6,10 +6,8 @@ use vaultyard_delivery::canonical::Digest;
 use vaultyard_delivery::release::Release;
 use vaultyard_durable as durable;
 use vaultyard_model::ClusterName;
-use vaultyard_model::pipeline::Pipeline;
 use vaultyard_runtime::failure::{Failure, bad_input, cannot, failed};
 
-use crate::documents::{document, namespace};
 use crate::folder::RELEASES;
 use crate::{Folder, PipelineError};
 
@@ -21,6 +19,10 @@ impl Folder {
     /// Stores a release, unless it already exists.
     pub(crate) async fn keep(&self, (digest, release): &(Digest, Release)) -> Result<(), Failure> {
         let text = release.text().map_err(bad_input)?;
+        if let Some(preview) = self.preview.borrow_mut().as_mut() {
+            preview.release = Some((digest.clone(), release.clone()));
+            return Ok(());
+        }
         self.create(RELEASES, &format!("{}.json", digest.short()), text.as_bytes()).await
     }
 
@@ -29,28 +31,30 @@ impl Folder {
     /// # Errors
     /// It has none.
     pub fn running(&self, environment: &ClusterName) -> Result<(Digest, Release), Failure> {
-        let env_state = self.history(environment)?.environment_state();
+        let env_state = self.state(environment)?;
         let digest = env_state.interrupted.map(|it| it.release).or(env_state.running);
         let digest =
             digest.ok_or_else(|| bad_input(PipelineError::NothingRuns(environment.clone())))?;
         self.release(&digest).map(|release| (digest, release))
     }
 
-    /// Returns the Kubernetes namespace of an environment's cluster.
-    ///
-    /// # Errors
-    /// It has no release.
-    pub fn namespace(
-        &self,
-        pipeline: &Pipeline,
-        environment: &ClusterName,
-    ) -> Result<String, Failure> {
-        let document = document(pipeline, &self.running(environment)?.1, environment)?;
-        Ok(namespace(&document).to_owned())
+    /// Reads a release, with each environment also under the names that it got later.
+    pub(crate) fn release(&self, digest: &Digest) -> Result<Release, Failure> {
+        let mut release = self.stored(digest)?;
+        for name in self.renames.keys() {
+            let mut names = self.lineage(name).into_iter();
+            let content = names.find_map(|name| release.environments.get(name.as_str())).cloned();
+            release.environments.extend(content.map(|content| (name.to_string(), content)));
+        }
+        Ok(release)
     }
 
-    /// Reads the release with this digest.
-    pub(crate) fn release(&self, digest: &Digest) -> Result<Release, Failure> {
+    /// Reads a release exactly as it was approved.
+    pub(crate) fn stored(&self, digest: &Digest) -> Result<Release, Failure> {
+        let previewed = self.preview.borrow().as_ref().and_then(|it| it.release.clone());
+        if let Some((_, release)) = previewed.filter(|(previewed, _)| previewed == digest) {
+            return Ok(release);
+        }
         let path = self.release_file(digest);
         let bytes = durable::read(&path).map_err(cannot("read", &path))?;
         let missing = || failed(PipelineError::NoRelease(digest.short().to_owned()));
@@ -86,15 +90,15 @@ impl Folder {
             return Err(bad_input(PipelineError::Ambiguous(text.to_owned())));
         }
         // File names have only the first digits of the digest.
-        Some(self.release_in(&name)?)
-            .filter(|(digest, _)| digest.to_string().contains(given))
-            .ok_or_else(none)
+        let digest = Some(self.release_in(&name)?.0).filter(|it| it.as_str().contains(given));
+        let digest = digest.ok_or_else(none)?;
+        self.release(&digest).map(|release| (digest, release))
     }
 
     fn release_in(&self, file: &str) -> Result<(Digest, Release), Failure> {
         let path = self.root().join(RELEASES).join(file);
         let content = std::fs::read(&path).map_err(cannot("read", &path))?;
         let digest = Digest::compute(&content);
-        Ok((digest.clone(), self.release(&digest)?))
+        Ok((digest.clone(), self.stored(&digest)?))
     }
 }

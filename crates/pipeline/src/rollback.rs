@@ -1,8 +1,7 @@
 //! `vaultyard rollback ENVIRONMENT`: returns an environment to an earlier release.
 
 use vaultyard_delivery::canonical::Digest;
-use vaultyard_delivery::course::{Next, Stage};
-use vaultyard_delivery::log::{Event, Log};
+use vaultyard_delivery::log::{Entry, EnvironmentState, Event};
 use vaultyard_delivery::release::Release;
 use vaultyard_model::ClusterName;
 use vaultyard_plan::proposal::Before;
@@ -13,9 +12,8 @@ use vaultyard_runtime::rollback::restore::{Decision, Restore};
 use crate::cluster::Cluster;
 use crate::context::name;
 use crate::documents::declared;
-use crate::manual::maintenance_end;
-use crate::steps::take;
-use crate::{DeliveryContext, PipelineError, failed_release, notify};
+use crate::manual::is_in_maintenance;
+use crate::{DeliveryContext, Operator, PipelineError, failed_release, identity, notify, steps};
 
 /// How a rollback treats data that the earlier release cannot read.
 pub enum Data {
@@ -29,21 +27,21 @@ pub enum Data {
 fn rollback_target(
     context: &DeliveryContext<'_>,
     environment: &ClusterName,
-    log: &Log,
+    history: &[Entry],
     named: Option<Digest>,
     may_restore: bool,
 ) -> Result<Digest, Failure> {
-    let env_state = log.environment_state();
+    let env_state = EnvironmentState::after(history);
     // An interrupted rollback is repeated and goes no further back. So is one that failed for lack of a restore.
     let repeats =
-        failed_release::is_under_way(log) && (env_state.interrupted.is_some() || may_restore);
-    let begun = log.entries().iter().rev().find_map(|entry| match &entry.event {
+        failed_release::is_under_way(history) && (env_state.interrupted.is_some() || may_restore);
+    let begun = history.iter().rev().find_map(|entry| match &entry.event {
         Event::RolledBack { to, .. } if repeats => Some(to.clone()),
         _ => None,
     });
     let to = named.or(begun).or(env_state.last_good);
     let to = to.ok_or_else(|| bad_input(PipelineError::NothingBefore(environment.clone())))?;
-    let mut of_it = log.entries().iter().filter(|it| it.release.as_ref() == Some(&to));
+    let mut of_it = history.iter().filter(|it| it.release.as_ref() == Some(&to));
     if !of_it.any(|it| matches!(it.event, Event::Verified { .. })) {
         let (environment, release) = (environment.clone(), name(context, &to));
         return Err(refused(PipelineError::NeverVerified { environment, release }));
@@ -60,14 +58,15 @@ pub async fn plan_restore(
     environment: &ClusterName,
     to: Option<Digest>,
 ) -> Result<Option<(Restore, String)>, Failure> {
-    let log = context.folder.history(environment)?;
-    let to = rollback_target(context, environment, &log, to, true)?;
+    let history = context.folder.history(environment)?;
+    let to = rollback_target(context, environment, &history, to, true)?;
     let old = context.folder.release(&to)?;
     let version = |release: &Release| declared(release, environment).map(|it| it.servers.version);
-    if version(&left(context, &log, &to)?)? == version(&old)? {
+    if version(&left(context, &history, &to)?)? == version(&old)? {
         return Ok(None);
     }
-    let Cluster { admin, request, progress, .. } = old_cluster(context, environment, &log, &to)?;
+    let Cluster { admin, request, progress, .. } =
+        old_cluster(context, environment, &history, &to)?;
     let Decision::Restore(restore) = admin.declared().await?.decide_restore()? else {
         return Ok(None);
     };
@@ -77,8 +76,8 @@ pub async fn plan_restore(
 }
 
 /// Returns the release that a rollback to `to` leaves: the last other one whose rollout began.
-fn left(context: &DeliveryContext<'_>, log: &Log, to: &Digest) -> Result<Release, Failure> {
-    let begun = log.entries().iter().rev().filter(|entry| entry.event == Event::Began);
+fn left(context: &DeliveryContext<'_>, history: &[Entry], to: &Digest) -> Result<Release, Failure> {
+    let begun = history.iter().rev().filter(|entry| entry.event == Event::Began);
     let other = begun.filter_map(|entry| entry.release.as_ref()).find(|release| *release != to);
     context.folder.release(other.unwrap_or(to))
 }
@@ -87,16 +86,17 @@ fn left(context: &DeliveryContext<'_>, log: &Log, to: &Digest) -> Result<Release
 fn old_cluster<'a>(
     context: &'a DeliveryContext<'a>,
     environment: &'a ClusterName,
-    log: &Log,
+    history: &[Entry],
     to: &Digest,
 ) -> Result<Cluster<'a>, Failure> {
     let mut cluster = context.cluster(environment, &context.folder.release(to)?)?;
     // The Vaultyard image of the old release may not support a restore, so it is applied afterwards.
-    cluster.request.images.image = left(context, log, to)?.images.map(|running| running.vaultyard);
+    cluster.request.images.image =
+        left(context, history, to)?.images.map(|running| running.vaultyard);
     Ok(cluster)
 }
 
-/// Rolls an environment back from `way`'s release, and returns the name of the earlier release.
+/// Rolls an environment back from `context.release`, and returns the name of the earlier release.
 ///
 /// # Errors
 /// There is no such release, the rollback would lose data that must be kept, or it fails too.
@@ -105,17 +105,18 @@ pub async fn roll_back(
     environment: &ClusterName,
     to: Option<Digest>,
     data: Data,
-    reason: &str,
+    Operator { name: by, reason }: Operator,
 ) -> Result<String, Failure> {
     let _lock = context.folder.lock()?;
-    let (log, from) = (context.folder.history(environment)?, &context.release.0);
-    let env_state = log.environment_state();
+    identity::require(context, environment).await?;
+    let (history, from) = (context.folder.history(environment)?, &context.release.0);
+    let env_state = EnvironmentState::after(&history);
     let (may_restore, restore) = match data {
         Data::Keep => (false, None),
         Data::Restore(restore) => (true, restore),
     };
-    let to = rollback_target(context, environment, &log, to, may_restore)?;
-    match failed_release::barred(context, environment, &log, &to)? {
+    let to = rollback_target(context, environment, &history, to, may_restore)?;
+    match failed_release::barred(context, environment, &history, &to)? {
         Some(RollbackClass::Restore { .. }) if may_restore => {}
         Some(class) => {
             let restores = matches!(class, RollbackClass::Restore { kept: Before::Snapshot, .. });
@@ -125,34 +126,37 @@ pub async fn roll_back(
         None => {}
     }
     let is_protected =
-        restore.is_some() && context.folder.policy(environment, &log, None)?.is_some();
-    if is_protected && maintenance_end(&log).is_none_or(|until| until <= context.clock.now()) {
+        restore.is_some() && context.folder.policy(environment, &env_state, None)?.is_some();
+    if is_protected && !is_in_maintenance(&history, context.clock.now()) {
         return Err(refused(PipelineError::NeedsMaintenance(environment.clone())));
     }
-    context
-        .note(environment, from, Event::RolledBack { to: to.clone(), reason: reason.to_owned() })
-        .await?;
+    let event =
+        failed_release::rollback(context, environment, to.clone(), reason.clone(), Some(by))?;
+    context.note(environment, from, event).await?;
     if env_state.frozen.is_some() {
-        context.note(environment, from, Event::Resumed { reason: reason.to_owned() }).await?;
+        context.note(environment, from, Event::Resumed { reason }).await?;
     }
     if may_restore {
         let Cluster { admin, request, progress, .. } =
-            old_cluster(context, environment, &log, &to)?;
+            old_cluster(context, environment, &history, &to)?;
         // The cluster may have changed since the plan, and a snapshot must never be restored twice.
         match (admin.declared().await?.decide_restore(), restore) {
             (Ok(Decision::Restore(now)), Some(planned)) if now == planned => {
                 admin.roll_back(&now, &request, &progress).await?
             }
             (Ok(Decision::Done), _) => admin.finish_rollback(request.timeout, &progress).await?,
-            _ => {}
+            (_, Some(_)) => {
+                return Err(failed(PipelineError::ChangedMeanwhile(environment.clone())));
+            }
+            (_, None) => {}
         }
     }
-    for next in [Next::Apply, Next::Verify] {
-        let stage =
-            Stage { environment: environment.clone(), release: to.clone(), next, goes_on: true };
-        let taken = take(context, &stage).await;
-        notify::send_pending(context).await;
-        taken?.map_err(|why| failed(PipelineError::Command(why)))?;
-    }
+    let deploy = async || match steps::apply(context, environment, &to).await? {
+        Ok(()) => steps::check(context, environment, &to).await,
+        failure => Ok(failure),
+    };
+    let deployed = deploy().await;
+    notify::send_pending(context).await;
+    deployed?.map_err(|why| failed(PipelineError::Command(why)))?;
     Ok(name(context, &to))
 }

@@ -11,7 +11,7 @@ use crate::context::{DeliveryContext, name};
 use crate::manual::protect;
 use crate::rehearsal::rehearse;
 use crate::verify::Client;
-use crate::{PipelineError, Subject};
+use crate::{PipelineError, identity};
 
 /// Runs one step. `Ok(Err)` means that the release failed, which is logged.
 pub(crate) async fn take(
@@ -23,6 +23,7 @@ pub(crate) async fn take(
     match stage.next {
         Next::Apply => {
             context.progress.waiting(format!("deploying {release} to {environment}"));
+            accept(context, environment, &stage.release).await?;
             apply(context, environment, &stage.release).await
         }
         Next::Verify => {
@@ -33,7 +34,8 @@ pub(crate) async fn take(
             context.progress.waiting(format!("rehearsing {release} in {environment}"));
             rehearse(context, environment, &stage.release).await
         }
-        Next::Done | Next::Wait(_) => Ok(Ok(())),
+        Next::Remove => remove(context, environment).await.map(Ok),
+        Next::Done | Next::Wait(_) | Next::Recheck(_) => Ok(Ok(())),
     }
 }
 
@@ -55,6 +57,7 @@ impl DeliveryContext<'_> {
         let (summary, table) =
             failure.message().split_once("\n\n").unwrap_or((failure.message(), ""));
         let hint = failure.what_to_do().map(|hint| format!("Hint: {hint}")).unwrap_or_default();
+        let hint = hint.replace("`vaultyard ", &format!("`vaultyard --environment {environment} "));
         for line in table.lines().chain(hint.lines()) {
             self.progress.say(format!("  {environment}: {line}"));
         }
@@ -62,34 +65,71 @@ impl DeliveryContext<'_> {
     }
 }
 
-async fn apply(
+/// Returns the approvals of `context.release` and whether it has an exception, or fails if any are missing.
+fn approvals(
+    context: &DeliveryContext<'_>,
+    environment: &ClusterName,
+) -> Result<(Vec<Approved>, bool), Failure> {
+    let tally = context.folder.tally(environment, &context.release, context.clock.now())?;
+    let approvals = match tally.rejections.first() {
+        Some(rejection) => Err(format!("{} has rejected the release", rejection.principal)),
+        None => tally.approvals,
+    };
+    let approvals = approvals.map_err(|missing| refused(PipelineError::Command(missing)))?;
+    Ok((approvals.into_iter().map(Approved::from).collect(), tally.exception))
+}
+
+/// Logs that the release may be applied, unless an interrupted step or a rollback is being resumed.
+async fn accept(
+    context: &DeliveryContext<'_>,
+    environment: &ClusterName,
+    digest: &Digest,
+) -> Result<(), Failure> {
+    let state = context.folder.state(environment)?;
+    let moves = state.change.proposal_of(digest).is_some_and(|it| it.destination.is_some());
+    if !moves && state.interrupted.is_some_and(|it| it.release == *digest) {
+        return Ok(());
+    }
+    let (approvals, exception) = approvals(context, environment)?;
+    if !state.change.is_accepted || state.accepted.as_ref() != Some(digest) {
+        let exception = exception || state.change.promoted.get(digest) == Some(&true);
+        context.note(environment, digest, Event::Accepted { approvals, exception }).await?;
+    }
+    if moves {
+        context.note(environment, digest, Event::Moved).await?;
+    }
+    Ok(())
+}
+
+async fn remove(context: &DeliveryContext<'_>, environment: &ClusterName) -> Result<(), Failure> {
+    let (approvals, _) = approvals(context, environment)?;
+    context.note(environment, &context.release.0, Event::Removed { approvals }).await?;
+    context.progress.done(format!(
+        "{environment} is removed from the pipeline; its cluster keeps running, and commands reach it with \
+         --environment {environment}"
+    ));
+    Ok(())
+}
+
+/// Deploys a release that was accepted now or earlier.
+pub(crate) async fn apply(
     context: &DeliveryContext<'_>,
     environment: &ClusterName,
     digest: &Digest,
 ) -> Result<Result<(), String>, Failure> {
-    let log = context.folder.history(environment)?;
-    let env_state = log.environment_state();
-    // The target of a rollback was accepted before, and its policy is not reinstated.
-    if *digest == context.release.0 && env_state.accepted.as_ref() != Some(digest) {
-        match context.folder.approved(
-            environment,
-            &Subject::release(&context.release),
-            &log,
-            context.clock.now(),
-        )? {
-            Ok(approvals) => {
-                let approvals = approvals.into_iter().map(Approved::from).collect();
-                context.note(environment, digest, Event::Accepted { approvals }).await?;
-            }
-            Err(_) if env_state.interrupted.is_some() => {}
-            Err(missing) => return Err(refused(PipelineError::Command(missing))),
-        }
-    }
     let release = context.folder.release(digest)?;
     let cluster = context.cluster(environment, &release)?;
     context.note(environment, digest, Event::Began).await?;
     protect(context, environment, digest).await?;
-    match cluster.apply().await {
+    if let Some(running) = context.folder.state(environment)?.running {
+        cluster.stop_if_replaced(&context.folder.release(&running)?).await?;
+    }
+    let applied = cluster.apply().await;
+    // If this fails, the next delivery records the cluster.
+    if let Ok(observation) = cluster.observe().await {
+        identity::record(context, environment, &observation.identity).await?;
+    }
+    match applied {
         Ok(()) => {
             // The cluster may not have existed before.
             protect(context, environment, digest).await?;
@@ -109,7 +149,8 @@ async fn apply(
     }
 }
 
-async fn check(
+/// Runs the checks of the release that was just applied.
+pub(crate) async fn check(
     context: &DeliveryContext<'_>,
     environment: &ClusterName,
     digest: &Digest,

@@ -4,11 +4,13 @@ use std::time::Duration;
 
 use vaultyard_admin::Endpoint;
 use vaultyard_delivery::release::Release;
+use vaultyard_model::ClusterName;
 use vaultyard_model::verification::{Check, ExpectedAnswer, Probe, Verification};
 use vaultyard_runtime::failure::Failure;
 
 use crate::Clusters;
 use crate::cluster::Cluster;
+use crate::documents::rehearsal_of;
 use crate::files::checks;
 
 /// How long to wait for the first response.
@@ -17,6 +19,7 @@ pub(crate) const SERVED: Duration = Duration::from_secs(120);
 /// A cluster, and the checks that a release has for it.
 pub(crate) struct Client<'a> {
     clusters: &'a dyn Clusters,
+    environment: &'a ClusterName,
     pub(crate) endpoint: Endpoint,
     verification: Verification,
 }
@@ -27,21 +30,22 @@ impl<'a> Client<'a> {
         release: &Release,
     ) -> Result<Self, Failure> {
         let declared = release.verification.as_deref().map(|text| checks("verification", text));
-        let declared = declared.transpose()?.into_iter().flat_map(|it| it.checks);
-        let is_for_it = |it: &Check| {
-            it.environments.is_empty() || it.environments.contains(cluster.environment)
-        };
+        let (context, environment) = (cluster.context, cluster.environment);
+        let original = rehearsal_of(context.pipeline, environment).map(|it| &it.of);
+        let declared = declared.transpose()?.map(|it| it.for_environment(environment, original));
         // Requests may still be held after a change. That must not count against the declared checks.
-        let checks = std::iter::once(answers()).chain(declared.filter(is_for_it)).collect();
-        let (clusters, endpoint) = (cluster.context.clusters, cluster.admin.endpoint().await?);
-        Ok(Self { clusters, endpoint, verification: Verification { checks } })
+        let checks =
+            std::iter::once(answers()).chain(declared.into_iter().flat_map(|it| it.checks));
+        let verification = Verification { checks: checks.collect() };
+        let endpoint = cluster.admin.endpoint().await?;
+        Ok(Self { clusters: context.clusters, environment, endpoint, verification })
     }
 
     /// Runs the checks, and returns how many passed or a description of the failures.
     pub(crate) async fn verify(&self) -> Result<u32, String> {
         let outcomes = self
             .clusters
-            .check(&self.endpoint, &self.verification)
+            .check(&self.endpoint, &self.verification, self.environment)
             .await
             .map_err(|why| why.to_string())?;
         let failed = outcomes.iter().filter_map(|it| Some((&it.name, it.failed.as_ref()?)));
@@ -53,12 +57,20 @@ impl<'a> Client<'a> {
         }
     }
 
-    /// Retains the request checks that currently pass, and extends their timeouts to cover a rollout.
+    /// Retains the request checks that currently pass, and extends their timeouts to cover a rollout. Commands are
+    /// left out, because they may not be safe to repeat.
     pub(crate) async fn keep_what_passes(&mut self) -> Result<(), Failure> {
-        self.verification.checks.retain(|it| !matches!(it.probe, Probe::Dns(_) | Probe::Metric(_)));
-        let mut before = self.clusters.check(&self.endpoint, &self.verification).await?.into_iter();
+        self.verification
+            .checks
+            .retain(|it| !matches!(it.probe, Probe::Dns(_) | Probe::Metric(_) | Probe::Command(_)));
+        let mut before = self
+            .clusters
+            .check(&self.endpoint, &self.verification, self.environment)
+            .await?
+            .into_iter();
         self.verification.checks.retain(|_| before.next().is_some_and(|it| it.failed.is_none()));
-        self.verification.checks.iter_mut().for_each(|it| it.within = SERVED);
+        // A retry would hide a failed request.
+        self.verification.checks.iter_mut().for_each(|it| (it.within, it.retries) = (SERVED, 0));
         Ok(())
     }
 }
@@ -73,5 +85,13 @@ fn answers() -> Check {
         error: None,
     };
     let (name, probe) = ("the leader answers".to_owned(), Probe::Request(expected));
-    Check { name, login: None, probe, within: SERVED, environments: Vec::new() }
+    Check {
+        name,
+        login: None,
+        probe,
+        within: SERVED,
+        environments: Vec::new(),
+        retries: 0,
+        in_rehearsal: true,
+    }
 }

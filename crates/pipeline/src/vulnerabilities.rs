@@ -18,7 +18,7 @@ use vaultyard_runtime::images::gate::{Gate, Inventories};
 use vaultyard_runtime::reconcilers::image_policy::judge_program;
 
 use crate::DeliveryContext;
-use crate::documents::{declared, rehearsal_of};
+use crate::documents::{declared, original};
 
 /// The difference in vulnerabilities between two releases. Each entry has an ID and a severity.
 #[derive(Default, PartialEq, Serialize, Deserialize)]
@@ -59,6 +59,7 @@ impl Judged {
 /// Evaluates this cluster's policy for the release, with the current advisories.
 pub(crate) async fn verdicts(
     context: &DeliveryContext<'_>,
+    environment: &ClusterName,
     cluster: &Cluster,
     inventories: &mut Inventories,
 ) -> Result<Vec<release::Verdict>, Failure> {
@@ -69,7 +70,7 @@ pub(crate) async fn verdicts(
         }
         release::Verdict { of: judged.name, refused: judged.refused, vulnerabilities }
     };
-    Ok(judge(context, &context.release.1, cluster, inventories)
+    Ok(judge(context, context.release.1.images_of(environment.as_str()), cluster, inventories)
         .await?
         .into_iter()
         .map(short)
@@ -82,12 +83,16 @@ pub(crate) async fn refuse(
     environment: &ClusterName,
     inventories: &mut Inventories,
 ) -> Result<(), Failure> {
-    let environment = rehearsal_of(context.pipeline, environment).map_or(environment, |it| &it.of);
+    let environment = original(context.pipeline, environment);
     let cluster = declared(&context.release.1, environment)?;
     if cluster.images.policy.is_none() {
         return Ok(());
     }
-    match verdicts(context, &cluster, inventories).await?.into_iter().find_map(|it| it.refused) {
+    match verdicts(context, environment, &cluster, inventories)
+        .await?
+        .into_iter()
+        .find_map(|it| it.refused)
+    {
         Some(why) => Err(Failure::text(Kind::Refused, format!("{environment}: {why}"))),
         None => Ok(()),
     }
@@ -101,7 +106,8 @@ pub(crate) async fn between(
     inventories: &mut Inventories,
 ) -> Result<Option<Vulnerabilities>, Failure> {
     let (mut before, after) = (declared(old, environment)?, declared(new, environment)?);
-    if old.images == new.images && before.servers.version == after.servers.version {
+    let [old, new] = [old, new].map(|release| release.images_of(environment.as_str()));
+    if old == new && before.servers.version == after.servers.version {
         return Ok(None);
     }
     // Do not refuse what is already running.
@@ -145,7 +151,7 @@ fn names(all: &[Judged]) -> BTreeSet<String> {
 /// Scans both images, or the server binary of a local cluster. Without a policy, nothing is refused.
 async fn judge(
     context: &DeliveryContext<'_>,
-    release: &Release,
+    images: Option<&release::Images>,
     cluster: &Cluster,
     inventories: &mut Inventories,
 ) -> Result<Vec<Judged>, Failure> {
@@ -154,7 +160,7 @@ async fn judge(
     let policy = cluster.images.policy.clone().unwrap_or_default();
     let refusal =
         |verdict: &Verdict, name: &str| cluster.images.policy.as_ref().and(verdict.sentence(name));
-    let Some(images) = &release.images else {
+    let Some(images) = images else {
         let (servers, binaries) = (&cluster.servers, context.folder.binaries());
         let path = match program::look(cluster, &binaries).await? {
             Program::Here(path) => path,

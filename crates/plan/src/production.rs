@@ -105,8 +105,10 @@ pub(crate) fn condition(gaps: &[Gap]) -> Condition {
         return Condition { kind, holds: true, reason: "NothingLacks", message };
     }
     let gaps: Vec<_> = gaps.iter().map(Gap::to_string).collect();
-    let message =
-        format!("for evaluation only: {}; run `vaultyard check --production` for details", gaps.join(", "));
+    let message = format!(
+        "for evaluation only: {}; run `vaultyard check --production` for details",
+        gaps.join(", ")
+    );
     Condition { kind, holds: false, reason: "Lacks", message }
 }
 

@@ -403,8 +403,7 @@ mod tests {
     }
 
     #[test]
-    fn misconfigured_servers_are_updated_even_when_all_are_down()
-     {
+    fn misconfigured_servers_are_updated_even_when_all_are_down() {
         let mut seen = healthy();
         (0..3).for_each(|ordinal| stuck(&mut seen, ordinal));
         let mut stale: Of = (0..3).map(|ordinal| (name(ordinal), Stale::Configuration)).collect();

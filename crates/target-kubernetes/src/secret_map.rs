@@ -173,7 +173,8 @@ mod tests {
 
     #[test]
     fn a_secret_that_vaultyard_has_written_is_ours_without_labels_too() {
-        let managed_by = |manager: &str| json!({"metadata": {"managedFields": [{"manager": manager}]}});
+        let managed_by =
+            |manager: &str| json!({"metadata": {"managedFields": [{"manager": manager}]}});
         assert!(foreign(&managed_by("kubectl-create"), "vault").is_some());
         assert_eq!(foreign(&managed_by("vaultyard-certificates-controller"), "vault"), None);
     }

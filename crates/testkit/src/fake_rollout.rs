@@ -54,11 +54,6 @@ impl FakeRollout {
         }
     }
 
-    /// Blocks stopping any server, with this reason.
-    pub fn hinder(&self, why: &str) {
-        lock(&self.position).blocking_error = Some(why.to_owned());
-    }
-
     /// Makes the next replacement fail.
     pub fn refuse_next(&self) {
         self.refuses.store(true, Ordering::Relaxed);

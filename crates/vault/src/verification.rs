@@ -10,14 +10,17 @@
 //! | `requests` | sends a check's requests, retrying during a leader change |
 //! | `credentials` | reads login credentials from files |
 //! | `login` | logs in, and revokes the token at the end |
-//! | `key_value`, `transit`, `answer`, `certificate`, `name`, `metric` | the kinds of check |
+//! | `key_value`, `transit`, `answer`, `certificate`, `name`, `metric`, `command` | the kinds of check |
+//! | `kv_version` | detects the version of a KV engine |
 //! | `replay` | replays the reads of another cluster's clients |
 
 mod answer;
 mod certificate;
+mod command;
 mod compared;
 mod credentials;
 mod key_value;
+mod kv_version;
 mod limit;
 mod login;
 mod metric;
@@ -43,6 +46,9 @@ pub use target::{Target, TargetError};
 use limit::Limit;
 use login::LoggedIn;
 
+/// The delay between the attempts of a check.
+const RETRY_PAUSE: Duration = Duration::from_secs(1);
+
 /// The dependencies of a check on the local machine.
 #[derive(Clone, Copy)]
 pub struct Means<'a> {
@@ -54,6 +60,10 @@ pub struct Means<'a> {
     pub random: &'a dyn Random,
     /// Resolves host names.
     pub resolver: &'a dyn Resolver,
+    /// The working directory of commands.
+    pub directory: &'a Path,
+    /// The name of the environment, which commands get in `VAULTYARD_ENVIRONMENT`.
+    pub environment: &'a str,
 }
 
 /// The result of a check.
@@ -61,7 +71,7 @@ pub struct Means<'a> {
 pub struct Outcome {
     /// Its name.
     pub name: String,
-    /// How long it took, excluding revocation of its token.
+    /// How long its last attempt took, excluding revocation of its token.
     pub took: Duration,
     /// Why it failed; `None` when it passed.
     pub failed: Option<Reason>,
@@ -79,7 +89,23 @@ pub async fn run(checks: &Verification, of: &Target, with: Means<'_>) -> Vec<Out
     outcomes
 }
 
+/// Repeats the check until it passes or has no retries left.
 async fn run_one(check: &Check, of: &Target, with: Means<'_>) -> Outcome {
+    let mut outcome = attempt(check, of, with).await;
+    let mut attempts: u16 = 1;
+    while outcome.failed.is_some() && attempts <= u16::from(check.retries) {
+        tokio::time::sleep(RETRY_PAUSE).await;
+        outcome = attempt(check, of, with).await;
+        attempts += 1;
+    }
+    if attempts > 1 {
+        outcome.failed = outcome.failed.map(|it| Reason::Retried { attempts, last: Box::new(it) });
+    }
+    outcome
+}
+
+/// Runs the check once, with its own login and time limit.
+async fn attempt(check: &Check, of: &Target, with: Means<'_>) -> Outcome {
     let limit = Limit::begin(check.within);
     let (logged_in, result) = match login::log_in(check.login.as_ref(), of, with, limit).await {
         Ok(logged_in) => {
@@ -106,12 +132,17 @@ async fn probe(
     let requests = &logged_in.requests;
     match probe {
         Probe::Login => logged_in.verify_token().await,
-        Probe::KeyValue { mount, path } => {
-            key_value::try_out(requests, mount.as_str(), path, with.random).await
+        Probe::KeyValue { mount, path, version } => {
+            let version = match version {
+                Some(version) => *version,
+                None => kv_version::detect(requests, mount.as_str()).await?,
+            };
+            key_value::try_out(requests, mount.as_str(), version, path, with.random).await
         }
         Probe::Transit { mount, key } => {
             transit::try_out(requests, mount.as_str(), key, with.random).await
         }
+        Probe::Command(words) => command::run(words, requests, with).await,
         Probe::Dns(expected) => name::resolves(with.resolver, expected, limit).await,
         Probe::Metric(expected) => metric::holds(requests, expected).await,
         Probe::Request(expected) => answer::compare(requests, expected).await,

@@ -33,10 +33,7 @@ fn scenarios_with_injected_failures() {
 fn scenarios_with_a_single_server() {
     let _machines = Machines::shared();
     let cluster = Kube::declared(SINGLE);
-    goes_through(
-        &cluster,
-        first_run::rendered_objects_are_applied_by_kubectl_and_then_brought_up,
-    );
+    goes_through(&cluster, first_run::rendered_objects_are_applied_by_kubectl_and_then_brought_up);
     goes_through(&cluster, neighbours::reapplying_rendered_objects_changes_nothing);
     goes_through(
         &cluster,

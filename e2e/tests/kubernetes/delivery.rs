@@ -1,8 +1,10 @@
 //! Delivering releases from one cluster to the next.
 
 use serde_json::{Value, json};
-use vaultyard_e2e::kubernetes::{BRIDGE, Kube, Machines, SINGLE, own_image, server_image};
-use vaultyard_e2e::{Outside, Said, wait, write_approvers};
+use vaultyard_e2e::kubernetes::{
+    BRIDGE, Kube, Machines, SINGLE, SecondCluster, own_image, server_image,
+};
+use vaultyard_e2e::{Outside, Said, Team, wait, write_approvers};
 
 /// The files of a pipeline, in the directory of its acceptance cluster.
 pub(crate) struct Written {
@@ -81,7 +83,7 @@ pub(crate) fn version(cluster: &Kube) -> String {
 
 /// Production predates the pipeline, and has an auth method and a secret that its copy must have too.
 #[test]
-fn a_change_of_version_is_rehearsed_and_approved_and_production_follows_nothing_else() {
+fn a_version_change_is_rehearsed_and_approved_and_production_accepts_nothing_else() {
     let _machines = Machines::shared();
     let written = Written::new();
     let Written { acceptance, production, folder } = &written;
@@ -143,4 +145,39 @@ fn a_change_of_version_is_rehearsed_and_approved_and_production_follows_nothing_
     written.approve("maintenance");
     let _ = written.vaultyard("maintenance production").done();
     let _ = (production.up(&[]).done(), rekey().done());
+}
+
+/// Both environments have the same namespace, each on its own API server.
+#[test]
+fn two_people_and_a_ci_job_deliver_to_two_kubernetes_clusters() {
+    let _machines = Machines::shared();
+    let (second, kube) = (SecondCluster::start(), Kube::declared(SINGLE));
+    let (name, kubeconfig) = (kube.name(), second.kubeconfig());
+    let shell = &|line: &str| {
+        let variables = format!(
+            "unset VAULTYARD_TARGET VAULTYARD_IMAGE VAULTYARD_SERVER_IMAGE; export KUBECONFIG={kubeconfig}"
+        );
+        kube.shell(&format!("{variables}; mkdir -p ~/team; cd ~/team; {line}"))
+    };
+    let images = format!(
+        r#"images: {{vaultyard: "{}", server: "{}"}},"#,
+        own_image(),
+        server_image("openbao", "2.7.2")
+    );
+    let [acceptance, production] =
+        ["first", "second"].map(|it| format!("kubernetes: {{context: {it}, namespace: {name}}},"));
+    let patch = json!({"spec": {"snapshots": {"retain": 1}}});
+    let edit = format!(
+        "kubectl --context second -n {name} patch vaultcluster {name} --type=merge -p '{patch}'"
+    );
+    let reboot = "vaultyard down --environment acceptance";
+    Team { shell, name, fields: [&images, &acceptance, &production], edit: &edit, reboot }
+        .first_month();
+
+    let elsewhere =
+        shell("cd ann; vaultyard --state ../state status --environment production --context first");
+    assert!(
+        elsewhere.code == Some(1) && elsewhere.stderr.contains("another cluster is in"),
+        "{elsewhere:#?}"
+    );
 }

@@ -71,7 +71,8 @@ fn a_lost_authority(cluster: &Kube, name: &str) {
     let meant = format!("{MAY_BE_DELETED}=true");
     let _ = cluster.kubectl_in(&operations, &["annotate", "secret", &secret, &meant]);
     let _ = cluster.kubectl_in(&operations, &["delete", "secret", &secret]);
-    let status = cluster.wait_for("reported", |status| status.reason.contains("is missing or empty"));
+    let status =
+        cluster.wait_for("reported", |status| status.reason.contains("is missing or empty"));
     assert_eq!(status.phase, "Degraded", "{status:#?}");
     let backup = json!({
         "apiVersion": "v1", "kind": "Secret", "type": kept["type"], "data": kept["data"],

@@ -33,7 +33,8 @@ fn a_foreign_snapshot_is_imported_and_a_forced_restore_is_undone() {
     let name = cluster.vaultyard(&["snapshot", "take"]).done().trim().to_owned();
     let _ =
         bao(&format!("bao operator raft snapshot restore -force {}", others.snapshot.display()));
-    let _ = cluster.wait_for("reported", |status| status.reason.contains("vaultyard snapshot restore"));
+    let _ =
+        cluster.wait_for("reported", |status| status.reason.contains("vaultyard snapshot restore"));
     let restored = cluster.vaultyard(&["snapshot", "restore", &name, "--yes", cluster.name()]);
     assert_eq!(restored.code, Some(0), "{restored:#?}\n{}", cluster.all_there_is());
     assert!(cluster.wait_until_ready().is_ready());

@@ -113,10 +113,7 @@ fn a_single_server_becomes_three_and_one_again() {
 
 #[test]
 fn scaling_handles_a_document_change_midway() {
-    measured(
-        "1, 3, 1, 3, 1 and 3 servers, two halfway",
-        scale::the_document_changes_while_scaling,
-    );
+    measured("1, 3, 1, 3, 1 and 3 servers, two halfway", scale::the_document_changes_while_scaling);
 }
 
 #[test]

@@ -38,7 +38,8 @@ fn a_clock_jump_stops_no_server_and_loses_no_request() {
         cluster.wait_until_ready();
     }
     cluster.home().set_clock(-30 * DAY);
-    let status = cluster.wait_for("reporting the clock problem", |_, status| status.phase == "Degraded");
+    let status =
+        cluster.wait_for("reporting the clock problem", |_, status| status.phase == "Degraded");
     assert!(status.reason.contains("the current time is"), "{status:#?}");
     writing.wait_for(100);
     cluster.home().set_clock(0);

@@ -3,6 +3,7 @@
 mod approvals;
 mod production;
 mod shared;
+mod team;
 
 use std::fs;
 use std::os::unix::process::CommandExt;
@@ -106,7 +107,7 @@ fn kill_while_production_changes(home: &Home) {
 }
 
 #[test]
-fn a_change_of_version_comes_to_production_by_way_of_a_copy_of_it() {
+fn a_version_change_reaches_production_through_a_rehearsal() {
     let home = written();
     let waits = deliver(&home);
     assert_eq!(waits.code, Some(5), "{waits:#?}");
@@ -166,11 +167,11 @@ fn a_change_of_version_comes_to_production_by_way_of_a_copy_of_it() {
     fs::write(&log, text.replace("seen in acceptance", "seen in production")).unwrap();
     let broken = home.run(&["history"]);
     assert_eq!(broken.code, Some(1), "{broken:#?}");
-    assert!(broken.stderr.contains("line 2"), "{broken:#?}");
+    assert!(broken.stderr.contains("the digest of the previous line"), "{broken:#?}");
 }
 
 #[test]
-fn a_kept_plan_is_applied_as_it_is_or_not_at_all() {
+fn a_saved_plan_is_applied_unchanged_or_not_at_all() {
     let home = Home::new();
     for version in ["2.7.1", "2.7.2"] {
         home.has_fetched(version);
@@ -201,7 +202,7 @@ fn a_kept_plan_is_applied_as_it_is_or_not_at_all() {
 }
 
 #[test]
-fn a_release_that_fails_its_checks_is_taken_back() {
+fn a_release_that_fails_its_checks_is_rolled_back() {
     let home = written();
     let (good, _) = delivery_state(&deliver(&home));
     declare(&home, "2.7.2", "404");
@@ -213,9 +214,9 @@ fn a_release_that_fails_its_checks_is_taken_back() {
     let status = home.run(&["status", "--environment", "acceptance", "--output", "json"]).done();
     let status: Value = serde_json::from_str(&status).unwrap();
     assert_eq!(status["servers"][0]["version"], "2.7.1");
-    // The release is not retried automatically.
+    // The release is not retried automatically, and fails until an operator decides.
     let waits = deliver(&home);
-    assert_eq!(waits.code, Some(5), "{waits:#?}");
+    assert!(waits.code == Some(1) && waits.stderr.contains("vaultyard promote"), "{waits:#?}");
 
     // An error in production's overlay is found in the rehearsal.
     declare(&home, "2.7.2", REFUSED);

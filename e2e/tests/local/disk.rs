@@ -111,7 +111,8 @@ fn a_leader_whose_audit_disk_is_full_is_reported_and_hands_over() {
     let (full, disk) = fill_the_leaders(&mut cluster, &disks);
     let about_room = format!("{full}: its disk is nearly full");
     cluster.wait_for("reporting the full disk", |_, status| status.reason.contains(&about_room));
-    cluster.wait_for("under a new leader", |_, status| status.leader().is_some_and(|it| it != full));
+    cluster
+        .wait_for("under a new leader", |_, status| status.leader().is_some_and(|it| it != full));
     writing.wait_for(20);
 
     disk.empty();

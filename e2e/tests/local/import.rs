@@ -60,8 +60,8 @@ fn a_cluster_recovers_from_a_forced_restore_of_a_foreign_snapshot() {
     let restore = format!("bao operator raft snapshot restore -force {old}");
     let _ = cluster.home().shell(&line(&restore)).done();
 
-    let _ =
-        cluster.wait_for("reported", |_, status| status.reason.contains("vaultyard snapshot restore"));
+    let _ = cluster
+        .wait_for("reported", |_, status| status.reason.contains("vaultyard snapshot restore"));
     let audit = cluster.home().state().join("servers/vault-1/audit.log");
     let written = std::fs::metadata(&audit).unwrap().len();
     let restored = cluster.home().run(&["snapshot", "restore", &name, "--yes", "vault"]);

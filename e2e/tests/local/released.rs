@@ -73,11 +73,11 @@ fn a_pipeline_of_00bb33f7_opens_with_its_logs_releases_and_approvals_and_deliver
     let unchanged = deliver();
     assert_eq!(unchanged.code, Some(0), "{unchanged:#?}");
     assert_eq!(delivery_state(&unchanged), (RELEASES[1].to_owned(), vec![true; 3]));
-    assert_eq!(verified_history(&home), history);
+    assert_eq!(verified_history(&home)[..history.len()], history);
 
     for environment in ["acceptance", "production"] {
         let vaultyard = format!("vaultyard --state \"$VAULTYARD_STATE/{environment}\"");
-        let _ = home.shell(&format!("{vaultyard} up --detach; {vaultyard} keys verify")).done();
+        let _ = home.shell(&format!("{vaultyard} status; {vaultyard} keys verify")).done();
     }
     let secret = || in_production(&home, "bao kv get -field=v secret/kept");
     assert_eq!(secret().trim(), "a");
@@ -99,8 +99,8 @@ fn a_pipeline_of_00bb33f7_opens_with_its_logs_releases_and_approvals_and_deliver
     let history = verified_history(&home);
     assert_eq!(approval_reasons(&history), ["first release", "second release", "third release"]);
 
-    // Approving a release reads it and its stored approvals.
     for release in RELEASES {
-        let _ = approve(release).done();
+        let plan = home.run(&["releases", "show", release]).done();
+        assert!(plan.contains("superseded by") && plan.contains("log_level"), "{plan}");
     }
 }

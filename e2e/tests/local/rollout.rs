@@ -270,8 +270,11 @@ pub(crate) fn a_rollout_converges_after_a_crash_at_every_fault_point() {
     let step_points = |steps: &[&str]| fault_points(&home, steps);
     // A crash usually changes the leader, so each of these points needs its own rollout.
     let drain = step_points(&["drain"]);
-    let (version, fewer, more) =
-        (step_points(&["take-snapshot", "renew"]), step_points(&["remove-peer", "remove"]), step_points(&["add"]));
+    let (version, fewer, more) = (
+        step_points(&["take-snapshot", "renew"]),
+        step_points(&["remove-peer", "remove"]),
+        step_points(&["add"]),
+    );
     let all = version.len() + drain.len() + fewer.len() + more.len();
     assert_eq!(all, points.lines().count(), "{points}");
     for (points, version) in

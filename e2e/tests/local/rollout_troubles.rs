@@ -37,8 +37,9 @@ fn a_leader_killed_during_a_rollout_loses_no_acknowledged_write() {
     cluster.wait_for("begun", |home, _| stay(home, &before) < SERVERS.len());
     let leader = cluster.leader();
     cluster.kill(&[&leader]);
-    cluster
-        .wait_for("done despite the failure", |home, status| is_done(status) && stay(home, &before) == 0);
+    cluster.wait_for("done despite the failure", |home, status| {
+        is_done(status) && stay(home, &before) == 0
+    });
     writing.wait_for(20);
     assert_eq!(cluster.faults_of(&writing.stop()), []);
 }

@@ -27,7 +27,7 @@ use super::connect::{self, ClusterHandle};
 use super::{held_requests, install, plugins, ports, protection, retire, waiting};
 use crate::rollout_progress::RolloutProgress;
 use crate::wait;
-use crate::{Applied, ApplyRequest, ServerChange};
+use crate::{Applied, ApplyRequest, ServerChange, Takeover};
 
 /// The interval for polling the pods while the status does not change.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -40,7 +40,7 @@ pub(super) async fn checked(
     request: &ApplyRequest,
     progress: &Progress,
 ) -> Result<(Release, Vec<Object>), Failure> {
-    let (ApplyRequest { document, adopt, .. }, release) =
+    let (ApplyRequest { document, takeover, .. }, release) =
         (request, request.release(progress).await?);
     let cluster = &document.cluster;
     protection::change(api, cluster, release).await?;
@@ -48,9 +48,10 @@ pub(super) async fn checked(
     let objects = install::objects(document, &release)?;
     let objects = install::beside_others(api, &Names::for_cluster(cluster), objects).await?;
     let workload = workload(cluster, &release, &document.text);
-    let wanted = Wanted { cluster, installation: &objects, workload: &workload, adopt: *adopt };
+    let wanted =
+        Wanted { cluster, installation: &objects, workload: &workload, takeover: *takeover };
     check::preflight(api, &wanted).await?.iter().for_each(|note| progress.say(note));
-    if *adopt {
+    if *takeover == Takeover::Objects {
         check::adopt(api, &wanted, progress).await?;
     }
     Ok((release, objects))
@@ -73,7 +74,7 @@ pub(super) async fn apply(
         progress
             .say(format!("Installing the plugins first, on {}:", document.cluster.servers.version));
         let mut first = ApplyRequest::admitted(document, release, request.timeout);
-        (first.adopt, first.snapshot) = (request.adopt, request.snapshot);
+        (first.takeover, first.snapshot) = (request.takeover, request.snapshot);
         roll_out(api, &first, progress).await?;
         progress.say(format!("The plugins are running. Upgrading to {}:", cluster.servers.version));
     }
@@ -95,7 +96,7 @@ async fn roll_out(
             .await?;
         declared::keep_former(&object, &existing, names, &request.document).await?;
     }
-    install::apply(api, cluster, &objects, request.adopt, progress).await?;
+    install::apply(api, cluster, &objects, request.takeover, progress).await?;
     let applied = handle.read().await?;
     resume(&handle, &applied, cluster, progress).await?;
 

@@ -17,6 +17,7 @@ use vaultyard_target_kubernetes::Api;
 use self::facts::{ExistingObject, ObjectOwnership};
 use self::finding::Finding;
 use super::{install, removed_plugins};
+use crate::Takeover;
 
 /// The desired state.
 pub struct Wanted<'a> {
@@ -26,8 +27,8 @@ pub struct Wanted<'a> {
     pub installation: &'a [Object],
     /// The objects that the cluster controller writes.
     pub workload: &'a [Object],
-    /// Whether to adopt objects that have another owner.
-    pub adopt: bool,
+    /// What to take from other managers.
+    pub takeover: Takeover,
 }
 
 /// Fails before anything is written if `up` cannot succeed. Returns the non-blocking findings as messages.
@@ -45,7 +46,7 @@ pub(super) async fn adopt(
     plan: &Wanted<'_>,
     progress: &Progress,
 ) -> Result<(), Failure> {
-    let seen = observe::existing(api, plan.cluster, plan.workload, false).await?;
+    let seen = observe::existing(api, plan.cluster, plan.workload, Takeover::Nothing).await?;
     for (ExistingObject { reference, ownership }, object) in seen.iter().zip(plan.workload) {
         if let ObjectOwnership::Foreign(whose) = ownership {
             install::label(api, reference, object).await.map_err(failed)?;

@@ -54,7 +54,7 @@ pub(super) async fn copy(
     let (_, objects) = apply::checked(api, &request, progress).await?;
     // An unsealer that finds keys and no data initialises nothing.
     rehearsal::copy_keys(api, &followed.cluster, cluster).await?;
-    install::apply(api, cluster, &objects, false, progress).await?;
+    install::apply(api, cluster, &objects, crate::Takeover::Nothing, progress).await?;
     import::fill(api, &request, archive, progress).await.map(|_| true)
 }
 

@@ -120,16 +120,16 @@ async fn declare(
     keys: Keys,
     progress: &Progress,
 ) -> Result<Header, Failure> {
-    let ApplyRequest { document, adopt, .. } = request;
+    let ApplyRequest { document, takeover, .. } = request;
     let cluster = &document.cluster;
     let names = Names::for_cluster(cluster);
     let (_, objects) = apply::checked(api, request, progress).await?;
     let (grounds, rest): (Vec<_>, Vec<_>) =
         objects.into_iter().partition(|object| object.kind == NAMESPACE.kind);
-    install::apply(api, cluster, &grounds, *adopt, progress).await?;
+    install::apply(api, cluster, &grounds, *takeover, progress).await?;
     let (store, encryption) = key_store::open_for_new_cluster(api, &names, &cluster.keys).await?;
     let header = keep(cluster, keys, &*store, &*encryption).await?;
-    install::apply(api, cluster, &rest, *adopt, progress).await?;
+    install::apply(api, cluster, &rest, *takeover, progress).await?;
     Ok(header)
 }
 

@@ -17,6 +17,7 @@ use vaultyard_target_kubernetes::apply::{Applied, ApplyError, Options, Owner};
 use vaultyard_target_kubernetes::kind::NAMESPACE;
 use vaultyard_target_kubernetes::{Api, ApiError, Reason, Reference};
 
+use crate::Takeover;
 use crate::kubernetes::{exact_spec, prerequisites, recreate};
 
 /// How long the API server may take to establish a new CRD.
@@ -68,7 +69,7 @@ pub async fn apply(
     api: &Api,
     cluster: &Cluster,
     objects: &[Object],
-    adopt: bool,
+    takeover: Takeover,
     progress: &Progress,
 ) -> Result<(), Failure> {
     let (mut created, mut changed) = (0, 0);
@@ -76,7 +77,7 @@ pub async fn apply(
     for object in objects {
         let reference = Reference::try_from(object).map_err(failed)?;
         progress.waiting(format!("applying {reference}"));
-        let options = Options { dry_run: false, ..dry_run(object, cluster, adopt) };
+        let options = Options { dry_run: false, ..dry_run(object, cluster, takeover) };
         let applied = if object.kind == KIND {
             defined(api).await?;
             exact_spec::apply(api, &reference, &object.body, options).await?
@@ -107,15 +108,15 @@ pub async fn apply(
 }
 
 /// Returns the options for a dry run of this object.
-pub fn dry_run<'a>(object: &Object, cluster: &'a Cluster, adopt: bool) -> Options<'a> {
-    let owner = owner(object, cluster, adopt);
-    Options { manager: MANAGER, force: adopt, dry_run: true, owner }
+pub fn dry_run<'a>(object: &Object, cluster: &'a Cluster, takeover: Takeover) -> Options<'a> {
+    let owner = owner(object, cluster, takeover);
+    Options { manager: MANAGER, force: takeover != Takeover::Nothing, dry_run: true, owner }
 }
 
 /// Returns the owner that an existing object with this name must have.
-pub fn owner<'a>(object: &Object, cluster: &'a Cluster, adopt: bool) -> Owner<'a> {
+pub fn owner<'a>(object: &Object, cluster: &'a Cluster, takeover: Takeover) -> Owner<'a> {
     match object.kind.as_str() {
-        _ if adopt => Owner::Anybody,
+        _ if takeover == Takeover::Objects => Owner::Anybody,
         // Any creator is accepted, because only Vaultyard reads this kind.
         KIND => Owner::Anybody,
         _ if object.is_shared() => Owner::Vaultyard,

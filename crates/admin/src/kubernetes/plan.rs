@@ -29,7 +29,7 @@ pub(super) async fn plan(
 ) -> Result<Plan> {
     progress.waiting("comparing with the existing objects");
     connect::version(api).await?;
-    let (ApplyRequest { document, adopt, snapshot, .. }, cluster) =
+    let (ApplyRequest { document, takeover, snapshot, .. }, cluster) =
         (request, &request.document.cluster);
     let names = Names::for_cluster(cluster);
     let release = &ports::placed(api, cluster, release, progress).await?;
@@ -41,7 +41,7 @@ pub(super) async fn plan(
         protection::keep(protection::kept(api, &names).await?.as_ref(), &names, &mut workload)?;
     }
     let wanted =
-        Wanted { cluster, installation: &installation, workload: &workload, adopt: *adopt };
+        Wanted { cluster, installation: &installation, workload: &workload, takeover: *takeover };
     let mut notes = check::preflight(api, &wanted).await?;
     notes.extend(
         versions::vulnerable(cluster.servers.software, &cluster.servers.version)

@@ -54,7 +54,8 @@ pub(crate) async fn claim(api: &Api, copy: &Document) -> Result<(), Failure> {
     let mut objects = install::objects(copy, &Release::default())?;
     objects.retain(|object| object.kind == NAMESPACE.kind);
     let objects = install::beside_others(api, &names, objects).await?;
-    install::apply(api, &copy.cluster, &objects, false, &Progress::quiet()).await?;
+    install::apply(api, &copy.cluster, &objects, crate::Takeover::Nothing, &Progress::quiet())
+        .await?;
     create(api, &names, &mark(&names), json!({})).await
 }
 

@@ -136,8 +136,14 @@ impl<'a> Steps<'a> {
     async fn apply_spec(&self, document: &Document) -> Result<(), Failure> {
         let mut objects = install::objects(document, self.release)?;
         objects.retain(|object| object.kind == KIND);
-        install::apply(&self.found.api, &document.cluster, &objects, false, &Progress::quiet())
-            .await
+        install::apply(
+            &self.found.api,
+            &document.cluster,
+            &objects,
+            self.request.takeover,
+            &Progress::quiet(),
+        )
+        .await
     }
 
     /// Starts empty servers of the old version, restores the snapshot, and waits until the cluster is ready.
@@ -145,7 +151,7 @@ impl<'a> Steps<'a> {
         let (ClusterHandle { api, names }, within) = (self.found, self.request.timeout);
         let cluster = &self.request.document.cluster;
         let (release, objects) = apply::checked(api, self.request, &Progress::quiet()).await?;
-        install::apply(api, cluster, &objects, false, self.progress).await?;
+        install::apply(api, cluster, &objects, self.request.takeover, self.progress).await?;
         let has_image = async || {
             let pending = rollout::pending_servers(api, names, &release.server).await;
             Ok(pending.map_err(failed)?.is_none())

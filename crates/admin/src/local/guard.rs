@@ -10,7 +10,7 @@ use vaultyard_runtime::system::SystemClock;
 use vaultyard_target_local::state::paths::PROTECTED;
 
 use super::{Local, has_cluster};
-use crate::{Caller, DELIVERY_VARIABLE, Protection, Result};
+use crate::{Caller, Protection, Result};
 
 impl Local {
     /// Refuses a manual change to a protected environment. Every operation that changes the cluster calls this; a
@@ -25,10 +25,9 @@ impl Local {
             return Ok(());
         }
         let what = format!("{} is a protected environment of a pipeline", directory.display());
-        Err(Failure::text(Kind::Refused, what).hint(format!(
-            "use `deliver` to deploy a release, or `maintenance` to allow manual changes. On one machine this is \
-             advisory: {DELIVERY_VARIABLE}=1 overrides it"
-        )))
+        Err(Failure::text(Kind::Refused, what).hint(
+            "run `vaultyard deliver` to deploy a release, or `vaultyard maintenance ENVIRONMENT` to allow manual changes",
+        ))
     }
 
     /// Refuses to start a protected environment with another document than its last one.

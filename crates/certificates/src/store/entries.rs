@@ -92,7 +92,10 @@ mod tests {
     fn entries() -> Entries {
         let data = [("a.crt", "one"), ("b.crt", "two")];
         let text = |text: &str| Zeroizing::new(text.as_bytes().to_vec());
-        Entries::new("Secret s", data.map(|(name, content)| (name.to_owned(), text(content))).into())
+        Entries::new(
+            "Secret s",
+            data.map(|(name, content)| (name.to_owned(), text(content))).into(),
+        )
     }
 
     #[test]

@@ -43,7 +43,11 @@ impl PemStore for Dying<'_> {
         self.0.write(name, bytes, access)
     }
 
-    fn write_pair(&mut self, key: (&str, &[u8]), certificate: (&str, &[u8])) -> Result<(), FileError> {
+    fn write_pair(
+        &mut self,
+        key: (&str, &[u8]),
+        certificate: (&str, &[u8]),
+    ) -> Result<(), FileError> {
         // The two files are renamed one after the other.
         self.write(key.0, key.1, Access::Private)?;
         self.write(certificate.0, certificate.1, Access::Public)

@@ -6,35 +6,32 @@ use std::time::Duration;
 use clap::{Args, Subcommand};
 
 use super::images::{AdvisoryFolder, Registries};
-use super::{Change, Images, Output};
-
-/// The `--pipeline` option.
-#[derive(Args)]
-pub(crate) struct PipelineFile {
-    /// The pipeline document
-    #[arg(id = "pipeline", long, value_name = "FILE", default_value = "pipeline.yaml")]
-    pub(crate) file: PathBuf,
-}
+use super::{Change, Format, Images, Output};
 
 /// Arguments of `deliver`.
 #[derive(Args)]
 #[command(after_help = "\
-Creates a release from the current documents and deploys it to each environment in turn. Exits with 0 when every environment runs it, \
-5 when it is waiting for a person or a time, and 1 when it failed and was rolled back. Run `deliver` again to resume.
+Creates a release from the current documents and deploys it to each environment in turn. It also starts stopped environments and \
+undoes drift. Exits with 0 when every environment runs the release, 5 when it is waiting for a person or a time, and 1 when it has \
+failed or an environment is not healthy. Run `deliver` again to resume.
 
-Example:
-  vaultyard deliver --pipeline pipeline.yaml
-  vaultyard deliver --watch    # for example, with a cron job that runs `git pull`")]
+Examples:
+  vaultyard deliver
+  vaultyard deliver --dry-run    # for a pull request
+  vaultyard deliver --watch      # for example, with a cron job that runs `git pull`")]
 pub(crate) struct Deliver {
-    #[command(flatten)]
-    pub(crate) pipeline: PipelineFile,
-    /// The author of the change, whose approval does not count [default: the author of the last git commit, or
-    /// user.email if there are uncommitted changes]
+    /// An author of the change, in addition to those in the Git history. Authors cannot approve
     #[arg(long, env = "VAULTYARD_AUTHOR", value_name = "EMAIL")]
     pub(crate) author: Option<String>,
-    /// Read the author from this file, relative to the pipeline
+    /// Read the author from this file, relative to the pipeline, and ignore Git
     #[arg(long, value_name = "FILE", conflicts_with = "author")]
     pub(crate) author_file: Option<PathBuf>,
+    /// Validate the files and show each environment's plan, without changing anything
+    #[arg(long, conflicts_with_all = ["watch", "supersede"])]
+    pub(crate) dry_run: bool,
+    /// Replace this release although the files' history does not follow it, for example after a force push
+    #[arg(long, value_name = "RELEASE")]
+    pub(crate) supersede: Option<String>,
     /// Check the files every 30 seconds and deliver any changes, until Ctrl-C
     #[arg(long, short)]
     pub(crate) watch: bool,
@@ -44,28 +41,79 @@ pub(crate) struct Deliver {
     pub(crate) output: Output,
 }
 
+/// Arguments of `releases`.
+#[derive(Args)]
+#[command(after_help = "\
+Observes the clusters, and changes nothing.
+
+Examples:
+  vaultyard releases --output json
+  vaultyard releases show vault-3f9a0c21be44")]
+pub(crate) struct Releases {
+    /// The output format
+    #[arg(long, short, global = true, value_enum, default_value_t = Format::Table)]
+    pub(crate) output: Format,
+    #[command(subcommand)]
+    pub(crate) command: Option<ReleasesCommand>,
+}
+
+/// Subcommands of `releases`.
+#[derive(Subcommand)]
+pub(crate) enum ReleasesCommand {
+    /// Show the plan of a release for each environment
+    Show {
+        /// The release [default: the newest]
+        release: Option<String>,
+    },
+}
+
 /// Arguments of `approve`.
 #[derive(Args)]
 #[command(after_help = "\
-Example:
-  vaultyard approve vault-3f9a0c21be44 --key ~/.ssh/id_ed25519 --reason \"tested on Monday\"")]
+Shows the plan and, on a terminal, asks before it signs. Select the environment with --environment if more than one requires approvals.
+
+Examples:
+  vaultyard approve vault-3f9a0c21be44 --reason \"tested on Monday\"
+  vaultyard approve vault-3f9a0c21be44 --exception --reason \"hot fix for incident 42\"")]
 pub(crate) struct Approve {
     /// The release, as printed by `deliver`, or `maintenance`
     pub(crate) release: String,
-    /// The environment [default: the only one that requires approvals]
-    #[arg(long, value_name = "NAME")]
-    pub(crate) environment: Option<String>,
-    /// Your private SSH key
-    #[arg(long, value_name = "FILE")]
-    pub(crate) key: PathBuf,
-    /// The reason for the approval
-    #[arg(long, value_name = "TEXT")]
-    pub(crate) reason: String,
+    #[command(flatten)]
+    pub(crate) signature: Signature,
     /// How long the approval is valid
     #[arg(long, default_value = "24h", value_name = "DURATION", value_parser = super::duration)]
     pub(crate) valid_for: Duration,
+    /// Also allow this one change during a freeze or outside the windows
+    #[arg(long)]
+    pub(crate) exception: bool,
+    /// Do not ask for confirmation
+    #[arg(long, short)]
+    pub(crate) yes: bool,
+}
+
+/// Arguments of `reject`.
+#[derive(Args)]
+#[command(after_help = "\
+The release is not deployed to the environment until you approve it, or another release supersedes it.
+
+Example:
+  vaultyard reject vault-3f9a0c21be44 --reason \"the TTL is too long\"")]
+pub(crate) struct Reject {
+    /// The release, as printed by `deliver`
+    pub(crate) release: String,
     #[command(flatten)]
-    pub(crate) pipeline: PipelineFile,
+    pub(crate) signature: Signature,
+}
+
+/// Options for signing a decision.
+#[derive(Args)]
+pub(crate) struct Signature {
+    /// Your SSH key: a private key, or the public key of one in ssh-agent [default: Git's user.signingKey]
+    #[arg(long, value_name = "FILE")]
+    pub(crate) key: Option<PathBuf>,
+    /// The reason for the decision
+    #[arg(long, value_name = "TEXT")]
+    pub(crate) reason: String,
 }
 
 /// Arguments of `promote`.
@@ -79,12 +127,14 @@ pub(crate) struct Promote {
     /// The release, as printed by `deliver`
     pub(crate) release: String,
     /// The environment
+    #[arg(id = "name", value_name = "ENVIRONMENT")]
     pub(crate) environment: String,
     /// The reason for the promotion
     #[arg(long, value_name = "TEXT", default_value = "promoted by hand")]
     pub(crate) reason: String,
-    #[command(flatten)]
-    pub(crate) pipeline: PipelineFile,
+    /// Also allow this one change during a freeze or outside the windows, in an environment without approvals
+    #[arg(long)]
+    pub(crate) exception: bool,
     #[command(flatten)]
     pub(crate) registries: Registries,
     #[command(flatten)]
@@ -95,16 +145,15 @@ pub(crate) struct Promote {
 #[derive(Args)]
 #[command(after_help = "\
 Use this for operations that a release cannot express, such as `snapshot restore`, `keys rekey` and `destroy`. It requires as many \
-approvals as a release, and ends when they expire. The next release reverts manual changes to the document.
+approvals as a release, and ends when they expire. After that, `deliver` reverts manual changes to the document.
 
 Example:
-  vaultyard approve maintenance --key ~/.ssh/id_ed25519 --reason \"restore of Monday\" --valid-for 1h
+  vaultyard approve maintenance --reason \"restore of Monday\" --valid-for 1h
   vaultyard maintenance production")]
 pub(crate) struct Maintenance {
     /// The environment
+    #[arg(id = "name", value_name = "ENVIRONMENT")]
     pub(crate) environment: String,
-    #[command(flatten)]
-    pub(crate) pipeline: PipelineFile,
 }
 
 /// Arguments of `rollback`.
@@ -123,6 +172,7 @@ Examples:
   vaultyard rollback production")]
 pub(crate) struct Rollback {
     /// An environment of a pipeline
+    #[arg(id = "name", value_name = "ENVIRONMENT")]
     pub(crate) environment: Option<String>,
     /// The release to return to [default: the last one verified in that environment]
     pub(crate) release: Option<String>,
@@ -136,31 +186,16 @@ pub(crate) struct Rollback {
     #[arg(long, requires = "restore")]
     pub(crate) dry_run: bool,
     #[command(flatten)]
-    pub(crate) pipeline: PipelineFile,
-    #[command(flatten)]
     pub(crate) change: Change,
 }
 
 /// Arguments of `history`.
 #[derive(Args)]
-#[command(args_conflicts_with_subcommands = true)]
 pub(crate) struct History {
-    #[command(flatten)]
-    pub(crate) logs: Logs,
     #[command(flatten)]
     pub(crate) output: Output,
     #[command(subcommand)]
     pub(crate) command: Option<HistoryCommand>,
-}
-
-/// Options that select the logs.
-#[derive(Args)]
-pub(crate) struct Logs {
-    /// An environment [default: all]
-    #[arg(long, value_name = "NAME")]
-    pub(crate) environment: Option<String>,
-    #[command(flatten)]
-    pub(crate) pipeline: PipelineFile,
 }
 
 /// Subcommands of `history`.
@@ -174,12 +209,10 @@ elsewhere, for example as a git tag.
 Example:
   vaultyard history verify --environment production --expect sha256:...")]
     Verify {
-        #[command(flatten)]
-        logs: Logs,
         /// A previously printed head that must still be in the log
         #[arg(long, value_name = "HEAD", requires = "environment")]
         expect: Option<String>,
     },
     /// Sign the logs as they are, after adding spec.signing or removing the key that signed them
-    Sign(Logs),
+    Sign,
 }

@@ -4,8 +4,7 @@ pub(super) mod rollback;
 
 use std::process::ExitCode;
 
-use vaultyard_admin::{ApplyRequest, ClusterAdmin, SavedPlan};
-use vaultyard_daemon::document::named_or_default;
+use vaultyard_admin::{ApplyRequest, ClusterAdmin, SavedPlan, Takeover};
 use vaultyard_runtime::document::Document;
 use vaultyard_runtime::edit::{self, Edit};
 use vaultyard_runtime::failure::Failure;
@@ -40,7 +39,8 @@ pub(super) async fn run(common: &Common, arguments: &Apply) -> Result<ExitCode, 
         None => (location.document(arguments.file.as_deref())?, Consent::from_flag(arguments.yes)),
     };
     let mut request = ApplyRequest::new(document, images, arguments.timeout);
-    (request.adopt, request.snapshot) = (arguments.adopt, !arguments.snapshot.without_snapshot);
+    request.takeover = Takeover::from_flag(arguments.adopt);
+    request.snapshot = !arguments.snapshot.without_snapshot;
     confirm_and_apply(common, &*common.admin(), &request, consent).await
 }
 
@@ -49,7 +49,7 @@ pub(super) async fn upgrade(
     common: &Common,
     Upgrade { to, change }: &Upgrade,
 ) -> Result<ExitCode, Failure> {
-    let (admin, file) = (common.admin(), named_or_default(change.file.as_deref()));
+    let (admin, file) = (common.admin(), common.location().file(change.file.as_deref())?);
     let stored = match file {
         Some(_) => String::new(),
         None => admin.declared().await?.document.text,

@@ -1,94 +1,48 @@
-//! Continuous delivery: `vaultyard deliver`, `approve`, `promote`, `rollback ENVIRONMENT`, `maintenance` and `history`.
+//! The commands that work on a pipeline.
 
 pub(super) mod approve;
+pub(super) mod deliver;
+mod git;
 pub(super) mod history;
+mod plan;
+pub(super) mod releases;
 mod report;
+pub(super) mod select;
+mod sign;
 
-use std::path::Path;
-use std::process::{Command, ExitCode};
-use std::time::Duration;
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
 
 use vaultyard_admin::images::ImageOptions;
+use vaultyard_admin::{Caller, Location};
 use vaultyard_delivery::canonical::Digest;
 use vaultyard_delivery::release::Release;
 use vaultyard_model::pipeline::Pipeline;
-use vaultyard_pipeline::{
-    Data, DeliveryContext, Folder, PipelineFiles, RealClusters, environment_of, pipeline_of,
-};
-use vaultyard_runtime::failure::{Failure, Kind, bad_input, cannot};
-use vaultyard_runtime::stops::Stops;
-use vaultyard_runtime::system::{SystemClock, read_text};
+use vaultyard_pipeline::{Data, DeliveryContext, Folder, Operator, RealClusters, pipeline_of};
+use vaultyard_runtime::failure::Failure;
+use vaultyard_runtime::progress::{Progress, Show};
+use vaultyard_runtime::system::{self, SystemClock};
 
 use super::{interruptible, with_progress};
-use crate::arguments::{
-    Common, Deliver, Format, Images, Maintenance, PipelineFile, Promote, Rollback, Target,
-};
+use crate::arguments::{Common, Format, Maintenance, Promote, Rollback};
 use crate::output;
-use report::Report;
-
-/// The interval between checks of the files.
-const POLL_INTERVAL: Duration = Duration::from_secs(30);
-
-/// `vaultyard deliver`
-pub(super) async fn deliver(common: &Common, arguments: &Deliver) -> Result<ExitCode, Failure> {
-    if !arguments.watch {
-        return once(common, arguments, &mut None).await;
-    }
-    let mut stops = Stops::listen()?;
-    let (mut last_reported, mut report) = (None, None);
-    loop {
-        // An error may be transient, so keep polling and print it only once.
-        let wrong = match once(common, arguments, &mut report).await {
-            Err(failure) if failure.kind() == Kind::Interrupted => return Ok(ExitCode::SUCCESS),
-            result => result.err().map(|failure| failure.in_full()),
-        };
-        if let Some(wrong) = wrong.as_ref().filter(|_| wrong != last_reported) {
-            eprintln!("{wrong}");
-        }
-        last_reported = wrong;
-        tokio::select! {
-            () = tokio::time::sleep(POLL_INTERVAL) => {}
-            _ = stops.next() => return Ok(ExitCode::SUCCESS),
-        }
-    }
-}
-
-async fn once(
-    common: &Common,
-    arguments: &Deliver,
-    last_reported: &mut Option<Report>,
-) -> Result<ExitCode, Failure> {
-    let mut file = arguments.pipeline.file.clone();
-    let author = match &arguments.author_file {
-        None => arguments.author.clone().or_else(|| author(&file)),
-        Some(named) => {
-            // A symlink may switch to the next commit at any time, and all files must come from the same commit.
-            file = file.canonicalize().map_err(cannot("read", &file))?;
-            Some(read_text(&file.with_file_name("").join(named))?.trim().to_owned())
-        }
-    };
-    let Images { image, server_image, .. } = &arguments.images;
-    let images =
-        (common.target == Target::Kubernetes).then(|| [image.clone(), server_image.clone()]);
-    let PipelineFiles { pipeline, release } =
-        PipelineFiles::read(&file, author.filter(|it| !it.is_empty()), images)?;
-    let folder = Folder::open(common.state.as_deref(), &pipeline, &file).await?;
-    let of = (&pipeline, &folder, (release.digest().map_err(bad_input)?, release));
-    let ending =
-        with_context(common, arguments.images.options(), of, vaultyard_pipeline::deliver_written)
-            .await?;
-    report::end(common, ending, arguments.output.output, last_reported)
-}
+use crate::shell::SameCluster;
 
 /// `vaultyard promote`
 pub(super) async fn promote(common: &Common, arguments: &Promote) -> Result<ExitCode, Failure> {
-    let (pipeline, folder) = known(common, &arguments.pipeline).await?;
+    let (pipeline, folder) = known(common).await?;
     let release = folder.named(&arguments.release)?;
     let pipeline = pipeline_of(&release.1, pipeline)?;
-    let environment = environment_of(&pipeline, &arguments.environment)?;
+    let environment = &folder.environment_named(&pipeline, &arguments.environment)?;
     let images = arguments.registries.options(&arguments.advisories);
     let ending = with_context(common, images, (&pipeline, &folder, release), async |context| {
-        vaultyard_pipeline::promote(context, environment, &arguments.reason).await?;
+        vaultyard_pipeline::promote(
+            context,
+            environment,
+            operator(common, &arguments.reason),
+            arguments.exception,
+        )
+        .await?;
         vaultyard_pipeline::deliver(context).await
     });
     report::end(common, ending.await?, Format::Table, &mut None)
@@ -100,8 +54,8 @@ pub(super) async fn roll_back(
     environment: &str,
     arguments: &Rollback,
 ) -> Result<ExitCode, Failure> {
-    let (pipeline, folder) = known(common, &arguments.pipeline).await?;
-    let environment = environment_of(&pipeline, environment)?;
+    let (pipeline, folder) = known(common).await?;
+    let environment = &folder.environment_named(&pipeline, environment)?;
     let to = arguments
         .release
         .as_deref()
@@ -128,7 +82,14 @@ pub(super) async fn roll_back(
         data = Data::Restore(plan.map(|(restore, _)| restore));
     }
     let back = async |context: &DeliveryContext<'_>| {
-        vaultyard_pipeline::roll_back(context, environment, to, data, &arguments.reason).await
+        vaultyard_pipeline::roll_back(
+            context,
+            environment,
+            to,
+            data,
+            operator(common, &arguments.reason),
+        )
+        .await
     };
     let release = with_context(common, images(), of(), back).await?;
     output::data(format!("{environment} is rolled back to {release}"))?;
@@ -140,8 +101,8 @@ pub(super) async fn maintenance(
     common: &Common,
     arguments: &Maintenance,
 ) -> Result<ExitCode, Failure> {
-    let (pipeline, folder) = known(common, &arguments.pipeline).await?;
-    let environment = environment_of(&pipeline, &arguments.environment)?;
+    let (pipeline, folder) = known(common).await?;
+    let environment = &folder.environment_named(&pipeline, &arguments.environment)?;
     let of = (&pipeline, &folder, folder.running(environment)?);
     let until = with_context(common, ImageOptions::default(), of, async |context| {
         vaultyard_pipeline::begin_maintenance(context, environment).await
@@ -150,40 +111,70 @@ pub(super) async fn maintenance(
     Ok(ExitCode::SUCCESS)
 }
 
+/// `vaultyard down --all`
+pub(super) async fn down(common: &Common) -> Result<ExitCode, Failure> {
+    let (_, folder) = known(common).await?;
+    for name in folder.environments()? {
+        let admin =
+            vaultyard_admin::open(&Location::Local(Some(folder.environment(&name))), Caller::User);
+        if admin.status().await.is_ok() {
+            with_progress(common, async |progress| admin.down(progress).await).await?;
+            output::note(common, format!("{name} is stopped"))?;
+        }
+    }
+    output::note(common, "no environment runs on this machine; `deliver` starts them again")
+}
+
 /// Loads the pipeline and opens its state directory.
-async fn known(common: &Common, of: &PipelineFile) -> Result<(Pipeline, Folder), Failure> {
-    let pipeline = vaultyard_pipeline::pipeline(&of.file)?;
-    let folder = Folder::open(common.state.as_deref(), &pipeline, &of.file).await?;
+async fn known(common: &Common) -> Result<(Pipeline, Folder), Failure> {
+    let pipeline = vaultyard_pipeline::pipeline(&common.pipeline)?;
+    let folder = Folder::open(common.state.as_deref(), &pipeline, &common.pipeline).await?;
     Ok((pipeline, folder))
 }
 
-/// Points `common` at the cluster of an environment.
-pub(crate) async fn look_at(
-    common: &mut Common,
-    of: &PipelineFile,
-    environment: &str,
-) -> Result<(), Failure> {
-    let (pipeline, folder) = known(common, of).await?;
-    let name = environment_of(&pipeline, environment)?;
-    match common.target {
-        Target::Local => common.state = Some(folder.environment(name)),
-        Target::Kubernetes => {
-            common.kubernetes.namespace = Some(folder.namespace(&pipeline, name)?)
-        }
-    }
-    Ok(())
+/// Returns the directory of a pipeline file.
+fn directory(file: &Path) -> PathBuf {
+    let file = std::path::absolute(file).unwrap_or_else(|_| file.to_owned());
+    file.parent().map(Path::to_owned).unwrap_or_default()
 }
 
-/// Returns the git author of the pipeline's directory. Committed files yield the same release for every user.
-fn author(pipeline: &Path) -> Option<String> {
-    let git = |words: &[&str]| {
-        let said =
-            Command::new("git").arg("-C").arg(pipeline.parent()?).args(words).output().ok()?;
-        said.status.success().then(|| String::from_utf8_lossy(&said.stdout).trim().to_owned())
-    };
-    let committed = git(&["diff", "--quiet", "HEAD", "--", "."]);
-    let committed = committed.and_then(|_| git(&["log", "-1", "--format=%ae", "--", "."]));
-    committed.filter(|it| !it.is_empty()).or_else(|| git(&["config", "user.email"]))
+/// Names the user for the log: the one who started the CI job, else Git's, else the one who is logged in.
+fn operator(common: &Common, reason: &str) -> Operator {
+    let first = |names: &[&str]| names.iter().find_map(|name| system::variable(name));
+    let name = first(&["GITLAB_USER_EMAIL", "GITHUB_TRIGGERING_ACTOR", "GITHUB_ACTOR"])
+        .or_else(|| git::user(&directory(&common.pipeline)))
+        .or_else(|| first(&["VAULTYARD_AUTHOR", "SUDO_USER", "USER", "LOGNAME"]));
+    let name = name.unwrap_or_else(|| format!("user {}", rustix::process::getuid().as_raw()));
+    Operator { name, reason: reason.to_owned() }
+}
+
+/// Adds the user's options to the commands in hints.
+struct Pasteable(SameCluster, Progress);
+
+impl Show for Pasteable {
+    fn done(&self, what: &str) {
+        self.1.done(what);
+    }
+
+    fn waiting(&self, what: String) {
+        self.1.waiting(what);
+    }
+
+    fn say(&self, what: &str) {
+        self.1.say(self.0.in_text(what));
+    }
+
+    fn warn(&self, what: &str) {
+        self.1.warn(self.0.in_text(what));
+    }
+
+    fn end(&self) {
+        self.1.end();
+    }
+
+    fn resume(&self) {
+        self.1.resume();
+    }
 }
 
 /// Runs `work` on a release, on the target that the release was created for.
@@ -194,8 +185,11 @@ async fn with_context<T>(
     work: impl AsyncFnOnce(&DeliveryContext<'_>) -> Result<T, Failure>,
 ) -> Result<T, Failure> {
     let (kubernetes, images) = (&(&common.kubernetes).into(), &images);
-    let run = async |progress: &_| {
-        let (clusters, clock) = (&RealClusters, &SystemClock);
+    let run = async |progress: &Progress| {
+        let progress =
+            &Progress::to(Pasteable(SameCluster::new(common, system::variable), progress.clone()));
+        let (clusters, clock) =
+            (&RealClusters { directory: directory(&common.pipeline) }, &SystemClock);
         interruptible(work(&DeliveryContext {
             folder,
             pipeline,

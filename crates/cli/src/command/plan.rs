@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 use std::time::Duration;
 
-use vaultyard_admin::{ApplyRequest, SavedPlan};
+use vaultyard_admin::{ApplyRequest, SavedPlan, Takeover};
 use vaultyard_runtime::failure::Failure;
 
 use super::with_progress;
@@ -14,7 +14,7 @@ pub(super) async fn run(common: &Common, arguments: &Plan) -> Result<ExitCode, F
     let location = common.location();
     let document = location.document(arguments.file.as_deref())?;
     let mut request = ApplyRequest::new(document, arguments.images.options(), Duration::ZERO);
-    request.adopt = arguments.adopt;
+    request.takeover = Takeover::from_flag(arguments.adopt);
     let plan =
         with_progress(common, async |progress| common.admin().plan(&request, progress).await)
             .await?;

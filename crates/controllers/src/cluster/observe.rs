@@ -65,7 +65,9 @@ pub(super) fn workloads(api: &Api, names: &Names, scene: &Scene<'_>) -> SelectAl
     let deployment = Kind::find("apps/v1", "Deployment");
     let proxies = deployment.map(|kind| watch(Workload::Proxies, within(kind, &names.proxy())));
     let set = within(STATEFUL_SET, names.stateful_set());
-    let lease = |controller: &Controller| Reference::within(LEASE, names.operations(), &controller.objects(names));
+    let lease = |controller: &Controller| {
+        Reference::within(LEASE, names.operations(), &controller.objects(names))
+    };
     let others =
         [watch(Workload::Servers, set), watch(Workload::Certificates, lease(&CERTIFICATES))];
     let images = (IMAGES.wanted)(scene.cluster).then(|| watch(Workload::Images, lease(&IMAGES)));

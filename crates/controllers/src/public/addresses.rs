@@ -99,7 +99,8 @@ pub(super) fn records_for_targets(
         let (name, resource) = (name.clone(), resource.to_owned());
         (!values.is_empty()).then_some(Wanted { name, kind, ttl: None, values, resource })
     };
-    let addresses: Vec<_> = [RecordKind::A, RecordKind::Aaaa].into_iter().filter_map(record).collect();
+    let addresses: Vec<_> =
+        [RecordKind::A, RecordKind::Aaaa].into_iter().filter_map(record).collect();
     if addresses.is_empty() { record(RecordKind::Cname).into_iter().collect() } else { addresses }
 }
 

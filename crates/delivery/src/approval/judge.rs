@@ -16,15 +16,14 @@ use crate::release::Policy;
 /// The tolerated clock skew between machines.
 const CLOCK_DIFFERENCE: SignedDuration = SignedDuration::from_mins(5);
 
-/// Evaluates a release's approvals for an environment: the policy requires N distinct approvers, excluding the author.
+/// Evaluates a release's approvals for an environment: the policy requires N distinct approvers, excluding the authors.
 ///
-/// The order of the approvals does not matter. If one person gave several, the one that expires last counts. Without
-/// an author, no approver is excluded.
+/// The order of the approvals does not matter. If one person gave several, the one that expires last counts.
 #[must_use]
 pub fn judge(
     release: &Digest,
     environment: &str,
-    author: Option<&str>,
+    authors: &[String],
     policy: &Policy,
     approvals: &[Signed],
     now: Timestamp,
@@ -37,7 +36,7 @@ pub fn judge(
             return Judgement { accepted: vec![], refused: vec![], missing: required, obstacle };
         }
     };
-    let is_author = |line: &&Approver| author.is_some_and(|author| line.is_of(author));
+    let is_author = |line: &&Approver| authors.iter().any(|author| line.is_author(author));
     let authors = approvers.lines().filter(is_author).map(|line| line.person).collect();
     let case = Case { release, environment, policy, approvers: &approvers, authors, now };
 
@@ -73,7 +72,7 @@ pub fn judge(
 /// # Errors
 /// The approvals are insufficient.
 pub fn enough(
-    (release, environment, author): (&Digest, &str, Option<&str>),
+    (release, environment, authors): (&Digest, &str, &[String]),
     policy: &Policy,
     approvals: &[Signed],
     used: Option<Timestamp>,
@@ -83,7 +82,7 @@ pub fn enough(
     let is_used =
         |it: &Signed| Statement::read(&it.statement).is_ok_and(|it| Some(it.made) <= used);
     let fresh: Vec<_> = approvals.iter().filter(|it| !is_used(it)).cloned().collect();
-    let judged = judge(release, environment, author, policy, &fresh, now);
+    let judged = judge(release, environment, authors, policy, &fresh, now);
     if let Some(obstacle) = judged.obstacle {
         return Err(obstacle.to_string());
     }

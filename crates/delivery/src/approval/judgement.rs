@@ -135,7 +135,7 @@ pub enum Obstacle {
     /// The policy requires more approvers than exist.
     #[error(
         "the policy requires more approvals ({required}) than the approvers file has eligible \
-         approvers ({persons}); the author does not count"
+         approvers ({persons}); authors do not count"
     )]
     TooFewPersons {
         /// The number of approvals required.

@@ -5,6 +5,7 @@ use ssh_key::private::KeypairData;
 use ssh_key::{HashAlg, LineEnding, PrivateKey, PublicKey, SshSig};
 
 use super::statement::{Statement, StatementError};
+use crate::canonical::Digest;
 
 /// The signature namespace. A signature for any other purpose, such as a commit, approves nothing.
 pub const NAMESPACE: &str = "vaultyard-approval";
@@ -68,6 +69,13 @@ pub fn sign(statement: &Statement, key: &PrivateKey) -> Result<Signed, SignError
 }
 
 impl Signed {
+    /// Returns the id by which a log marks this approval as void. It covers only the statement, because some
+    /// signatures can be altered without the key.
+    #[must_use]
+    pub fn id(&self) -> Digest {
+        Digest::compute(self.statement.as_bytes())
+    }
+
     /// Parses the signature. Returns `None` unless it is formatted exactly as ssh-keygen does, so that each signature
     /// has one representation. Only the trailing newline is optional.
     pub(super) fn read_signature(&self) -> Option<SshSig> {
@@ -104,7 +112,6 @@ mod tests {
 
     use super::*;
     use crate::approval::FORMAT;
-    use crate::canonical::Digest;
 
     fn key() -> PrivateKey {
         PrivateKey::from(Ed25519Keypair::from_seed(&[1; 32]))

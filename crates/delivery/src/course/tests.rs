@@ -3,10 +3,13 @@ mod journeys;
 use std::time::Duration;
 
 use jiff::ToSpan as _;
-use vaultyard_model::pipeline::{Freeze, Rehearsal};
+use vaultyard_model::pipeline::{Freeze, Promotion, Rehearsal};
 
 use super::*;
+use crate::approval::Tally;
 use crate::log::{Event, Log};
+
+const REHEARSED: Event = Event::Rehearsed { rollbacks: 0 };
 
 fn name(text: &str) -> ClusterName {
     ClusterName::new(text).unwrap()
@@ -31,6 +34,9 @@ fn environment(text: &str, after: &[&str]) -> Environment {
         approvals: None,
         windows: Vec::new(),
         freezes: Vec::new(),
+        kubernetes: None,
+        renamed_from: None,
+        replaces_cluster: None,
     }
 }
 
@@ -49,6 +55,7 @@ fn pipeline(environments: Vec<Environment>) -> Pipeline {
         images: None,
         signing: None,
         store: None,
+        removed: Vec::new(),
     }
 }
 
@@ -59,10 +66,20 @@ fn situation(text: &str, events: &[(&str, Event)]) -> (ClusterName, Situation) {
         let (_, line) = log.next(at(minute as i64), Some(release(about)), event.clone()).unwrap();
         log.push(line).unwrap();
     }
-    (
-        name(text),
-        Situation { env_state: log.environment_state(), approvals: Ok(()), promoted: None },
-    )
+    (name(text), healthy(&log))
+}
+
+fn healthy(log: &Log) -> Situation {
+    let health = Health::Healthy { since: None, rechecked: true };
+    Situation { env_state: log.environment_state(), votes: Tally::default(), health }
+}
+
+fn promoted() -> Event {
+    Event::Promoted { reason: "wanted".to_owned(), by: None, exception: false }
+}
+
+fn rolled_back(to: Digest, reason: &str) -> Event {
+    Event::RolledBack { to, reason: reason.to_owned(), by: None, void: Vec::new() }
 }
 
 fn delivered(about: &str) -> Vec<(&str, Event)> {
@@ -89,7 +106,7 @@ fn two(production: Environment) -> Pipeline {
 }
 
 #[test]
-fn a_release_comes_into_an_environment_once_those_before_have_it() {
+fn a_release_is_applied_once_the_predecessors_have_it() {
     let pipeline = two(environment("production", &["acceptance"]));
     let production = situation("production", &delivered("1"));
     let waits = Next::Wait(Why::Environment(name("acceptance")));
@@ -108,16 +125,17 @@ fn it_has_arrived_when_every_environment_but_rehearsals_has_it() {
     let pipeline = pipeline(vec![rehearsal, environment("production", &[])]);
     let stages = stages(&pipeline, &[situation("production", &delivered("2"))]);
     assert!(has_arrived(&pipeline, &stages));
+    assert_eq!(first_step(&stages), None, "nothing is left to rehearse");
 }
 
 #[test]
-fn an_environment_of_which_nothing_is_known_has_no_approvals() {
+fn an_unknown_environment_has_no_approvals() {
     let pipeline = pipeline(vec![environment("production", &[])]);
     assert!(matches!(next(&pipeline, &[]), Next::Wait(Why::Approvals(_))));
 }
 
 #[test]
-fn approvals_a_person_and_time_are_waited_for_in_this_order() {
+fn approvals_come_before_promotion_soak_and_windows() {
     let freeze = Freeze { from: at(0), until: at(100), reason: "Christmas".to_owned() };
     let pipeline = two(Environment {
         promotion: Promotion::Manual,
@@ -132,11 +150,11 @@ fn approvals_a_person_and_time_are_waited_for_in_this_order() {
         next_steps(&pipeline, &release("2"), &situations, at(minute)).pop().unwrap().next
     };
 
-    known.approvals = Err("1 of 2 is missing".to_owned());
+    known.votes.approvals = Err("1 of 2 is missing".to_owned());
     assert_eq!(asked(&known, 10), Next::Wait(Why::Approvals("1 of 2 is missing".to_owned())));
-    known.approvals = Ok(());
+    known.votes.approvals = Ok(Vec::new());
     assert_eq!(asked(&known, 10), Next::Wait(Why::Promotion));
-    known.promoted = Some(at(9));
+    known.env_state.change.promoted.insert(release("2"), false);
     let soak = Why::Soak { environment: name("acceptance"), until: at(32) };
     assert_eq!(asked(&known, 31), Next::Wait(soak));
     assert!(matches!(asked(&known, 32), Next::Wait(Why::Closed(_))));
@@ -154,17 +172,17 @@ fn an_environment_gets_nothing_that_its_rehearsal_has_not_passed() {
 
     let missing = Next::Wait(Why::Environment(name("rehearsal")));
     assert_eq!(after(&[]), missing);
-    assert_eq!(after(&[("1", Event::Rehearsed)]), missing);
+    assert_eq!(after(&[("1", REHEARSED)]), missing);
     assert_eq!(after(&delivered("2")), missing, "applied and verified, but not at its end");
     let reason = "took too long".to_owned();
     let failure = Event::RehearsalFailed { reason: reason.clone() };
     let why = Why::RehearsalFailed { rehearsal: name("rehearsal"), reason };
     assert_eq!(after(&[("2", failure)]), Next::Wait(why));
-    assert_eq!(after(&[("2", Event::Rehearsed)]), Next::Apply);
+    assert_eq!(after(&[("2", REHEARSED)]), Next::Apply);
 }
 
 #[test]
-fn what_runs_before_a_rehearsal_counts_for_the_environment_after_it() {
+fn the_predecessors_of_a_rehearsal_count_for_its_original() {
     let pipeline = pipeline(vec![
         environment("acceptance", &[]),
         rehearsal("rehearsal", "production", &["acceptance"]),
@@ -173,13 +191,13 @@ fn what_runs_before_a_rehearsal_counts_for_the_environment_after_it() {
             ..environment("production", &["rehearsal"])
         },
     ]);
-    let back = Event::RolledBack { to: release("1"), reason: "slow".to_owned() };
-    let rolled_back = [delivered("2"), vec![("2", back)], delivered("1")].concat();
+    let back = rolled_back(release("1"), "slow");
+    let undone = [delivered("2"), vec![("2", back)], delivered("1")].concat();
     let soak = Why::Soak { environment: name("acceptance"), until: at(32) };
     for (acceptance, why) in
-        [(delivered("2"), soak), (rolled_back, Why::Environment(name("acceptance")))]
+        [(delivered("2"), soak), (undone, Why::Environment(name("acceptance")))]
     {
-        let rehearsed = situation("rehearsal", &[("2", Event::Rehearsed)]);
+        let rehearsed = situation("rehearsal", &[("2", REHEARSED)]);
         let production = situation("production", &[]);
         let situations = [situation("acceptance", &acceptance), rehearsed, production];
         assert_eq!(next(&pipeline, &situations), Next::Wait(why));
@@ -187,21 +205,47 @@ fn what_runs_before_a_rehearsal_counts_for_the_environment_after_it() {
 }
 
 #[test]
-fn a_release_that_failed_comes_again_only_by_the_word_of_a_person_after_that() {
+fn a_failed_release_is_retried_only_after_a_later_promotion() {
     let pipeline = pipeline(vec![environment("production", &[])]);
     let reason = "no answer".to_owned();
     let waits = Next::Wait(Why::VerificationFailed { reason });
-    for (promoted, expected) in [(None, &waits), (Some(2), &waits), (Some(3), &Next::Apply)] {
-        let (production, mut known) = situation("production", &failed("2"));
-        known.promoted = promoted.map(at);
-        assert_eq!(next(&pipeline, &[(production, known)]), *expected);
+    let promotion = vec![("2", promoted())];
+    for (events, expected) in [
+        (failed("2"), &waits),
+        ([promotion.clone(), failed("2")].concat(), &waits),
+        ([failed("2"), promotion].concat(), &Next::Apply),
+    ] {
+        assert_eq!(next(&pipeline, &[situation("production", &events)]), *expected);
     }
 }
 
 #[test]
-fn a_release_that_a_person_rolled_back_does_not_come_again_by_itself() {
+fn a_soak_counts_from_the_last_recovery_and_ends_with_the_checks() {
+    let soak = Duration::from_secs(5 * 60);
+    let pipeline = two(Environment { soak, ..environment("production", &["acceptance"]) });
+    let after = |events: &[(&str, Event)], health| {
+        let (acceptance, known) = situation("acceptance", &[&delivered("2"), events].concat());
+        next(
+            &pipeline,
+            &[(acceptance, Situation { health, ..known }), situation("production", &[])],
+        )
+    };
+    let until =
+        |minute| Next::Wait(Why::Soak { environment: name("acceptance"), until: at(minute) });
+    let blocked = Next::Wait(Why::Environment(name("acceptance")));
+    assert_eq!(after(&[], Health::default()), Next::Recheck(name("acceptance")));
+    assert_eq!(after(&[], Health::Degraded("no quorum".to_owned())), blocked);
+    assert_eq!(after(&[], Health::Healthy { since: Some(at(8)), rechecked: false }), until(13));
+    let mut events = vec![("2", Event::Unhealthy { reason: "stopped".to_owned() }); 3];
+    assert_eq!(after(&events, Health::default()), blocked);
+    events.push(("2", Event::Verified { checks: 1 }));
+    assert_eq!(after(&events, Health::default()), until(11));
+}
+
+#[test]
+fn a_release_that_was_rolled_back_is_not_retried_automatically() {
     let pipeline = pipeline(vec![environment("production", &[])]);
-    let back = Event::RolledBack { to: release("1"), reason: "slow".to_owned() };
+    let back = rolled_back(release("1"), "slow");
     let events = [delivered("1"), delivered("2"), vec![("2", back)], delivered("1")].concat();
     let waits = Next::Wait(Why::RolledBack { reason: "slow".to_owned() });
     assert_eq!(next(&pipeline, &[situation("production", &events)]), waits);
@@ -244,7 +288,7 @@ fn the_wanted_release_takes_the_place_of_an_interrupted_one_where_it_may() {
 }
 
 #[test]
-fn an_interrupted_rehearsal_begins_anew_and_that_of_another_release_does_not() {
+fn only_the_interrupted_rehearsal_of_the_desired_release_restarts() {
     let pipeline = two(rehearsal("rehearsal", "acceptance", &["other"]));
     let interrupted = |about| situation("rehearsal", &delivered(about)[..2]);
     assert_eq!(next(&pipeline, &[interrupted("2")]), Next::Rehearse);
@@ -252,7 +296,7 @@ fn an_interrupted_rehearsal_begins_anew_and_that_of_another_release_does_not() {
 }
 
 #[test]
-fn people_read_what_is_waited_for() {
+fn the_reason_for_waiting_is_readable() {
     let soak = Why::Soak { environment: name("acceptance"), until: at(0) };
     assert_eq!(
         soak.to_string(),

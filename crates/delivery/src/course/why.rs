@@ -14,8 +14,30 @@ pub enum Why {
     /// Approvals are missing or invalid. Holds the details.
     #[error("waits for approvals: {0}")]
     Approvals(String),
+    /// An approver rejected the release.
+    #[error("was rejected by {by}: {reason}")]
+    Rejected {
+        /// The approver.
+        by: String,
+        /// The approver's reason.
+        reason: String,
+    },
+    /// Its cluster is not healthy.
+    #[error("is not healthy: {0}")]
+    Unhealthy(String),
+    /// The environment to rehearse cannot be copied.
+    #[error("cannot copy {environment}: {reason}")]
+    Original {
+        /// The environment to rehearse.
+        environment: ClusterName,
+        /// The problem with its cluster.
+        reason: String,
+    },
+    /// The release failed or was rolled back in the environment to rehearse.
+    #[error("waits for an operator to promote the release to {0} again")]
+    Decision(ClusterName),
     /// It must run in another environment for some time.
-    #[error("waits until {until} for the release to soak in {environment}")]
+    #[error("waits until {until:.0} for the release to soak in {environment}")]
     Soak {
         /// The environment in which it soaks.
         environment: ClusterName,
@@ -54,4 +76,15 @@ pub enum Why {
         /// The reason for the rollback.
         reason: String,
     },
+}
+
+impl Why {
+    /// Returns whether the release failed here, and no operator has decided what to do.
+    #[must_use]
+    pub fn is_failure(&self) -> bool {
+        matches!(
+            self,
+            Self::Frozen { .. } | Self::RehearsalFailed { .. } | Self::VerificationFailed { .. }
+        )
+    }
 }

@@ -5,6 +5,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::approval::Accepted;
 use crate::canonical::Digest;
+use crate::identity::Identity;
+use crate::source::Source;
 
 /// The format of the lines that are written here.
 pub const FORMAT: u32 = 1;
@@ -35,11 +37,42 @@ pub struct Entry {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "camelCase")]
 pub enum Event {
+    /// The release became the newest one. This starts a change, for which no earlier decision counts.
+    Proposed(Box<Proposal>),
+    /// A later checkout had the same content, and showed more of its history.
+    SourceUpdated {
+        /// That checkout.
+        source: Source,
+    },
+    /// The release waits only for approvals, and for gates that follow them.
+    ApprovalRequested {
+        /// A description of the missing approvals.
+        missing: String,
+    },
     /// The release may be applied, and its policy takes effect.
     Accepted {
         /// The approvals; empty if none are required.
         approvals: Vec<Approved>,
+        /// Whether it has an exception from freezes and windows.
+        #[serde(default, skip_serializing_if = "is_default")]
+        exception: bool,
     },
+    /// The environment is this cluster.
+    Located(Identity),
+    /// The environment left its cluster for the proposal's destination.
+    Moved,
+    /// The pipeline no longer manages the environment.
+    Removed {
+        /// The approvals; empty if none are required.
+        approvals: Vec<Approved>,
+    },
+    /// The cluster was stopped, changed or failing. Soak times start again at the next [`Event::Verified`].
+    Unhealthy {
+        /// What was observed.
+        reason: String,
+    },
+    /// The cluster was started, or its release was applied again.
+    Restored,
     /// Applying the release began.
     Began,
     /// It was applied, and is not verified yet.
@@ -60,6 +93,12 @@ pub enum Event {
         to: Digest,
         /// The reason for the rollback.
         reason: String,
+        /// The operator; `None` for an automatic rollback.
+        #[serde(default, skip_serializing_if = "is_default")]
+        by: Option<String>,
+        /// The ids of the approvals that were given before, and no longer count.
+        #[serde(default, skip_serializing_if = "is_default")]
+        void: Vec<Digest>,
     },
     /// Automatic delivery is suspended until an operator resumes it.
     Frozen {
@@ -75,9 +114,19 @@ pub enum Event {
     Promoted {
         /// The operator's reason.
         reason: String,
+        /// The operator.
+        #[serde(default, skip_serializing_if = "is_default")]
+        by: Option<String>,
+        /// Whether the operator granted an exception from freezes and windows.
+        #[serde(default, skip_serializing_if = "is_default")]
+        exception: bool,
     },
     /// The release was tried on a copy of another environment, and passed.
-    Rehearsed,
+    Rehearsed {
+        /// How often that environment had been rolled back. The rehearsal counts until the next time.
+        #[serde(default, skip_serializing_if = "is_default")]
+        rollbacks: u32,
+    },
     /// The rehearsal failed.
     RehearsalFailed {
         /// The reason for the failure.
@@ -94,6 +143,29 @@ pub enum Event {
     },
     /// An operator signed the log in its current state.
     Signed,
+}
+
+/// A field that earlier versions lack must be omitted at its default, or their lines would not be canonical.
+fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
+}
+
+/// See [`Event::Proposed`].
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Proposal {
+    /// The position in the pipeline's order of releases, from 1.
+    pub number: u64,
+    /// The digest of the release without its verdicts.
+    pub content: Digest,
+    /// The checkout.
+    pub source: Source,
+    /// The ids of the approvals that were given for an earlier change.
+    pub void: Vec<Digest>,
+    /// The environment's previous name.
+    pub renamed_from: Option<String>,
+    /// Where the environment moves to, if it leaves its cluster.
+    pub destination: Option<Identity>,
 }
 
 impl Event {

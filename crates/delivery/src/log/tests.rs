@@ -38,7 +38,7 @@ fn a_line_is_canonical_json_that_is_read_as_it_was_written() {
         fingerprint: "SHA256:abc".to_owned(),
         reason: "geprüft".to_owned(),
     };
-    let event = Event::Accepted { approvals: vec![approval] };
+    let event = Event::Accepted { approvals: vec![approval], exception: false };
     let log = Log::read(&production(), "").unwrap();
     let (entry, line) = log.next(at(0), Some(release()), event).unwrap();
     let expected = format!(
@@ -55,15 +55,15 @@ fn a_line_is_canonical_json_that_is_read_as_it_was_written() {
 fn every_event_can_be_written_and_read() {
     let reason = || "because".to_owned();
     let events = [
-        Event::Accepted { approvals: Vec::new() },
+        Event::Accepted { approvals: Vec::new(), exception: false },
         Event::Began,
         Event::Applied,
         Event::Verified { checks: 2 },
         Event::VerificationFailed { reason: reason() },
-        Event::RolledBack { to: release(), reason: reason() },
+        Event::RolledBack { to: release(), reason: reason(), by: None, void: Vec::new() },
         Event::Frozen { reason: reason() },
         Event::Resumed { reason: reason() },
-        Event::Rehearsed,
+        Event::Rehearsed { rollbacks: 0 },
         Event::RehearsalFailed { reason: reason() },
         Event::Destroyed,
     ];

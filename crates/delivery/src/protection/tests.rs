@@ -39,7 +39,7 @@ fn permit(number: i64, approver: u8, by: u8, environment: &str) -> Permit {
             Content {
                 document: json!([name, number]),
                 policy: policy.clone(),
-                verdicts: Vec::new(),
+                ..Content::default()
             },
         )
     };
@@ -49,6 +49,7 @@ fn permit(number: i64, approver: u8, by: u8, environment: &str) -> Permit {
         author: None,
         environments: ["acceptance", "production"].map(content).into(),
         verification: None,
+        scripts: Default::default(),
         images: None,
         definition: None,
     };
@@ -107,4 +108,21 @@ fn maintenance_ends_with_its_approvals() {
     assert!(!first().is_in_maintenance(&permit, at(5)));
     permit.maintenance = vec![approval(1, maintenance("vault"), "production", 5)];
     assert_eq!([5, 65].map(|it| first().is_in_maintenance(&permit, at(it))), [true, false]);
+}
+
+#[test]
+fn a_rename_needs_the_current_approvers_and_keeps_earlier_releases() {
+    let renamed = |by| {
+        let (mut release, _) = Release::read(&permit(2, 2, 2, "production").release).unwrap();
+        let mut content = release.environments.remove("production").unwrap();
+        content.renamed_from = Some("production".to_owned());
+        release.environments.insert("prod".to_owned(), content);
+        let approvals = vec![approval(by, release.digest().unwrap(), "prod", 2)];
+        Permit { release: release.text().unwrap(), approvals, ..permit(2, 2, 2, "prod") }
+    };
+    assert!(renamed(2).judge(Some(&first()), at(2)).is_err());
+    let after = renamed(1).judge(Some(&first()), at(2)).unwrap().protection.unwrap();
+    assert_eq!(after.environment, "prod");
+    let back = permit(1, 1, 1, "prod").judge(Some(&after), at(3)).unwrap();
+    assert_eq!(back.document, json!(["production", 1]));
 }

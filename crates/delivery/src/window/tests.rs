@@ -1,7 +1,8 @@
 use std::time::Duration;
 
 use jiff::ToSpan as _;
-use jiff::civil::Weekday;
+use jiff::civil::{Time, Weekday};
+use jiff::tz::TimeZone;
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 use vaultyard_model::ClusterName;
@@ -17,6 +18,9 @@ const TWO_WEEKS: usize = 14 * DAY;
 fn environment(windows: Vec<Window>, freezes: Vec<Freeze>) -> Environment {
     Environment {
         name: ClusterName::new("production").unwrap(),
+        kubernetes: None,
+        renamed_from: None,
+        replaces_cluster: None,
         overlay: None,
         after: Vec::new(),
         rehearsal: None,
@@ -33,7 +37,12 @@ fn moment(text: &str) -> Timestamp {
 }
 
 fn window(days: &[Weekday], from: &str, until: &str) -> Window {
-    Window { days: days.to_vec(), from: from.parse().unwrap(), until: until.parse().unwrap() }
+    Window {
+        days: days.to_vec(),
+        from: from.parse().unwrap(),
+        until: until.parse().unwrap(),
+        time_zone: TimeZone::UTC,
+    }
 }
 
 fn christmas() -> Freeze {
@@ -97,9 +106,52 @@ fn a_window_without_days_never_opens() {
 #[test]
 fn the_end_of_time_is_a_time_like_others() {
     let all_day = window(&[Weekday::Friday], "00:00:00", "00:00:00");
-    let environment = environment(vec![all_day], vec![]);
+    let local = Window { time_zone: TimeZone::get("Europe/Amsterdam").unwrap(), ..all_day.clone() };
+    let environment = environment(vec![all_day, local], vec![]);
     for edge in [Timestamp::MIN, Timestamp::MAX] {
         let _ = may_change(&environment, edge);
+    }
+}
+
+/// Returns the first time at or after `now` at which a window on Sundays in this time zone is open.
+fn opens_on_sunday(zone: &str, from: &str, until: &str, now: &str) -> String {
+    let time_zone = TimeZone::get(zone).unwrap();
+    let window = Window { time_zone, ..window(&[Weekday::Sunday], from, until) };
+    next_open(&environment(vec![window], vec![]), moment(now)).unwrap().to_string()
+}
+
+#[test]
+fn the_days_of_a_window_are_those_of_its_time_zone() {
+    let opens = opens_on_sunday("Asia/Tokyo", "08:00:00", "10:00:00", MONDAY);
+    assert_eq!(opens, "2026-12-26T23:00:00Z");
+}
+
+/// At 01:00 UTC on 2027-03-28, clocks in Amsterdam jump from 02:00 to 03:00.
+#[test]
+fn times_that_daylight_saving_skips_are_not_part_of_a_window() {
+    for (from, until, now, expected) in [
+        ("09:00:00", "11:00:00", "2027-03-21T00:00:00Z", "2027-03-21T08:00:00Z"),
+        ("09:00:00", "11:00:00", "2027-03-21T10:00:00Z", "2027-03-28T07:00:00Z"),
+        ("02:30:00", "04:00:00", "2027-03-28T00:00:00Z", "2027-03-28T01:00:00Z"),
+        ("01:00:00", "02:30:00", "2027-03-28T00:59:00Z", "2027-03-28T00:59:00Z"),
+        ("01:00:00", "02:30:00", "2027-03-28T01:00:00Z", "2027-04-03T23:00:00Z"),
+        ("02:15:00", "02:45:00", "2027-03-21T02:00:00Z", "2027-04-04T00:15:00Z"),
+    ] {
+        assert_eq!(opens_on_sunday("Europe/Amsterdam", from, until, now), expected, "{from} {now}");
+    }
+}
+
+/// At 01:00 UTC on 2027-10-31, clocks in Amsterdam go back from 03:00 to 02:00.
+#[test]
+fn times_that_daylight_saving_repeats_are_part_of_a_window_twice() {
+    for (from, until, now, expected) in [
+        ("09:00:00", "11:00:00", "2027-10-24T09:00:00Z", "2027-10-31T08:00:00Z"),
+        ("02:15:00", "02:45:00", "2027-10-31T00:00:00Z", "2027-10-31T00:15:00Z"),
+        ("02:15:00", "02:45:00", "2027-10-31T00:45:00Z", "2027-10-31T01:15:00Z"),
+        ("02:15:00", "02:45:00", "2027-10-31T01:45:00Z", "2027-11-07T01:15:00Z"),
+        ("01:00:00", "02:30:00", "2027-10-31T00:30:00Z", "2027-10-31T01:00:00Z"),
+    ] {
+        assert_eq!(opens_on_sunday("Europe/Amsterdam", from, until, now), expected, "{from} {now}");
     }
 }
 
@@ -128,6 +180,7 @@ fn real(windows: &[PlainWindow], freezes: &[PlainFreeze]) -> Environment {
         days: (0..7).filter(|day| days[*day]).map(weekday).collect(),
         from: time(*from),
         until: time(*until),
+        time_zone: TimeZone::UTC,
     };
     let freeze = |(from, until): &PlainFreeze| Freeze {
         from: after(*from),

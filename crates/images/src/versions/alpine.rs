@@ -105,8 +105,9 @@ impl<'a> Pieces<'a> {
             let end = rest.find(|it: char| !it.is_ascii_lowercase()).unwrap_or(rest.len());
             let (word, rest) = rest.split_at_checked(end)?;
             self.rest = rest;
-            let place =
-                |suffixes: &[&str]| suffixes.iter().position(|it| *it == word).filter(|_| !word.is_empty());
+            let place = |suffixes: &[&str]| {
+                suffixes.iter().position(|it| *it == word).filter(|_| !word.is_empty())
+            };
             return place(&BEFORE).map(Before).or_else(|| place(&AFTER).map(After));
         }
         if let Some(rest) = self.rest.strip_prefix('~').filter(|_| !is_late) {

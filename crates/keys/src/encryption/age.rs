@@ -178,7 +178,10 @@ mod tests {
     }
 
     fn recipients(identities: &[&x25519::Identity]) -> Vec<AgeRecipient> {
-        identities.iter().map(|one| AgeRecipient::new(&one.to_public().to_string()).unwrap()).collect()
+        identities
+            .iter()
+            .map(|one| AgeRecipient::new(&one.to_public().to_string()).unwrap())
+            .collect()
     }
 
     #[tokio::test]

@@ -53,8 +53,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn a_follower_one_write_behind_is_caught_up_and_a_stalled_one_is_not()
-    {
+    async fn a_follower_one_write_behind_is_caught_up_and_a_stalled_one_is_not() {
         let cluster = ClusterName::new("vault").unwrap();
         let [leader, follower, stuck] = &[0, 1, 2].map(|index| cluster.server(index));
         let log = |is_self, applied| LeaderSeen {

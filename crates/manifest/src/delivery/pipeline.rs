@@ -2,11 +2,14 @@
 
 use std::time::Duration;
 
+use jiff::Timestamp;
 use jiff::civil::Weekday;
+use jiff::tz::TimeZone;
 use vaultyard_model::ClusterName;
 use vaultyard_model::cluster::Prefix;
 use vaultyard_model::pipeline::{
-    Approvals, Environment, Freeze, Pipeline, Promotion, Rehearsal, Signing, Webhook, Window,
+    Approvals, Environment, Freeze, KubernetesPlace, Pipeline, Promotion, Rehearsal, Signing,
+    Webhook, Window,
 };
 
 use super::optional;
@@ -46,6 +49,7 @@ pub(crate) fn pipeline(document: &document::Pipeline) -> Result<Pipeline, Misrea
         name,
         base: spec.base.value()?.0,
         environments: in_order(environments),
+        removed: spec.removed.iter().map(FormattedString::value).collect::<Result<_, _>>()?,
         verification: optional(&spec.verification)?.map(|File(path)| path),
         notifications: spec.notifications.as_ref().map(webhook).transpose()?,
         images: images.transpose()?,
@@ -72,6 +76,9 @@ fn environment(written: &document::Environment) -> Result<Environment, Misread> 
     let rehearsal = optional(&written.rehearses)?.map(|of| Rehearsal { of, time_limit });
     Ok(Environment {
         name: written.name.value()?,
+        kubernetes: written.kubernetes.as_ref().map(place).transpose()?,
+        renamed_from: optional(&written.renamed_from)?,
+        replaces_cluster: optional(&written.replaces_cluster)?.map(|id| id.as_str().to_owned()),
         overlay: optional(&written.overlay)?.map(|File(path)| path),
         after: written.after.iter().map(FormattedString::value).collect::<Result<_, _>>()?,
         rehearsal,
@@ -84,6 +91,11 @@ fn environment(written: &document::Environment) -> Result<Environment, Misread> 
         windows: written.windows.iter().map(window).collect::<Result<_, _>>()?,
         freezes: written.freezes.iter().map(freeze).collect::<Result<_, _>>()?,
     })
+}
+
+fn place(written: &document::KubernetesPlace) -> Result<KubernetesPlace, Misread> {
+    let context = optional(&written.context)?.map(|context| context.as_str().to_owned());
+    Ok(KubernetesPlace { context, namespace: optional(&written.namespace)? })
 }
 
 fn webhook(written: &document::Notifications) -> Result<Webhook, Misread> {
@@ -101,7 +113,8 @@ fn approvals(written: &document::Approvals) -> Result<Approvals, Misread> {
 fn window(written: &document::Window) -> Result<Window, Misread> {
     let days = if written.days.is_empty() { &WEEK[..] } else { &written.days };
     let (from, until) = (written.from.value()?.0, written.until.value()?.0);
-    Ok(Window { days: days.iter().copied().map(weekday).collect(), from, until })
+    let time_zone = optional(&written.time_zone)?.unwrap_or(TimeZone::UTC);
+    Ok(Window { days: days.iter().copied().map(weekday).collect(), from, until, time_zone })
 }
 
 fn weekday(day: Day) -> Weekday {
@@ -117,9 +130,14 @@ fn weekday(day: Day) -> Weekday {
 }
 
 fn freeze(written: &document::Freeze) -> Result<Freeze, Misread> {
-    Ok(Freeze {
-        from: written.from.value()?.begins,
-        until: written.until.value()?.ends,
-        reason: written.reason.value()?.as_str().to_owned(),
-    })
+    let (from, until) = written.period()?;
+    Ok(Freeze { from, until, reason: written.reason.value()?.as_str().to_owned() })
+}
+
+impl document::Freeze {
+    /// Returns the start and the end of the freeze.
+    pub(crate) fn period(&self) -> Result<(Timestamp, Timestamp), Misread> {
+        let zone = optional(&self.time_zone)?.unwrap_or(TimeZone::UTC);
+        Ok((self.from.value()?.in_zone(&zone).begins, self.until.value()?.in_zone(&zone).ends))
+    }
 }

@@ -1,13 +1,20 @@
 //! Converts a `Verification` to the model.
 
+use std::time::Duration;
+
 use serde_json::Value as Json;
 use vaultyard_model::verification::{
-    Check, CheckLogin, ExpectedAnswer, ExpectedMetric, ExpectedName, Probe, Verification,
+    Check, CheckLogin, ExpectedAnswer, ExpectedMetric, ExpectedName, KvVersion, Probe, Verification,
 };
 
 use super::optional;
 use crate::document::verification::{self as document, Login, Method, Request};
 use crate::scalar::{FormattedString, Misread};
+
+/// The default time limit of an attempt.
+const WITHIN: Duration = Duration::from_secs(10);
+/// The default time limit of an attempt that runs a command.
+const COMMAND_WITHIN: Duration = Duration::from_secs(60);
 
 /// Converts the checks, preserving their order.
 pub(crate) fn verification(document: &document::Verification) -> Result<Verification, Misread> {
@@ -16,16 +23,19 @@ pub(crate) fn verification(document: &document::Verification) -> Result<Verifica
 }
 
 fn check(written: &document::Check) -> Result<Check, Misread> {
+    let within = if written.command.is_some() { COMMAND_WITHIN } else { WITHIN };
     Ok(Check {
         name: written.name.value()?.as_str().to_owned(),
         login: written.login.as_ref().map(login).transpose()?,
         probe: probe(written)?,
-        within: written.within.value()?.0,
+        within: optional(&written.within)?.map_or(within, |period| period.0),
+        retries: written.retries,
         environments: written
             .environments
             .iter()
             .map(FormattedString::value)
             .collect::<Result<_, _>>()?,
+        in_rehearsal: written.in_rehearsal,
     })
 }
 
@@ -60,9 +70,10 @@ fn login(login: &Login) -> Result<CheckLogin, Misread> {
 }
 
 fn probe(check: &document::Check) -> Result<Probe, Misread> {
-    if let Some(document::KeyValue { mount, path }) = &check.key_value {
+    if let Some(document::KeyValue { mount, path, version }) = &check.key_value {
         let path = path.value()?.as_str().to_owned();
-        return Ok(Probe::KeyValue { mount: mount.value()?, path });
+        let version = version.map(|it| if it == 1 { KvVersion::V1 } else { KvVersion::V2 });
+        return Ok(Probe::KeyValue { mount: mount.value()?, path, version });
     }
     if let Some(document::TransitKey { mount, key }) = &check.transit {
         let key = key.value()?.as_str().to_owned();
@@ -78,6 +89,9 @@ fn probe(check: &document::Check) -> Result<Probe, Misread> {
     if let Some(document::Metric { name, minimum, maximum }) = &check.metric {
         let name = name.value()?.to_string();
         return Ok(Probe::Metric(ExpectedMetric { name, least: *minimum, most: *maximum }));
+    }
+    if let Some(words) = &check.command {
+        return Ok(Probe::Command(words.clone()));
     }
     Ok(match &check.request {
         Some(wanted) => Probe::Request(request(wanted)?),

@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+use jiff::tz::TimeZone;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use vaultyard_model::ClusterName;
 use vaultyard_model::cluster::{Label, Page};
+use vaultyard_model::{ClusterName, Namespace};
 
 use super::keys::{GoogleStorage, S3};
 use crate::API_VERSION;
@@ -60,6 +61,10 @@ pub(crate) struct PipelineSpec {
     /// The environments, at most 20.
     #[schemars(extend("x-vaultyard-stand-in" = []))]
     pub(crate) environments: Vec<Environment>,
+    /// The environments that the pipeline no longer manages. Their clusters keep running.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(extend("uniqueItems" = true, "x-vaultyard-default" = "none"))]
+    pub(crate) removed: Vec<FormattedString<ClusterName>>,
     /// The file with the `Verification` that a release must pass in every environment, relative to
     /// this one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -139,6 +144,21 @@ pub(crate) struct Environment {
     /// The name of the environment, unique within the pipeline.
     #[schemars(extend("x-vaultyard-stand-in" = "vault"))]
     pub(crate) name: FormattedString<ClusterName>,
+    /// The Kubernetes cluster and namespace in which the environment runs. A rehearsal runs where the environment that
+    /// it copies runs.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-vaultyard-default" = "the value of --target"))]
+    pub(crate) kubernetes: Option<KubernetesPlace>,
+    /// The previous name of the environment. It keeps its cluster, history and approvers.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-vaultyard-default" = "none"))]
+    pub(crate) renamed_from: Option<FormattedString<ClusterName>>,
+    /// The ID of the cluster that the environment leaves. `vaultyard deliver` prints it when the cluster is missing or
+    /// different. The next release goes to the present location, where it adopts an existing cluster or creates an
+    /// empty one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-vaultyard-default" = "none"))]
+    pub(crate) replaces_cluster: Option<FormattedString<Label>>,
     /// A file with overrides for `spec.base`, relative to this file. Its fields replace those of the base; `null`
     /// removes a field.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -194,6 +214,20 @@ fn no_time() -> FormattedString<Period> {
     FormattedString::new("0s")
 }
 
+/// The location of an environment on Kubernetes.
+#[derive(Debug, Deserialize, Serialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct KubernetesPlace {
+    /// The kubeconfig context.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-vaultyard-default" = "the current context"))]
+    pub(crate) context: Option<FormattedString<Label>>,
+    /// The namespace. It overrides `metadata.namespace` of the `VaultCluster`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-vaultyard-default" = "the namespace of the VaultCluster"))]
+    pub(crate) namespace: Option<FormattedString<Namespace>>,
+}
+
 /// The approvals that a release needs.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
@@ -231,7 +265,7 @@ pub(crate) enum Promotion {
     Manual,
 }
 
-/// A weekly deployment window, in UTC.
+/// A weekly deployment window.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct Window {
@@ -239,12 +273,16 @@ pub(crate) struct Window {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("uniqueItems" = true, "x-vaultyard-default" = "every day"))]
     pub(crate) days: Vec<Day>,
-    /// The start time (UTC).
+    /// The start time.
     #[schemars(extend("x-vaultyard-stand-in" = "00:00"))]
     pub(crate) from: FormattedString<TimeOfDay>,
-    /// The end time (UTC), on the next day if it is earlier than `from`. `24:00` is the end of the day.
+    /// The end time, on the next day if it is earlier than `from`. `24:00` is the end of the day.
     #[schemars(extend("x-vaultyard-stand-in" = "24:00"))]
     pub(crate) until: FormattedString<TimeOfDay>,
+    /// The time zone of the days and times. The window follows its clocks, including daylight saving time.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-vaultyard-default" = "UTC"))]
+    pub(crate) time_zone: Option<FormattedString<TimeZone>>,
 }
 
 /// A day of the week.
@@ -264,12 +302,16 @@ pub(crate) enum Day {
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct Freeze {
-    /// The start: a timestamp with a time zone, or a date (UTC).
+    /// The start: a timestamp with a UTC offset, or a date in `timeZone`.
     #[schemars(extend("x-vaultyard-stand-in" = "2000-01-01"))]
     pub(crate) from: FormattedString<Moment>,
     /// The end. A date includes that whole day.
     #[schemars(extend("x-vaultyard-stand-in" = "2000-01-01"))]
     pub(crate) until: FormattedString<Moment>,
+    /// The time zone of dates in `from` and `until`. Timestamps keep their own offset.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-vaultyard-default" = "UTC"))]
+    pub(crate) time_zone: Option<FormattedString<TimeZone>>,
     /// The reason for the freeze, shown while a release is waiting.
     #[schemars(extend("x-vaultyard-stand-in" = "it was not said"))]
     pub(crate) reason: FormattedString<Label>,

@@ -42,15 +42,16 @@ pub(crate) struct VerificationSpec {
     pub(crate) checks: Vec<Check>,
 }
 
-/// A check, with at most one of `keyValue`, `transit`, `request`, `servedCertificate`, `dns` and `metric`. With none
-/// of them, only the login is checked.
+/// A check, with at most one of `keyValue`, `transit`, `request`, `servedCertificate`, `dns`, `metric` and `command`.
+/// With none of them, only the login is checked.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct Check {
     /// A unique, descriptive name for the check.
     #[schemars(extend("x-vaultyard-stand-in" = "a check"))]
     pub(crate) name: FormattedString<Label>,
-    /// How the check logs in. Secrets are read from files that only their owner may read.
+    /// How the check logs in. Secrets are read from files that only their owner may read. In a file name,
+    /// `{environment}` is replaced by the name of the environment; in a rehearsal, by that of the rehearsed one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "requests are unauthenticated"))]
     pub(crate) login: Option<Login>,
@@ -78,18 +79,36 @@ pub(crate) struct Check {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "none"))]
     pub(crate) metric: Option<Metric>,
+    /// Runs a program, which must exit with status 0. The first entry is the program, and the others are its
+    /// arguments. It runs without a shell, in the pipeline's directory, with `BAO_ADDR`, `BAO_CACERT`, `BAO_TOKEN`,
+    /// their `VAULT_*` equivalents and `VAULTYARD_ENVIRONMENT`. `{environment}` is replaced as in `login`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-vaultyard-default" = "none"))]
+    pub(crate) command: Option<Vec<String>>,
     /// The environments in which the check runs.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("uniqueItems" = true, "x-vaultyard-default" = "all"))]
     pub(crate) environments: Vec<FormattedString<ClusterName>>,
-    /// How long the whole check may take, login included.
-    #[serde(default = "ten_seconds")]
-    #[schemars(extend("x-vaultyard-least" = "1ms", "x-vaultyard-most" = "10m"))]
-    pub(crate) within: FormattedString<Period>,
+    /// Whether the check also runs in the rehearsals of its environments. It always runs in a rehearsal that
+    /// `environments` lists. A `dns` check that lists only other environments never runs in a rehearsal.
+    #[serde(default = "yes")]
+    pub(crate) in_rehearsal: bool,
+    /// How long each attempt may take, login included.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend(
+        "x-vaultyard-default" = "10s, or 60s for a command",
+        "x-vaultyard-least" = "1ms",
+        "x-vaultyard-most" = "10m"
+    ))]
+    pub(crate) within: Option<FormattedString<Period>>,
+    /// The number of additional attempts after a failure, one second apart.
+    #[serde(default)]
+    #[schemars(range(min = 0, max = 10))]
+    pub(crate) retries: u8,
 }
 
-fn ten_seconds() -> FormattedString<Period> {
-    FormattedString::new("10s")
+fn yes() -> bool {
+    true
 }
 
 /// How a check logs in.
@@ -194,12 +213,16 @@ fn cert() -> FormattedString<EnginePath> {
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct KeyValue {
-    /// The mount path of the KV version 2 engine.
+    /// The mount path of the KV engine.
     #[serde(default = "secret")]
     pub(crate) mount: FormattedString<EnginePath>,
     /// The path of the secret. Choose one that is not otherwise used.
     #[schemars(extend("x-vaultyard-stand-in" = "smoke"))]
     pub(crate) path: FormattedString<EnginePath>,
+    /// The version of the KV engine.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 1, max = 2), extend("x-vaultyard-default" = "detected, or 2 if detection fails"))]
+    pub(crate) version: Option<u8>,
 }
 
 fn secret() -> FormattedString<EnginePath> {

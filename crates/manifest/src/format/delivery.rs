@@ -5,10 +5,11 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 use jiff::civil::{Date, Time};
-use jiff::tz::TimeZone;
+use jiff::tz::{TimeZone, TimeZoneDatabase};
 use vaultyard_model::duration;
 
 use super::{Format, Readable};
+use crate::spelling::nearest;
 
 /// A duration that may include days.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -28,6 +29,19 @@ pub(crate) struct Moment {
     pub(crate) begins: Timestamp,
     /// The same as `begins`, unless it is a day.
     pub(crate) ends: Timestamp,
+}
+
+impl Moment {
+    /// Returns the same day in this time zone. An instant is unchanged.
+    pub(crate) fn in_zone(self, zone: &TimeZone) -> Self {
+        if self.begins == self.ends {
+            return self;
+        }
+        // The conversion fails only at the limits of the representable range.
+        let local =
+            |utc: Timestamp| zone.to_timestamp(TimeZone::UTC.to_datetime(utc)).unwrap_or(utc);
+        Self { begins: local(self.begins), ends: local(self.ends) }
+    }
 }
 
 /// The path of a request, after `/v1/`.
@@ -105,6 +119,25 @@ impl Readable for Moment {
     }
 }
 
+impl Readable for TimeZone {
+    const FORMAT: Format = Format::TimeZone;
+
+    /// Uses the compiled-in database, so that a document means the same on every machine.
+    fn read(text: &str) -> Result<Self, Option<String>> {
+        let database = TimeZoneDatabase::bundled();
+        database.get(text).ok().filter(|zone| !zone.is_unknown()).ok_or_else(|| {
+            // Abbreviations are not suggested: EST is no correction of PST.
+            let names = database.available().map(|name| name.to_string());
+            let names: Vec<String> = names.filter(|name| name.contains('/')).collect();
+            let names = || names.iter().map(String::as_str);
+            let city = format!("/{}", text.to_lowercase().replace(' ', "_"));
+            let by_city = names().find(|name| name.to_lowercase().ends_with(&city));
+            let meant = by_city.or_else(|| nearest(text, names()));
+            meant.map(|name| format!("did you mean {name:?}?"))
+        })
+    }
+}
+
 impl Readable for RequestPath {
     const FORMAT: Format = Format::RequestPath;
 
@@ -155,6 +188,19 @@ mod tests {
         for wrong in ["", "2026-13-01", "24.12.2026", "tomorrow", "9999-12-31"] {
             assert_eq!(Moment::read(wrong), Err(None), "{wrong}");
         }
+    }
+
+    #[test]
+    fn an_unknown_time_zone_gets_a_suggestion_by_spelling_or_city() {
+        for (text, meant) in [
+            ("Europe/Amsterdm", Some("Europe/Amsterdam")),
+            ("New York", Some("America/New_York")),
+            ("PST", None),
+        ] {
+            let hint = meant.map(|name| format!("did you mean {name:?}?"));
+            assert_eq!(TimeZone::read(text), Err(hint), "{text}");
+        }
+        assert!(TimeZone::read("Etc/Unknown").is_err());
     }
 
     #[test]

@@ -55,6 +55,20 @@ pub enum DeliveryRule {
     /// `timeLimit` is set without `rehearses`.
     #[error("only a rehearsal can have a time limit")]
     NoRehearsal,
+    /// A current environment is declared as renamed or removed.
+    #[error("{name} is still an environment of this pipeline")]
+    StillPresent {
+        /// The environment.
+        name: String,
+    },
+    /// Two environments would share a cluster, or an environment would be both renamed and removed.
+    #[error("{name} is already renamed to {to}")]
+    AlreadyRenamed {
+        /// The previous name.
+        name: String,
+        /// The environment that has it in `renamedFrom`.
+        to: String,
+    },
     /// A protected environment has no approval gate.
     #[error("{name} is protected, but requires no approvals")]
     Unapproved {
@@ -82,6 +96,9 @@ pub enum DeliveryRule {
         /// The probe's field name.
         probe: &'static str,
     },
+    /// `command` is empty, or begins with an empty string.
+    #[error("the command has no program")]
+    NoProgram,
     /// The body would be ignored.
     #[error("a {method} request cannot have a body")]
     NoBody {

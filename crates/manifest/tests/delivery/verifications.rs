@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use vaultyard_manifest::verification;
 use vaultyard_model::cluster::EnginePath;
-use vaultyard_model::verification::{CheckLogin, ExpectedAnswer, Probe};
+use vaultyard_model::verification::{CheckLogin, ExpectedAnswer, KvVersion, Probe};
 
 use crate::check_refusals;
 
@@ -28,7 +28,8 @@ fn every_check_arrives_with_its_defaults() {
     assert_eq!(secrets.name, "an application reads and writes its secrets");
     assert_eq!(secrets.within, Duration::from_secs(10));
     let path = "smoke".to_owned();
-    assert_eq!(secrets.probe, Probe::KeyValue { mount: engine("secret"), path });
+    assert_eq!(secrets.probe, Probe::KeyValue { mount: engine("secret"), path, version: None });
+    assert_eq!((secrets.retries, secrets.in_rehearsal), (0, true));
     let smoke = CheckLogin::Userpass {
         mount: engine("userpass"),
         user: "smoke".to_owned(),
@@ -63,4 +64,18 @@ fn every_check_arrives_with_its_defaults() {
     assert_eq!(token.login, Some(CheckLogin::Token { file: PathBuf::from("/etc/vault/token") }));
     let Probe::Request(create) = &token.probe else { panic!("a request") };
     assert_eq!(create.body.as_deref(), Some(r#"{"ttl":"1m","policies":["default"]}"#));
+}
+
+#[test]
+fn commands_retries_and_kv_versions_are_parsed() {
+    let text = include_str!("verifications/good/options.yaml");
+    let checks = verification("test.yaml", text).unwrap_or_else(|it| panic!("{it}")).checks;
+    let [command, secret] = checks.as_slice() else { panic!("two checks") };
+    let words = vec!["./smoke.sh".to_owned(), "{environment}".to_owned()];
+    assert_eq!(command.probe, Probe::Command(words));
+    let file = PathBuf::from("/etc/vault/{environment}.token");
+    assert_eq!(command.login, Some(CheckLogin::Token { file }));
+    assert_eq!(command.within, Duration::from_secs(60));
+    assert_eq!((command.retries, command.in_rehearsal), (2, false));
+    assert!(matches!(secret.probe, Probe::KeyValue { version: Some(KvVersion::V1), .. }));
 }

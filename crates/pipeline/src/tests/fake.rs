@@ -1,20 +1,21 @@
 //! Clusters that exist only in memory, and record what is done to them.
 
 use std::cell::RefCell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::Duration;
 
 use async_trait::async_trait;
 use vaultyard_admin::{
-    AdminSession, Applied, ApplyRequest, ClusterAdmin, Declared, DestroyOptions, DestroyPlan,
-    Endpoint, Location, Plan, Protection, RestorePlan, Result,
+    Activity, AdminSession, Applied, ApplyRequest, ClusterAdmin, Declared, DestroyOptions,
+    DestroyPlan, Endpoint, Location, Observation, Plan, Protection, RestorePlan, Result,
 };
 use vaultyard_api::Status;
+use vaultyard_delivery::identity::{Identity, Place};
 use vaultyard_manifest::Target;
-use vaultyard_model::Cluster;
 use vaultyard_model::port::rollout::VersionChange;
 use vaultyard_model::verification::Verification;
+use vaultyard_model::{Cluster, ClusterName};
 use vaultyard_runtime::document::Document;
 use vaultyard_runtime::failure::{Failure, Kind};
 use vaultyard_runtime::progress::Progress;
@@ -34,7 +35,22 @@ pub(super) struct World {
     pub(super) unhealthy: Option<&'static str>,
     /// Whether a copy never finishes.
     pub(super) copy_hangs: bool,
-    clusters: BTreeMap<String, (Document, Option<VersionChange>)>,
+    /// The clusters that are not running.
+    pub(super) stopped: BTreeSet<String>,
+    /// Every document that took effect, by cluster.
+    pub(super) applied: Vec<(String, Document)>,
+    /// The next document takes effect in this cluster, and then the caller is interrupted.
+    pub(super) interrupts: Option<&'static str>,
+    /// How often each cluster was destroyed.
+    generations: BTreeMap<String, u8>,
+    pub(super) clusters: BTreeMap<String, (Document, Option<VersionChange>)>,
+}
+
+impl World {
+    pub(super) fn destroy(&mut self, name: &str) {
+        self.clusters.remove(name);
+        *self.generations.entry(name.to_owned()).or_default() += 1;
+    }
 }
 
 #[derive(Default, Clone)]
@@ -50,7 +66,12 @@ impl Clusters for FakeClusters {
         })
     }
 
-    async fn check(&self, endpoint: &Endpoint, _: &Verification) -> Result<Vec<Outcome>> {
+    async fn check(
+        &self,
+        endpoint: &Endpoint,
+        _: &Verification,
+        _: &ClusterName,
+    ) -> Result<Vec<Outcome>> {
         match self.0.borrow().unhealthy == Some(&endpoint.url) {
             true => Err(Failure::text(Kind::Failed, "a check failed")),
             false => Ok(Vec::new()),
@@ -74,8 +95,10 @@ impl FakeAdmin {
     fn declare(&self, how: &str, document: &Document) -> Result<()> {
         let towards = document.cluster.servers.version.clone();
         self.record(&format!("{how} {towards}"))?;
-        let clusters = &mut self.world.borrow_mut().clusters;
-        let change = clusters.remove(&self.name).and_then(|(old, last)| {
+        let world = &mut *self.world.borrow_mut();
+        world.stopped.remove(&self.name);
+        world.applied.push((self.name.clone(), document.clone()));
+        let change = world.clusters.remove(&self.name).and_then(|(old, last)| {
             let (from, snapshot) = (old.cluster.servers.version, Some("before".to_owned()));
             let change = VersionChange {
                 from: [from.clone()].into(),
@@ -86,8 +109,9 @@ impl FakeAdmin {
             };
             if from == change.towards { last } else { Some(change) }
         });
-        clusters.insert(self.name.clone(), (document.clone(), change));
-        Ok(())
+        world.clusters.insert(self.name.clone(), (document.clone(), change));
+        let interrupted = world.interrupts.take_if(|name| *name == self.name);
+        interrupted.map_or(Ok(()), |_| Err(Failure::text(Kind::Interrupted, "interrupted")))
     }
 }
 
@@ -97,6 +121,27 @@ fn unused<T>() -> Result<T> {
 
 #[async_trait(?Send)]
 impl ClusterAdmin for FakeAdmin {
+    async fn observe(&self, _: &Cluster) -> Result<Observation> {
+        let (world, name) = (self.world.borrow(), &self.name);
+        let place = Place::Local { host: "fake".to_owned(), directory: name.clone() };
+        let Some((document, _)) = world.clusters.get(name) else {
+            return Ok(Observation::stopped(Identity { place, ids: Vec::new() }));
+        };
+        let ids = vec![format!("{name}-{}", world.generations.get(name).unwrap_or(&0))];
+        let status = serde_json::json!({
+            "name": "vault", "target": "local", "phase": "Ready", "reason": "", "address": "",
+            "servers": [], "controllers": [], "conditions": [],
+        });
+        let activity = match world.stopped.contains(name) {
+            true => Activity::Stopped,
+            false => {
+                Activity::Running { status: serde_json::from_value(status).unwrap(), since: None }
+            }
+        };
+        let (identity, document) = (Identity { place, ids }, Some(document.clone()));
+        Ok(Observation { identity, document, images: None, activity })
+    }
+
     async fn declared(&self) -> Result<Declared> {
         let (document, version_change) = self.world.borrow().clusters[&self.name].clone();
         Ok(Declared { target: Target::Local, document, former: None, version_change })

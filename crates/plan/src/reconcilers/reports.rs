@@ -105,7 +105,10 @@ mod tests {
             reports.conditions().pop().map(|condition| (condition.holds, condition.reason))
         };
         assert_eq!(condition_for(&ROLLOUT, report(None)), Some((true, "Complete")));
-        assert_eq!(condition_for(&ROLLOUT, report(Some(("", false)))), Some((false, "Progressing")));
+        assert_eq!(
+            condition_for(&ROLLOUT, report(Some(("", false)))),
+            Some((false, "Progressing"))
+        );
         assert_eq!(condition_for(&ROLLOUT, report(Some(("", true)))), Some((false, "Frozen")));
         assert_eq!(condition_for(&ROLLOUT, Report::default()), Some((false, "Progressing")));
         assert_eq!(condition_for(&KEY_CHECK, Report::default()), Some((true, "Readable")));

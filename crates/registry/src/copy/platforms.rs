@@ -120,7 +120,8 @@ fn chosen(manifests: &[Descriptor], wanted: &[Platform]) -> Vec<Descriptor> {
     let images: Vec<String> =
         manifests.iter().filter(|it| is_chosen(it)).map(|it| it.digest.to_string()).collect();
     let speaks = |it: &&Descriptor| {
-        is_chosen(it) || it.annotations.get(SPEAKS_OF).is_some_and(|subject| images.contains(subject))
+        is_chosen(it)
+            || it.annotations.get(SPEAKS_OF).is_some_and(|subject| images.contains(subject))
     };
     manifests.iter().filter(speaks).cloned().collect()
 }
@@ -152,7 +153,8 @@ mod tests {
     use crate::digest::Digest;
 
     fn listed(platform: &str, speaks_of: Option<&str>) -> Descriptor {
-        let annotations = speaks_of.map(|subject| (SPEAKS_OF.to_owned(), digest(subject).to_string()));
+        let annotations =
+            speaks_of.map(|subject| (SPEAKS_OF.to_owned(), digest(subject).to_string()));
         Descriptor {
             media_type: "m".to_owned(),
             digest: digest(platform),

@@ -111,9 +111,11 @@ impl Trial {
             Outcome::Own | Outcome::Works => None,
         };
         let store = failure(format!("cannot store the keys in {}", keys.store), &self.store);
-        let encryption =
-            || failure(format!("cannot encrypt the keys with {}", keys.encryption), &self.encryption);
-        let snapshots = || failure(format!("cannot store snapshots in {snapshots}"), &self.snapshots);
+        let encryption = || {
+            failure(format!("cannot encrypt the keys with {}", keys.encryption), &self.encryption)
+        };
+        let snapshots =
+            || failure(format!("cannot store snapshots in {snapshots}"), &self.snapshots);
         store.or_else(encryption).or_else(snapshots)
     }
 }

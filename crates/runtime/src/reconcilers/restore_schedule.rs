@@ -124,7 +124,8 @@ impl RestoreTestReconciler {
     fn begin(&self, name: Name) -> UnderWay {
         let (stop, stopped) = watch::channel(false);
         let (restoring, snapshot) = (self.restoring.clone(), name.clone());
-        let restore = async move { restoring.restore(&snapshot, Stops::from_channel(stopped)).await };
+        let restore =
+            async move { restoring.restore(&snapshot, Stops::from_channel(stopped)).await };
         UnderWay { name, done: tokio::spawn(restore), _stop: stop }
     }
 

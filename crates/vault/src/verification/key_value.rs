@@ -1,8 +1,9 @@
-//! Checks that a secret can be written, read back and deleted in a KV version 2 engine.
+//! Checks that a secret can be written, read back and deleted in a KV engine.
 
 use http::Method;
 use serde::{Deserialize, Serialize};
 use vaultyard_model::port::clock::Random;
+use vaultyard_model::verification::KvVersion;
 
 use super::reason::Reason;
 use super::requests::{Ask, Requests, encoded};
@@ -47,10 +48,11 @@ struct Metadata {
 pub(super) async fn try_out(
     requests: &Requests<'_>,
     mount: &str,
+    version: KvVersion,
     path: &str,
     random: &dyn Random,
 ) -> Result<(), Reason> {
-    let place = Place { requests, mount, path: encoded(path) };
+    let place = Place { requests, mount, version, path: encoded(path) };
     let mut bytes = [0; 16];
     random.fill(&mut bytes).map_err(Reason::Random)?;
     let value = bytes.iter().map(|byte| format!("{byte:02x}")).collect();
@@ -75,12 +77,18 @@ pub(super) async fn try_out(
 struct Place<'a> {
     requests: &'a Requests<'a>,
     mount: &'a str,
+    version: KvVersion,
     path: String,
 }
 
 impl Place<'_> {
+    /// Builds a request for a secret's `data` or `metadata`, which only KV version 2 distinguishes.
     fn ask(&self, method: Method, part: &str) -> Ask {
-        Ask::new(method, format!("{}/{part}/{}", self.mount, self.path))
+        let path = match self.version {
+            KvVersion::V1 => format!("{}/{}", self.mount, self.path),
+            KvVersion::V2 => format!("{}/{part}/{}", self.mount, self.path),
+        };
+        Ask::new(method, path)
     }
 
     fn changed(&self) -> Reason {
@@ -103,6 +111,10 @@ impl Place<'_> {
                 Err(Reason::Answer(answer)) if answer.came.has_status(404) => 0,
                 Err(reason) => return Err(reason),
             };
+            if self.version == KvVersion::V1 {
+                let ask = self.ask(Method::PUT, "data").json(written)?;
+                return self.requests.succeed(&ask).await.map(drop);
+            }
             if refused == Some(cas) {
                 // There is a newer version that cannot be read: a deleted one.
                 return Err(self.taken());
@@ -128,7 +140,11 @@ impl Place<'_> {
     /// Reads the secret. Returns `None` if it does not have the format of a check's secret.
     async fn read(&self) -> Result<Option<Held>, Reason> {
         let answer = self.requests.succeed(&self.ask(Method::GET, "data")).await?;
-        Ok(answer.data().ok())
+        let unversioned = |data| Held { data, metadata: Metadata { version: 0 } };
+        Ok(match self.version {
+            KvVersion::V1 => answer.data::<CheckSecret>().ok().map(unversioned),
+            KvVersion::V2 => answer.data::<Held>().ok(),
+        })
     }
 
     /// Deletes the secret with all its versions, if the policy allows that.
@@ -182,7 +198,7 @@ mod tests {
     async fn asked(script: Vec<Act>) -> (Result<(), Reason>, Vec<String>) {
         let (_folder, client, serving) = server(script).await;
         let requests = asking(client, Duration::from_secs(60));
-        let result = try_out(&requests, "secret", "a b", &Zeros).await;
+        let result = try_out(&requests, "secret", KvVersion::V2, "a b", &Zeros).await;
         let lines = serving.await.unwrap().into_iter();
         let method = |line: String| line.split(' ').next().unwrap_or_default().to_owned();
         (result, lines.map(method).collect())

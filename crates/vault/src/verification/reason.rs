@@ -1,5 +1,6 @@
 //! The reasons why a check failed. Each message must make sense on its own.
 
+use std::process::ExitStatus;
 use std::time::Duration;
 
 use jiff::Timestamp;
@@ -87,6 +88,42 @@ pub enum Reason {
         /// The last observed value.
         got: String,
     },
+    /// A command cannot be started or awaited.
+    #[error("cannot run {program:?}: {why}")]
+    CannotRun {
+        /// The program.
+        program: String,
+        /// The operating system's error.
+        why: String,
+    },
+    /// A command did not exit with status 0.
+    #[error("{program:?} failed ({status}){}", last_output(output))]
+    Exited {
+        /// The program.
+        program: String,
+        /// Its exit code or signal.
+        status: ExitStatus,
+        /// The end of its output, in one line and without the check's token.
+        output: String,
+    },
+    /// A command exceeded the time limit.
+    #[error("{program:?} was killed (time limit: {}){}", seconds(*within), last_output(output))]
+    Killed {
+        /// The program.
+        program: String,
+        /// How long the check may take.
+        within: Duration,
+        /// The end of its output, in one line and without the check's token.
+        output: String,
+    },
+    /// Every attempt of a check with retries failed.
+    #[error("{attempts} attempts failed; the last one: {last}")]
+    Retried {
+        /// The number of attempts, including the first.
+        attempts: u16,
+        /// Why the last one failed.
+        last: Box<Reason>,
+    },
     /// The check's request is invalid.
     #[error("{0}: invalid HTTP method or path")]
     NoRequest(Requested),
@@ -135,6 +172,10 @@ pub enum Distrust {
 fn seconds(time: Duration) -> String {
     let whole = Duration::new(time.as_secs(), time.subsec_millis() * 1_000_000);
     format!("{} s", whole.as_secs_f64())
+}
+
+fn last_output(output: &str) -> String {
+    if output.is_empty() { String::new() } else { format!("; last output: {output}") }
 }
 
 fn names(presented: &[String]) -> String {

@@ -21,6 +21,8 @@ pub struct Target {
     /// The name that the certificate must be valid for.
     pub(super) name: TlsName<'static>,
     roots: Arc<RootCertStore>,
+    /// The same CAs as PEM, for commands.
+    pub(super) pem: Vec<u8>,
 }
 
 /// Why the trusted CAs cannot be loaded.
@@ -46,11 +48,12 @@ impl Target {
     ) -> Result<Self, TargetError> {
         let read: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(roots).collect();
         let read = read.ok().filter(|read| !read.is_empty()).ok_or(TargetError::NoPem)?;
+        let pem = roots.to_vec();
         let mut roots = RootCertStore::empty();
         for root in read {
             roots.add(root).map_err(|wrong| TargetError::Unusable(wrong.to_string()))?;
         }
-        Ok(Self { address, name, roots: Arc::new(roots) })
+        Ok(Self { address, name, roots: Arc::new(roots), pem })
     }
 
     /// Returns a TLS configuration that validates the server's certificate at `now` and presents `identity`, if any.

@@ -3,7 +3,7 @@
 use std::fs;
 
 use serde_json::json;
-use vaultyard_model::verification::{CheckLogin, Probe};
+use vaultyard_model::verification::{Check, CheckLogin, KvVersion, Probe};
 
 use crate::server::{RealServer, check, engine, key_value, request, transit};
 
@@ -23,6 +23,11 @@ async fn each_check_says_what_was_wrong_and_the_next_one_runs() {
     };
     let root = Some(CheckLogin::Token { file: server.path("root") });
     let answer = |path: &str, status, error| Probe::Request(request("GET", path, status, error));
+    let old = |path: &str, version| Probe::KeyValue {
+        mount: engine("old"),
+        path: path.to_owned(),
+        version,
+    };
     let denied = "403 (1 error occurred: * permission denied)";
     let file = |name: &str| server.path(name).display().to_string();
     let table = [
@@ -66,7 +71,7 @@ async fn each_check_says_what_was_wrong_and_the_next_one_runs() {
         (None, Probe::Login, "GET /v1/auth/token/lookup-self: expected success, got 403 (permission denied)".to_owned()),
         (
             root.clone(),
-            Probe::KeyValue { mount: engine("old"), path: "x".to_owned() },
+            old("x", Some(KvVersion::V2)),
             "PUT /v1/old/data/x: expected a version number, as KV version 2 returns, \
              got a response without it"
                 .to_owned(),
@@ -74,7 +79,14 @@ async fn each_check_says_what_was_wrong_and_the_next_one_runs() {
         (root.clone(), answer("old/data/x", 404, None), String::new()),
         (
             root.clone(),
-            Probe::KeyValue { mount: engine("old"), path: "kept".to_owned() },
+            old("kept", Some(KvVersion::V2)),
+            "PUT /v1/old/data/kept: the path holds a secret (possibly a deleted one) that no check wrote. \
+             It was not modified; give the check a path of its own"
+                .to_owned(),
+        ),
+        (
+            root.clone(),
+            old("data/kept", None),
             "PUT /v1/old/data/kept: the path holds a secret (possibly a deleted one) that no check wrote. \
              It was not modified; give the check a path of its own"
                 .to_owned(),
@@ -88,4 +100,14 @@ async fn each_check_says_what_was_wrong_and_the_next_one_runs() {
     assert!(!reasons.concat().contains("hunter2"));
     let tokens = server.own.with_token(server.root()).accessors().await.unwrap();
     assert_eq!(tokens.len(), 1, "a check that fails revokes its token too");
+}
+
+#[tokio::test]
+async fn a_check_with_retries_reports_the_number_of_attempts() {
+    let server = RealServer::start();
+    let health = check("", None, Probe::Request(request("GET", "sys/health", 200, None)));
+    assert_eq!(
+        server.reasons(vec![Check { retries: 1, ..health }]).await,
+        ["2 attempts failed; the last one: GET /v1/sys/health: expected 200, got 501"]
+    );
 }

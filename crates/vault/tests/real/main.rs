@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used)] // Tests may panic on unexpected results.
 
 mod certificates;
+mod commands;
 mod failing;
 mod passing;
 mod server;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use serde_json::json;
-use vaultyard_model::verification::{CheckLogin, Probe};
+use vaultyard_model::verification::{CheckLogin, KvVersion, Probe};
 
 use crate::server::{RealServer, check, engine, key_value, request, transit};
 
@@ -75,4 +75,24 @@ async fn a_secret_that_may_not_be_deleted_is_used_again_and_those_of_others_are_
     for path in ["checks/taken", "checks/deleted"] {
         assert_eq!(root.read_kv("secret", path).await.unwrap().unwrap()["password"], "precious");
     }
+}
+
+/// The policy does not mention `sys/internal/ui/mounts`: access to a path below the mount is enough
+/// (<https://openbao.org/api-docs/system/internal-ui-mounts>, "Get single mount details").
+#[tokio::test]
+async fn kv_version_1_is_detected_or_specified_and_no_secret_is_left() {
+    let server = RealServer::leading().await;
+    server.furnish().await;
+    let policy = r#"path "old/smoke" {capabilities = ["create", "read", "update", "delete"]}"#;
+    server
+        .administer(&[
+            ("PUT", "sys/mounts/old", json!({"type": "kv"})),
+            ("PUT", "sys/policies/acl/all", json!({"policy": policy})),
+        ])
+        .await;
+    let ada = server.user("ada", "password");
+    let old = |version| Probe::KeyValue { mount: engine("old"), path: "smoke".to_owned(), version };
+    let absent = Probe::Request(request("GET", "old/smoke", 404, None));
+    let checks = [old(None), old(Some(KvVersion::V1)), absent].map(|it| check("", ada.clone(), it));
+    assert_eq!(server.reasons(checks.to_vec()).await, ["", "", ""]);
 }

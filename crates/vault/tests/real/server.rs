@@ -173,8 +173,14 @@ impl RealServer {
     ) -> Vec<Outcome> {
         let random = SeededRandom::new(self.seed.fetch_add(1, Ordering::Relaxed));
         let clock = FixedClock::new(now.parse::<Timestamp>().unwrap());
-        let with =
-            Means { read_secret: &read_secret, clock: &clock, random: &random, resolver: &NoNames };
+        let with = Means {
+            read_secret: &read_secret,
+            clock: &clock,
+            random: &random,
+            resolver: &NoNames,
+            directory: self.folder.path(),
+            environment: "production",
+        };
         run(&Verification { checks }, target, with).await
     }
 
@@ -300,7 +306,15 @@ pub(crate) fn engine(mount: &str) -> EnginePath {
 }
 
 pub(crate) fn check(name: &str, login: Option<CheckLogin>, probe: Probe) -> Check {
-    Check { name: name.to_owned(), login, probe, within: TIMEOUT, environments: Vec::new() }
+    Check {
+        name: name.to_owned(),
+        login,
+        probe,
+        within: TIMEOUT,
+        retries: 0,
+        environments: Vec::new(),
+        in_rehearsal: true,
+    }
 }
 
 pub(crate) fn request(
@@ -314,7 +328,7 @@ pub(crate) fn request(
 }
 
 pub(crate) fn key_value(path: &str) -> Probe {
-    Probe::KeyValue { mount: engine("secret"), path: path.to_owned() }
+    Probe::KeyValue { mount: engine("secret"), path: path.to_owned(), version: None }
 }
 
 pub(crate) fn transit(key: &str) -> Probe {

@@ -45,7 +45,11 @@ pub(super) fn workloads_that_are_not_vaultyards(cluster: &Kube) {
                     {"secretKeyRef": {"name": format!("{name}-keys-0001"), "key": "object"}}}]}]}),
                 "environment variables must not reference a Secret",
             ),
-            ("node", json!({"hostNetwork": true}), "host namespaces and privileged containers are not allowed"),
+            (
+                "node",
+                json!({"hostNetwork": true}),
+                "host namespaces and privileged containers are not allowed",
+            ),
         ];
         for (what, pod, refusal) in tampered {
             is_refused(cluster, &account, [kind, object, what], &pod, refusal);

@@ -7,7 +7,7 @@ use vaultyard_e2e::{Google, write_approvers};
 use super::{REFUSED, approve, declare, deliver, delivery_state, production_alone, written};
 
 #[test]
-fn another_machine_approves_and_a_release_without_a_safe_way_back_stops() {
+fn another_machine_approves_and_a_release_without_a_safe_rollback_stops() {
     let google = Google::start(Ipv4Addr::LOCALHOST.into());
     let home = written().with_environment(google.environment());
     home.has_fetched("2.6.2");
@@ -21,7 +21,16 @@ fn another_machine_approves_and_a_release_without_a_safe_way_back_stops() {
     declare(&home, "2.6.2", REFUSED);
     let (first, _) = delivery_state(&deliver(&home));
     let _ = elsewhere(&format!("approve {first} --key bob --reason seen")).done();
+    let on_the_laptop = || {
+        let refused = elsewhere("deliver --author ann@example.com");
+        assert!(
+            refused.code == Some(1) && refused.stderr.contains("there is no cluster in"),
+            "{refused:#?}"
+        );
+    };
+    on_the_laptop();
     let _ = deliver(&home).done();
+    on_the_laptop();
 
     let _ = home
         .write("pipeline.yaml", &(pipeline + "  signing: {keyFile: bob, signers: approvers}\n"));

@@ -66,7 +66,8 @@ fn a_leader_that_cannot_write_its_audit_file_hands_over() {
     cluster.signal(&leader, Signal::HUP);
 
     cluster.wait_for("explained", |_, status| status.reason.contains("audit"));
-    cluster.wait_for("under a new leader", |_, status| status.leader().is_some_and(|it| it != leader));
+    cluster
+        .wait_for("under a new leader", |_, status| status.leader().is_some_and(|it| it != leader));
     journal::write_once(&access, "after", "the handover");
 }
 
@@ -120,8 +121,9 @@ fn a_sealed_leader_that_hangs_in_unseal_is_restarted_with_its_data() {
             break;
         }
         let _ = operator(cluster.home(), &status, "step-down").done();
-        status = cluster
-            .wait_for("under a new leader", |_, it| it.is_ready() && it.leader() != status.leader());
+        status = cluster.wait_for("under a new leader", |_, it| {
+            it.is_ready() && it.leader() != status.leader()
+        });
     }
     assert_eq!(status.leader(), Some("vault-1"));
     let marker = cluster.data_of("vault-1").join("marker");

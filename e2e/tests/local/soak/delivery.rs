@@ -43,7 +43,7 @@ fn nothing_is_applied_twice_and_no_copy_stays() {
 
     declare(&home, "2.7.1", "404");
     dies_at(&home, "acceptance", &["verificationFailed", "rolledBack", "applied", "verified"]);
-    assert_eq!(deliver(&home).code, Some(5));
+    assert_eq!(deliver(&home).code, Some(1));
     assert!(home.run(&["status", "--environment", "acceptance"]).done().contains("2.7.2"));
 }
 

@@ -184,7 +184,15 @@ mod tests {
 
     fn found_in(spec: &str, facts: &Facts) -> Vec<Finding> {
         let cluster = &cluster(spec);
-        evaluate(&Wanted { cluster, installation: &[], workload: &[], adopt: false }, facts)
+        evaluate(
+            &Wanted {
+                cluster,
+                installation: &[],
+                workload: &[],
+                takeover: crate::Takeover::Nothing,
+            },
+            facts,
+        )
     }
 
     fn cluster(spec: &str) -> Cluster {

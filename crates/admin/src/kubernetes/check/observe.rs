@@ -25,11 +25,11 @@ pub const AT_ONCE: usize = 16;
 
 /// Collects the inputs of the preflight checks.
 pub async fn facts(api: &Api, plan: &Wanted<'_>) -> Result<Facts, Failure> {
-    let Wanted { cluster, installation, workload, adopt } = *plan;
-    let mut existing = self::existing(api, cluster, installation, adopt).await?;
+    let Wanted { cluster, installation, workload, takeover } = *plan;
+    let mut existing = self::existing(api, cluster, installation, takeover).await?;
     let missing = missing(api, &existing, plan).await?;
     let held = held(api, &existing, plan).await;
-    existing.extend(self::existing(api, cluster, workload, adopt).await?);
+    existing.extend(self::existing(api, cluster, workload, takeover).await?);
     let definition =
         Reference::find("apiextensions.k8s.io/v1", "CustomResourceDefinition", None, DEFINITION);
     let definition = look(api, &definition.map_err(failed)?).await?;
@@ -111,14 +111,15 @@ pub async fn existing(
     api: &Api,
     cluster: &Cluster,
     objects: &[Object],
-    adopt: bool,
+    takeover: crate::Takeover,
 ) -> Result<Vec<ExistingObject>, Failure> {
     let each = objects.iter().map(|object| async move {
         let reference = Reference::try_from(object).map_err(failed)?;
         let ownership = match look(api, &reference).await? {
-            Look::At(found) => {
-                ObjectOwnership::from_object(found.as_ref(), install::owner(object, cluster, adopt))
-            }
+            Look::At(found) => ObjectOwnership::from_object(
+                found.as_ref(),
+                install::owner(object, cluster, takeover),
+            ),
             Look::NoSuchKind => ObjectOwnership::NoSuchKind,
             Look::Hidden => ObjectOwnership::Hidden,
         };
@@ -133,7 +134,7 @@ async fn held(api: &Api, installed: &[ExistingObject], plan: &Wanted<'_>) -> Vec
     let owned = installed.iter().zip(plan.installation);
     let owned = owned.filter(|(seen, _)| seen.ownership == ObjectOwnership::Ours);
     let each = owned.map(|(seen, object)| async move {
-        let options = install::dry_run(object, plan.cluster, plan.adopt);
+        let options = install::dry_run(object, plan.cluster, plan.takeover);
         match api.apply(&seen.reference, &object.body, options).await {
             Err(held @ ApplyError::Conflict { .. }) => Some(held),
             _ => None,
@@ -180,7 +181,7 @@ async fn missing(
     }
     let mut acts = rights::required_for_up(installed.iter(), &Names::for_cluster(plan.cluster));
     let unwanted = optional::unwanted(plan.cluster);
-    let unwanted = existing(api, plan.cluster, &unwanted, false).await?;
+    let unwanted = existing(api, plan.cluster, &unwanted, crate::Takeover::Nothing).await?;
     acts.extend(rights::to_retire(unwanted.iter()));
     let mut missing = denied(api, acts).await?;
     for HandingOn { licence, rights } in plan.installation.iter().filter_map(rights::to_hand_on) {
@@ -208,7 +209,7 @@ pub async fn ours(
     cluster: &Cluster,
     objects: &[Object],
 ) -> Result<Vec<Reference>, Failure> {
-    let seen = existing(api, cluster, objects, false).await?;
+    let seen = existing(api, cluster, objects, crate::Takeover::Nothing).await?;
     let ours = seen.into_iter().filter(|seen| seen.ownership == ObjectOwnership::Ours);
     Ok(ours.map(|seen| seen.reference).collect())
 }

@@ -25,9 +25,9 @@ const RECREATED: &str = "recreated without restarting its pods";
 pub(crate) async fn all(api: &Api, plan: &Wanted<'_>) -> Result<Vec<Option<Change>>, Failure> {
     let installed = plan.installation.iter();
     let installed =
-        installed.map(|object| (object, install::dry_run(object, plan.cluster, plan.adopt)));
+        installed.map(|object| (object, install::dry_run(object, plan.cluster, plan.takeover)));
     // The cluster controller force-applies these.
-    let owner = match plan.adopt {
+    let owner = match plan.takeover == crate::Takeover::Objects {
         true => Owner::Anybody,
         false => Owner::Cluster(plan.cluster.name.as_str()),
     };

@@ -2,7 +2,6 @@
 
 use std::process::ExitCode;
 
-use vaultyard_daemon::document::named_or_default;
 use vaultyard_model::Cluster;
 use vaultyard_runtime::failure::Failure;
 use vaultyard_runtime::rollback::restore::Decision;
@@ -14,7 +13,7 @@ use crate::output::{self, ask};
 
 /// Applies the previous document, if that is safe.
 pub(crate) async fn run(common: &Common, change: &Change) -> Result<ExitCode, Failure> {
-    let (admin, file) = (common.admin(), named_or_default(change.file.as_deref()));
+    let (admin, file) = (common.admin(), common.location().file(change.file.as_deref())?);
     let request = request(change, admin.declared().await?.rollback(file)?);
     confirm_and_apply(common, &*admin, &request, Consent::from_flag(change.yes)).await
 }
@@ -54,7 +53,7 @@ pub(crate) async fn with_restore(
             return Ok(ExitCode::SUCCESS);
         }
     };
-    let file = named_or_default(change.file.as_deref());
+    let file = common.location().file(change.file.as_deref())?;
     let request = request(
         change,
         restore.document(file, &declared.document, declared.former.clone(), declared.target)?,

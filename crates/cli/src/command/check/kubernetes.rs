@@ -27,7 +27,12 @@ pub(crate) async fn run(common: &Common, file: Option<&Path>) -> Result<ExitCode
     let version = connect::version(&api).await?;
     let installation =
         install::beside_others(&api, &Names::for_cluster(cluster), installation).await?;
-    let plan = Wanted { cluster, installation: &installation, workload: &workload, adopt: false };
+    let plan = Wanted {
+        cluster,
+        installation: &installation,
+        workload: &workload,
+        takeover: vaultyard_admin::Takeover::Nothing,
+    };
     output::data(format!("kubernetes  {version} at {}", api.address()))?;
     let facts = observe::facts(&api, &plan).await?;
     let findings = findings::evaluate(&plan, &facts);

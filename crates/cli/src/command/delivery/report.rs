@@ -1,27 +1,30 @@
-//! The progress report that `vaultyard deliver` and `promote` print.
+//! The state of a release, as `deliver`, `promote` and `releases` print it.
 
 use std::process::ExitCode;
 
 use serde::Serialize;
-use serde_json::Value;
-use vaultyard_delivery::course::{Next, Stage, Why};
-use vaultyard_delivery::difference::Difference;
-use vaultyard_pipeline::{Ending, Plan, Vulnerabilities};
+use vaultyard_delivery::course::{Next, Why};
+use vaultyard_delivery::identity::Place;
+use vaultyard_pipeline::{Ending, EnvironmentReport, Plan};
 use vaultyard_runtime::failure::{Failure, Kind};
 use vaultyard_runtime::system;
 
+use super::plan::{printable, shown};
 use crate::arguments::{Common, Format};
 use crate::output;
 use crate::shell::SameCluster;
 
 /// The progress of a release, in machine-readable form.
-#[derive(PartialEq, Serialize)]
+#[derive(Default, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Report {
-    release: String,
+    release: Option<String>,
     arrived: bool,
     failed: Vec<String>,
     environments: Vec<Row>,
+    /// What the user can do next.
+    #[serde(skip)]
+    hints: Vec<String>,
 }
 
 #[derive(PartialEq, Serialize)]
@@ -31,64 +34,65 @@ struct Row {
     done: bool,
     /// What the environment is waiting for.
     message: String,
+    /// The release that it runs.
+    running: Option<String>,
+    location: Option<Place>,
+    /// Why it is not healthy.
+    problem: Option<String>,
     #[serde(flatten)]
     plan: Plan,
 }
 
+impl Report {
+    fn new(Ending { release, environments, arrived, failed }: Ending) -> Self {
+        let mut hints: Vec<_> =
+            environments.iter().filter_map(|it| choices(&release, it)).collect();
+        hints.dedup();
+        let environments = environments.into_iter().map(Row::new).collect();
+        Self { release: Some(release), arrived, failed, environments, hints }
+    }
+
+    /// Formats the state and the plan of each environment.
+    fn with_plans(&self) -> String {
+        let rows = self.environments.iter().map(|it| vec![it.name.clone(), it.state()]);
+        let table = output::table(&["ENVIRONMENT", "STATE"], rows.collect());
+        let plans: String = self.environments.iter().map(|it| shown(&it.name, &it.plan)).collect();
+        format!(
+            "release {}\n\n{}\n{plans}",
+            output::or_dash(self.release.as_ref()),
+            table.trim_end()
+        )
+    }
+
+    fn print_hints(&self, common: &Common) {
+        let same = SameCluster::new(common, system::variable);
+        self.hints.iter().for_each(|hint| eprintln!("\n{}", same.in_text(hint)));
+    }
+}
+
 impl Row {
-    fn new((stage, plan): (Stage, Plan)) -> Self {
+    fn new(
+        EnvironmentReport { stage, plan, running, place, problem, .. }: EnvironmentReport,
+    ) -> Self {
         let message = match &stage.next {
             Next::Done => "has the release".to_owned(),
             Next::Wait(why) => why.to_string(),
-            Next::Apply | Next::Verify | Next::Rehearse => "continues on the next run".to_owned(),
-        };
-        let name = stage.environment.to_string();
-        Self { name, done: stage.next == Next::Done, message, plan }
-    }
-}
-
-/// Formats the plan of a release for one environment.
-pub(super) fn shown(environment: &str, plan: &Plan) -> String {
-    let verdicts: String = plan.verdicts.iter().map(|it| format!("  Verdict: {it}\n")).collect();
-    let (Some(class), Some(back)) = (plan.rollback_class, &plan.rollback) else {
-        return if verdicts.is_empty() {
-            verdicts
-        } else {
-            format!("\n{environment}:\n{verdicts}")
-        };
-    };
-    let mut page = format!("\n{environment} changes:\n{}\n", fields(&plan.changes));
-    if let Some(steps) = &plan.steps {
-        page.extend(steps.lines().map(|line| format!("  {line}").trim_end().to_owned() + "\n"));
-        page += "\n";
-    }
-    if let Some(Vulnerabilities { fixed, brought, unknown, refused }) = &plan.vulnerabilities {
-        for (word, all) in [("fixed", fixed), ("introduced", brought)] {
-            match (all.is_empty(), unknown) {
-                (true, Some(_)) => {}
-                (true, None) => page += &format!("  Vulnerabilities {word}: none\n"),
-                (false, _) => page += &format!("  Vulnerabilities {word}: {}\n", all.join(", ")),
+            Next::Apply | Next::Verify | Next::Recheck(_) => {
+                "gets the release on the next run".to_owned()
             }
-        }
-        page.extend(unknown.iter().map(|why| format!("  Vulnerabilities not checked: {why}\n")));
-        page.extend(refused.iter().map(|why| format!("  Current policy: {why}\n")));
+            Next::Rehearse => "rehearses the release on the next run".to_owned(),
+            Next::Remove => "is removed on the next run".to_owned(),
+        };
+        let (name, done) = (stage.environment.to_string(), stage.next == Next::Done);
+        Self { name, done, message, running, location: place, problem, plan }
     }
-    page + &format!("{verdicts}  Rollback ({class}): {back}\n")
-}
 
-/// Formats the changed fields, one per line.
-fn fields(changes: &[Difference]) -> String {
-    if changes.is_empty() {
-        return "  nothing\n".to_owned();
+    fn state(&self) -> String {
+        printable(&match self.problem.as_ref().filter(|it| !self.message.contains(*it)) {
+            Some(problem) => format!("{}; is not healthy: {problem}", self.message),
+            None => self.message.clone(),
+        })
     }
-    let value = |value: &Option<Value>| match value {
-        None => "nothing".to_owned(),
-        Some(Value::String(text)) => text.clone(),
-        Some(other) => other.to_string(),
-    };
-    let line =
-        |it: &Difference| format!("  {}: {} → {}\n", it.path, value(&it.before), value(&it.after));
-    changes.iter().map(line).collect()
 }
 
 /// Prints the report unless it equals the previous one, and returns the exit code.
@@ -98,42 +102,77 @@ pub(super) fn end(
     format: Format,
     last_reported: &mut Option<Report>,
 ) -> Result<ExitCode, Failure> {
-    let name = &ending.release;
-    let mut hints: Vec<_> = ending.stages.iter().filter_map(|(it, _)| choices(name, it)).collect();
-    hints.dedup();
-    let report = Report {
-        release: name.to_owned(),
-        arrived: ending.arrived,
-        failed: ending.failed.clone(),
-        environments: ending.stages.into_iter().map(Row::new).collect(),
-    };
-    let code = if ending.arrived { ExitCode::SUCCESS } else { ExitCode::from(Kind::Refused as u8) };
+    let report = Report::new(ending);
+    let code = if report.arrived { ExitCode::SUCCESS } else { ExitCode::from(Kind::Refused as u8) };
     if last_reported.as_ref() == Some(&report) {
         return Ok(code);
     }
-    output::print(format, &report, |report| {
-        let rows = report.environments.iter().map(|it| vec![it.name.clone(), it.message.clone()]);
-        let table = output::table(&["ENVIRONMENT", "STATE"], rows.collect());
-        let changed = report.environments.iter().map(|it| shown(&it.name, &it.plan));
-        format!("release {name}\n\n{}\n{}", table.trim_end(), changed.collect::<String>())
-    })?;
-    *last_reported = Some(report);
-    if !ending.failed.is_empty() {
-        let failure = Failure::text(Kind::Failed, ending.failed.join("\n       "));
-        return Err(if hints.is_empty() { failure } else { failure.hint(hints.join("\n")) });
+    output::print(format, &report, Report::with_plans)?;
+    let report = last_reported.insert(report);
+    if report.failed.is_empty() {
+        report.print_hints(common);
+        return Ok(code);
     }
-    hints.iter().for_each(|hint| {
-        eprintln!("\n{}", SameCluster::new(common, system::variable).in_text(hint))
-    });
-    Ok(code)
+    let failure = Failure::text(Kind::Failed, report.failed.join("\n       "));
+    Err(if report.hints.is_empty() { failure } else { failure.hint(report.hints.join("\n")) })
+}
+
+/// Prints what `deliver` would do.
+pub(super) fn dry_run(
+    common: &Common,
+    ending: Ending,
+    format: Format,
+) -> Result<ExitCode, Failure> {
+    output::print(format, &Report::new(ending), Report::with_plans)?;
+    output::note(common, "\nThe files are valid. This was a dry run; nothing was changed.")
+}
+
+/// Prints what runs where.
+pub(super) fn overview(
+    common: &Common,
+    ending: Ending,
+    format: Format,
+) -> Result<ExitCode, Failure> {
+    let report = Report::new(ending);
+    output::print(format, &report, |report| {
+        let row = |it: &Row| {
+            let (running, location) =
+                (output::or_dash(it.running.as_ref()), output::or_dash(it.location.as_ref()));
+            vec![it.name.clone(), running, location, it.state()]
+        };
+        let rows = report.environments.iter().map(row).collect();
+        let table = output::table(&["ENVIRONMENT", "RUNS", "LOCATION", "STATE"], rows);
+        format!("newest release {}\n\n{table}", output::or_dash(report.release.as_ref()))
+    })?;
+    report.print_hints(common);
+    Ok(ExitCode::SUCCESS)
 }
 
 /// Returns the user's options for an environment that is waiting.
-fn choices(release: &str, Stage { environment, next, .. }: &Stage) -> Option<String> {
-    Some(match next {
-        Next::Wait(Why::Approvals(_)) => format!(
-            "run `vaultyard approve {release} --environment {environment} --key SSH_KEY --reason TEXT`, then `vaultyard deliver` again"
+fn choices(release: &str, report: &EnvironmentReport) -> Option<String> {
+    let environment = &report.stage.environment;
+    Some(match &report.stage.next {
+        Next::Wait(Why::Approvals(missing)) if missing.contains("eligible approvers") => format!(
+            "too many approvers have changed the files: revert them to the release that {environment} runs, deliver \
+             that, and let one person commit the change. Before the first release, add an approver instead"
         ),
+        Next::Wait(Why::Approvals(_)) => format!(
+            "an approver runs `vaultyard approve {release} --environment {environment} --reason TEXT`; the next \
+             `vaultyard deliver` continues"
+        ),
+        Next::Wait(Why::Rejected { by, .. }) => {
+            format!(
+                "change the documents and run `vaultyard deliver`, or ask {by} to approve this release"
+            )
+        }
+        Next::Wait(Why::Closed(_)) if report.needs_approvals => format!(
+            "for a hot fix, each approver runs `vaultyard approve {release} --environment {environment} --exception --reason TEXT`"
+        ),
+        Next::Wait(Why::Closed(_)) => {
+            format!(
+                "for a hot fix, run `vaultyard promote {release} {environment} --exception --reason TEXT`"
+            )
+        }
         Next::Wait(Why::Frozen { .. }) => format!(
             "{environment} stays as it is until you choose:\n  \
              - continue with this release, once the cause is fixed: `vaultyard promote {release} {environment}`\n  \
@@ -151,6 +190,9 @@ fn choices(release: &str, Stage { environment, next, .. }: &Stage) -> Option<Str
         Next::Wait(Why::VerificationFailed { .. } | Why::RolledBack { .. }) => {
             retry(release, environment.as_str())
         }
+        _ if report.problem.is_some() => format!(
+            "run `vaultyard status --environment {environment}` for details; `vaultyard deliver` tries again"
+        ),
         _ => return None,
     })
 }

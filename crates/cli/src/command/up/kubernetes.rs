@@ -2,7 +2,7 @@
 
 use std::process::ExitCode;
 
-use vaultyard_admin::{ApplyRequest, ClusterAdmin};
+use vaultyard_admin::{ApplyRequest, ClusterAdmin, Takeover};
 use vaultyard_runtime::failure::{Failure, Kind};
 
 use crate::arguments::{Common, Up};
@@ -22,7 +22,7 @@ pub(crate) async fn run(common: &Common, arguments: &Up) -> Result<ExitCode, Fai
         format!("{} in the namespace {}", document.headline(), document.cluster.namespace),
     )?;
     let mut request = ApplyRequest::new(document, arguments.images.options(), arguments.timeout);
-    request.adopt = arguments.adopt;
+    request.takeover = Takeover::from_flag(arguments.adopt);
     let admin = common.on_kubernetes();
     let applied = with_progress(common, async |progress| {
         interruptible(admin.apply(&request, progress)).await

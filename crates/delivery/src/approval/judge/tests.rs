@@ -51,7 +51,7 @@ fn by(seed: u8) -> Signed {
 }
 
 fn judge_at(now: Timestamp, policy: &Policy, approvals: &[Signed]) -> Judgement {
-    judge(&Digest::compute(b""), "production", Some("author"), policy, approvals, now)
+    judge(&Digest::compute(b""), "production", &["author".to_owned()], policy, approvals, now)
 }
 
 fn names(judgement: &Judgement) -> Vec<&str> {
@@ -132,7 +132,7 @@ fn only_keys_of_the_file_approve_and_only_as_it_says() {
     let for_git = ann("namespaces=\"git\"");
     check_refused(&for_git, by(1), Refusal::KeyNotForApprovals { line: 1 });
     let anybody = policy_of(1, &line("*", 1));
-    let judgement = judge(&Digest::compute(b""), "production", None, &anybody, &[by(1)], now());
+    let judgement = judge(&Digest::compute(b""), "production", &[], &anybody, &[by(1)], now());
     assert_eq!(judgement.refused[0].why, Refusal::NobodyNamed { line: 1 });
     // One of several lines is enough.
     let twice = policy_of(1, &(line("ann namespaces=\"git\"", 1) + &line("ann", 1)));
@@ -180,7 +180,7 @@ fn a_policy_that_nobody_can_satisfy_says_so() {
     let two = line("ann", 1) + &line("bob", 2);
     assert_eq!(obstacle(2, &two), None);
     let too_few = "the policy requires more approvals (2) than the approvers file has eligible \
-                   approvers (1); the author does not count";
+                   approvers (1); authors do not count";
     for third in
         ["author", "cleo namespaces=\"git\"", "cleo valid-before=\"20260101Z\"", "c*", "ann"]
     {

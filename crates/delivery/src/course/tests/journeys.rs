@@ -26,7 +26,9 @@ enum Turn {
 struct World {
     pipeline: Pipeline,
     logs: BTreeMap<ClusterName, Log>,
-    promoted: BTreeMap<(ClusterName, Digest), Timestamp>,
+    promoted: BTreeSet<(ClusterName, Digest)>,
+    /// The rehearsals that have passed since the last rollback of their original.
+    rehearsed: BTreeSet<(ClusterName, Digest)>,
     wanted: Digest,
     releases: usize,
     minute: i64,
@@ -49,7 +51,8 @@ impl World {
         Self {
             pipeline,
             logs,
-            promoted: BTreeMap::new(),
+            promoted: BTreeSet::new(),
+            rehearsed: BTreeSet::new(),
             wanted: release("0"),
             releases: 1,
             minute: 0,
@@ -62,14 +65,7 @@ impl World {
     }
 
     fn stages(&self) -> Vec<Stage> {
-        let situation = |(name, log): (&ClusterName, &Log)| {
-            let promoted = self.promoted.get(&(name.clone(), self.wanted.clone())).copied();
-            (
-                name.clone(),
-                Situation { env_state: log.environment_state(), approvals: Ok(()), promoted },
-            )
-        };
-        let situations = self.logs.iter().map(situation).collect();
+        let situations = self.logs.iter().map(|(name, log)| (name.clone(), healthy(log))).collect();
         next_steps(&self.pipeline, &self.wanted, &situations, at(self.minute))
     }
 
@@ -86,15 +82,18 @@ impl World {
     }
 
     fn promote(&mut self, environment: usize) {
-        self.minute += 1;
         let key = (self.name(environment), self.wanted.clone());
+        self.write(&key.0, &key.1, promoted());
         self.failed.remove(&key);
-        self.promoted.insert(key, at(self.minute));
+        self.promoted.insert(key);
     }
 
-    fn roll_back(&mut self, environment: &ClusterName, left: &Digest, reason: String) {
+    fn roll_back(&mut self, environment: &ClusterName, left: &Digest, reason: &str) {
         if let Some(to) = self.logs[environment].environment_state().last_good {
-            self.write(environment, left, Event::RolledBack { to, reason });
+            self.write(environment, left, rolled_back(to, reason));
+            if *environment == self.name(self.pipeline.environments.len() - 1) {
+                self.rehearsed.clear();
+            }
             self.failed.insert((environment.clone(), left.clone()));
             self.verified.remove(environment);
             self.changing.insert(environment.clone());
@@ -102,13 +101,13 @@ impl World {
     }
 
     /// Returns the environment's transitive predecessors.
-    fn way_to(&self, environment: &Environment) -> BTreeSet<ClusterName> {
+    fn predecessors(&self, environment: &Environment) -> BTreeSet<ClusterName> {
         let environments = self.pipeline.environments.iter();
         let before = environments.filter(|it| {
             let rehearses = it.rehearsal.as_ref().is_some_and(|it| it.of == environment.name);
             rehearses || environment.after.contains(&it.name)
         });
-        before.flat_map(|it| self.way_to(it).into_iter().chain([it.name.clone()])).collect()
+        before.flat_map(|it| self.predecessors(it).into_iter().chain([it.name.clone()])).collect()
     }
 
     /// Asserts the invariants that hold before every step.
@@ -123,7 +122,7 @@ impl World {
         assert!(!self.failed.contains(&place), "{step:?} failed before");
         let environments = &self.pipeline.environments;
         let environment = environments.iter().find(|it| is_here(&it.name)).unwrap();
-        for before in self.way_to(environment) {
+        for before in self.predecessors(environment) {
             let passed = self.passed.contains(&(before.clone(), step.release.clone()));
             assert!(passed, "{step:?} without {before}");
             // A step in progress may continue after a predecessor was rolled back.
@@ -131,10 +130,10 @@ impl World {
             assert!(is_good || step.goes_on, "{step:?}, which {before} has lost");
         }
         if step.next == Next::Rehearse {
-            assert!(!self.passed.contains(&place), "{step:?} was done");
+            assert!(!self.rehearsed.contains(&place), "{step:?} was done");
         } else {
             let is_there = self.applied.get(&step.environment) == Some(&step.release);
-            let promoted = self.promoted.contains_key(&place);
+            let promoted = self.promoted.contains(&place);
             assert!(!is_there || promoted, "{step:?} is there");
         }
     }
@@ -167,15 +166,16 @@ impl World {
                 self.write(environment, release, Event::RehearsalFailed { reason: failure });
                 return;
             }
-            let reason = failure.clone();
             self.write(environment, release, Event::VerificationFailed { reason: failure });
-            self.roll_back(environment, release, reason);
+            self.roll_back(environment, release, "no answer");
             return;
         }
-        self.passed.insert(place);
+        self.passed.insert(place.clone());
         self.verified.insert(environment.clone(), release.clone());
         let passed = if step.next == Next::Rehearse {
-            Event::Rehearsed
+            self.rehearsed.insert(place);
+            let original = &self.logs[&self.name(self.pipeline.environments.len() - 1)];
+            Event::Rehearsed { rollbacks: original.environment_state().change.rollbacks }
         } else {
             Event::Verified { checks: 1 }
         };
@@ -189,7 +189,7 @@ impl World {
                 let name = self.name(environment);
                 let left = self.applied.get(&name).filter(|_| self.changing.is_empty()).cloned();
                 if let Some(left) = left {
-                    self.roll_back(&name, &left, "slow".to_owned());
+                    self.roll_back(&name, &left, "slow");
                 }
             }
             Turn::Changes => {

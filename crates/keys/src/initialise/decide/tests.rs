@@ -213,7 +213,11 @@ fn check(seen: &UnsealFacts, step: &Step) -> Result<(), TestCaseError> {
             prop_assert!(!seen.server.initialises());
             prop_assert!(matches!(&seen.own, Own::Unsealed | Own::Removed));
             let membership = seen.membership.clone().unwrap().unwrap();
-            prop_assert!(membership.quorum_without && membership.keys_verified_elsewhere && !membership.member);
+            prop_assert!(
+                membership.quorum_without
+                    && membership.keys_verified_elsewhere
+                    && !membership.member
+            );
             let since = seen.memory.outside_since.unwrap();
             prop_assert!(now().duration_since(since) >= SignedDuration::from_secs(10));
         }

@@ -10,6 +10,9 @@ use crate::spelling::did_you_mean;
 const PATH: &str = "spec.environments";
 /// The maximum number of environments, chosen to keep a pipeline readable.
 const MOST: usize = 20;
+/// The fields that a rehearsal cannot have.
+const PERMANENT_ONLY: [&str; 6] =
+    ["overlay", "approvals", "protected", "kubernetes", "renamedFrom", "replacesCluster"];
 
 /// Checks every rule whose fields are individually valid.
 pub(crate) fn pipeline(document: &Pipeline, root: &Node, report: &mut Report<'_>) {
@@ -31,6 +34,7 @@ pub(crate) fn pipeline(document: &Pipeline, root: &Node, report: &mut Report<'_>
         rules.times(environment, &path);
     }
     rules.circle(&pipeline);
+    rules.former_names(&pipeline);
 }
 
 /// The environments as they were written.
@@ -61,6 +65,11 @@ impl<'a> Names<'a> {
     /// Returns an environment's `rehearses` value.
     fn rehearses(&self, index: usize) -> Option<&'a str> {
         text(self.nodes.get(index)?.at_path("rehearses")?)
+    }
+
+    /// Returns an environment's `renamedFrom` value.
+    fn renamed_from(&self, index: usize) -> Option<&'a str> {
+        text(self.nodes.get(index)?.at_path("renamedFrom")?)
     }
 }
 
@@ -101,7 +110,7 @@ impl Rules<'_, '_> {
             let rule = DeliveryRule::RehearsesRehearsal { name: of.to_owned() };
             self.broken(rule, &[&format!("{path}.rehearses")], "name a permanent environment");
         }
-        for field in ["overlay", "approvals", "protected"] {
+        for field in PERMANENT_ONLY {
             if node.entry(field).is_some() {
                 let rule = DeliveryRule::OfRehearsal { field, of: of.to_owned() };
                 self.broken(rule, &[&format!("{path}.{field}")], "remove it");
@@ -157,12 +166,41 @@ impl Rules<'_, '_> {
             }
         }
         for (index, freeze) in environment.freezes.iter().enumerate() {
-            let ends = freeze.from.value().ok().zip(freeze.until.value().ok());
-            if ends.is_some_and(|(from, until)| until.ends <= from.begins) {
+            if freeze.period().is_ok_and(|(from, until)| until <= from) {
                 let path = format!("{freezes}[{index}]");
-                let involved = [format!("{path}.until"), format!("{path}.from")];
+                let involved = ["until", "from", "timeZone"].map(|field| format!("{path}.{field}"));
                 let hint = "set until to a later time";
-                self.broken(DeliveryRule::NoFreeze, &[&involved[0], &involved[1]], hint);
+                self.broken(
+                    DeliveryRule::NoFreeze,
+                    &[&involved[0], &involved[1], &involved[2]],
+                    hint,
+                );
+            }
+        }
+    }
+
+    /// Checks that each name in `renamedFrom` and `spec.removed` is no longer in use, and appears only once.
+    fn former_names(&mut self, pipeline: &Names<'_>) {
+        let count = pipeline.nodes.len();
+        // Each entry has a path, a name, and the number of environments that precede it.
+        let renamed = (0..count).filter_map(|index| {
+            Some((format!("{PATH}[{index}].renamedFrom"), pipeline.renamed_from(index)?, index))
+        });
+        let root = self.root;
+        let removed = root.at_path("spec.removed").map_or(&[][..], Node::items).iter().enumerate();
+        let removed = removed.filter_map(|(index, node)| {
+            Some((format!("spec.removed[{index}]"), text(node)?, count))
+        });
+        for (path, name, preceding) in renamed.chain(removed) {
+            if pipeline.find(name).is_some() {
+                let rule = DeliveryRule::StillPresent { name: name.to_owned() };
+                self.broken(rule, &[&path], "remove it either here or from spec.environments");
+            } else if let Some(to) =
+                (0..preceding).find(|it| pipeline.renamed_from(*it) == Some(name))
+            {
+                let rule =
+                    DeliveryRule::AlreadyRenamed { name: name.to_owned(), to: pipeline.shown(to) };
+                self.broken(rule, &[&path], "keep one of the two entries");
             }
         }
     }

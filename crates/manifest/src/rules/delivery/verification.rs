@@ -10,7 +10,8 @@ const PATH: &str = "spec.checks";
 /// The maximum number of checks. At ten seconds each, they take about half an hour.
 const MOST: usize = 200;
 /// The probes that a check can run after its login.
-const PROBES: [&str; 6] = ["keyValue", "transit", "request", "servedCertificate", "dns", "metric"];
+const PROBES: [&str; 7] =
+    ["keyValue", "transit", "request", "servedCertificate", "dns", "metric", "command"];
 
 /// Checks every rule whose fields are individually valid.
 pub(crate) fn verification(document: &Verification, root: &Node, report: &mut Report<'_>) {
@@ -26,6 +27,7 @@ pub(crate) fn verification(document: &Verification, root: &Node, report: &mut Re
         let path = format!("{PATH}[{index}]");
         rules.probe(node, &path);
         rules.request(check, &path);
+        rules.command(check, &path);
     }
 }
 
@@ -53,6 +55,14 @@ impl Rules<'_, '_> {
                 let rule = DeliveryRule::NeedsLogin { probe };
                 self.broken(rule, &[&involved[0], &involved[1]], "add login");
             }
+        }
+    }
+
+    /// Verifies that a command has a program.
+    fn command(&mut self, check: &Check, path: &str) {
+        if check.command.as_ref().is_some_and(|words| words.first().is_none_or(String::is_empty)) {
+            let hint = "list the program and its arguments, such as [./smoke.sh, --quick]";
+            self.broken(DeliveryRule::NoProgram, &[&format!("{path}.command")], hint);
         }
     }
 

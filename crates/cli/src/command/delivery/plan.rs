@@ -1,0 +1,111 @@
+//! Formats the plan of a release for an approver.
+
+use serde_json::Value;
+use similar::TextDiff;
+use vaultyard_delivery::difference::Difference;
+use vaultyard_pipeline::{Plan, Vulnerabilities};
+
+/// Values with more characters appear as a diff.
+const MAX_INLINE: usize = 80;
+
+/// Formats the plan of a release for one environment. It is empty if the environment does not change.
+pub(super) fn shown(environment: &str, plan: &Plan) -> String {
+    if *plan == Plan::default() {
+        return String::new();
+    }
+    let mut lines: Vec<_> = plan.changes.iter().flat_map(change).collect();
+    if plan.rollback.is_some() {
+        lines.extend(plan.changes.is_empty().then(|| "nothing".to_owned()));
+        lines.push(String::new());
+    }
+    if let Some(steps) = &plan.steps {
+        lines.extend(steps.lines().chain([""]).map(str::to_owned));
+    }
+    let review = &plan.review;
+    lines.extend(review.notes.iter().map(|note| format!("Note: this release {note}")));
+    let uncommitted = if review.uncommitted { ", with uncommitted changes" } else { "" };
+    lines.extend(review.commit.iter().map(|id| format!("Commit: {id:.12}{uncommitted}")));
+    if !review.authors.is_empty() {
+        lines.push(format!("Authors: {}", review.authors.join(", ")));
+    }
+    if review.authors_incomplete {
+        lines.push(
+            "Warning: the Git history was too shallow, or unreadable, so there may be more authors; deliver from a full \
+             clone (fetch-depth: 0, GIT_DEPTH: 0)"
+                .to_owned(),
+        );
+    }
+    if let Some(Vulnerabilities { fixed, brought, unknown, refused }) = &plan.vulnerabilities {
+        for (word, all) in [("fixed", fixed), ("introduced", brought)] {
+            match (all.is_empty(), unknown) {
+                (true, Some(_)) => {}
+                (true, None) => lines.push(format!("Vulnerabilities {word}: none")),
+                (false, _) => lines.push(format!("Vulnerabilities {word}: {}", all.join(", "))),
+            }
+        }
+        lines.extend(unknown.iter().map(|why| format!("Vulnerabilities not checked: {why}")));
+        lines.extend(refused.iter().map(|why| format!("Current policy: {why}")));
+    }
+    lines.extend(plan.verdicts.iter().map(|verdict| format!("Verdict: {verdict}")));
+    let rollback = plan.rollback_class.zip(plan.rollback.as_ref());
+    lines.extend(rollback.map(|(class, rollback)| format!("Rollback ({class}): {rollback}")));
+    let indented =
+        lines.iter().map(|line| format!("  {}", printable(line)).trim_end().to_owned() + "\n");
+    format!("\n{environment} changes:\n{}", indented.collect::<String>())
+}
+
+/// Escapes the characters with which a user's text could hide or fake other output.
+pub(super) fn printable(text: &str) -> String {
+    let misleads = |it: char| {
+        it.is_control() || matches!(it, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
+    };
+    text.chars()
+        .map(|it| if misleads(it) { it.escape_default().to_string() } else { it.into() })
+        .collect()
+}
+
+/// Formats a changed field as one line, or as a diff if a value is long.
+fn change(Difference { path, before, after }: &Difference) -> Vec<String> {
+    let inline = |value: &Option<Value>| match value {
+        None => "nothing".to_owned(),
+        Some(Value::String(text)) => text.clone(),
+        Some(other) => other.to_string(),
+    };
+    let (old, new) = (inline(before), inline(after));
+    if [&old, &new].iter().all(|it| it.chars().count() <= MAX_INLINE && !it.contains('\n')) {
+        return vec![format!("{path}: {old} → {new}")];
+    }
+    let in_lines = |value: &Option<Value>| match value {
+        None => String::new(),
+        Some(Value::Array(items)) => {
+            items.iter().map(|it| inline(&Some(it.clone())) + "\n").collect()
+        }
+        _ => inline(value).trim_end_matches('\n').to_owned() + "\n",
+    };
+    let (old, new) = (in_lines(before), in_lines(after));
+    // The time limit only makes the diff of two huge values less compact.
+    let diff =
+        TextDiff::configure().timeout(std::time::Duration::from_secs(1)).diff_lines(&old, &new);
+    let diff = diff.unified_diff().context_radius(1).to_string();
+    std::iter::once(format!("{path}:"))
+        .chain(diff.lines().map(|line| format!("  {line}")))
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_long_value_appears_as_a_diff_and_control_characters_are_escaped() {
+        let keys = |last: &str| Some(json!(["a".repeat(60), "b".repeat(60), "c", last]));
+        let (before, after) = (keys("d"), keys("\u{1b}[2K"));
+        let changes = vec![Difference { path: "approvers".to_owned(), before, after }];
+        assert_eq!(
+            shown("production", &Plan { changes, ..Plan::default() }),
+            "\nproduction changes:\n  approvers:\n    @@ -3,2 +3,2 @@\n     c\n    -d\n    +\\u{1b}[2K\n"
+        );
+    }
+}

@@ -1,0 +1,135 @@
+//! `--environment`: points a command that works on one cluster at an environment of the pipeline.
+
+use std::os::unix::process::CommandExt;
+use std::path::{Path, PathBuf};
+
+use vaultyard_admin::Location;
+use vaultyard_admin::images::ImageOptions;
+use vaultyard_pipeline::{Selected, select};
+use vaultyard_runtime::failure::{Failure, Kind, bad_input, cannot};
+use vaultyard_runtime::system;
+
+use super::{deliver, known, with_context};
+use crate::arguments::images::ImageCommand;
+use crate::arguments::{Command, Common, Images, Keys, Snapshot, Target, Up};
+
+/// Replaces the environment in `common` with its location, and gives the command the merged document and the images.
+pub(crate) async fn environment(
+    common: &mut Common,
+    command: &mut Command,
+    name: &str,
+) -> Result<(), Failure> {
+    match command {
+        Command::Approve(_) | Command::Reject(_) | Command::History(_) | Command::Releases(_) => {
+            return Ok(());
+        }
+        Command::Rollback(rollback) if rollback.environment.is_none() => {
+            rollback.environment = Some(name.to_owned());
+            return Ok(());
+        }
+        Command::Deliver(_)
+        | Command::Promote(_)
+        | Command::Maintenance(_)
+        | Command::Rollback(_)
+        | Command::Run(_) => {
+            let what = "this command does not take --environment";
+            return Err(
+                Failure::text(Kind::BadInput, what).hint("omit it; `--help` shows the arguments")
+            );
+        }
+        _ => {}
+    }
+    // These commands show or apply the files. All others work on the release that the environment runs.
+    let uses_files = matches!(
+        command,
+        Command::Plan(_) | Command::Apply(_) | Command::Check(_) | Command::Render(_)
+    );
+    let is_offline = matches!(command, Command::Render(_));
+    let (mut file, mut images) = inputs(command);
+    let (mut pipeline, folder) = known(common).await?;
+    let environment = &folder.environment_named(&pipeline, name)?;
+    let release = match folder.running(environment) {
+        running if uses_files && pipeline.environments.iter().any(|it| it.name == *environment) => {
+            let given = images.as_ref().map(|it| [it.image.clone(), it.server_image.clone()]);
+            let running =
+                running.ok().and_then(|(_, it)| it.images).filter(|_| pipeline.images.is_none());
+            let ([own, server], (own_before, server_before)) =
+                (given.unwrap_or_default(), running.map(|it| (it.vaultyard, it.server)).unzip());
+            let both = [own.or(own_before), server.or(server_before)];
+            let release = deliver::read(common, &common.pipeline, both).await?.0.release;
+            (release.digest().map_err(bad_input)?, release)
+        }
+        running => running?,
+    };
+    // The cluster's identity is verified, so a user may reach it through a context with another name.
+    if common.kubernetes.context.is_some() {
+        pipeline.environments.iter_mut().for_each(|it| it.kubernetes = None);
+    }
+    let subject = (&pipeline, &folder, release);
+    let selected = with_context(common, ImageOptions::default(), subject, async |context| {
+        select(context, environment, !is_offline).await
+    });
+    let Selected { location, document, images: released } = selected.await?;
+    if let Some(file) = file.as_mut().filter(|file| file.is_none()) {
+        let origin = if uses_files { "files" } else { "release" };
+        **file = Some(folder.write_document(environment, origin, &document)?);
+    }
+    if let (Some(images), Some(released)) = (&mut images, released) {
+        images.image.get_or_insert(released.vaultyard);
+        images.server_image.get_or_insert(released.server);
+    }
+    common.environment = None;
+    match location {
+        Location::Local(state) => (common.target, common.state) = (Target::Local, state),
+        Location::Kubernetes(at) => {
+            common.target = Target::Kubernetes;
+            (common.kubernetes.context, common.kubernetes.namespace) = (at.context, at.namespace);
+        }
+    }
+    match (command, common.target, &common.state) {
+        (Command::Up(up), Target::Local, Some(state)) => Err(exec_up(common, state, up)),
+        _ => Ok(()),
+    }
+}
+
+/// Returns a command's `--file` and its image options.
+fn inputs(command: &mut Command) -> (Option<&mut Option<PathBuf>>, Option<&mut Images>) {
+    match command {
+        Command::Up(up) => (Some(&mut up.document.file), Some(&mut up.images)),
+        Command::Check(check) => (Some(&mut check.document.file), None),
+        Command::Plan(plan) => (Some(&mut plan.file), Some(&mut plan.images)),
+        Command::Apply(apply) if apply.plan.is_none() => {
+            (Some(&mut apply.file), Some(&mut apply.images))
+        }
+        Command::Upgrade(upgrade) => {
+            (Some(&mut upgrade.change.file), Some(&mut upgrade.change.images))
+        }
+        Command::Render(render) => (Some(&mut render.file), Some(&mut render.images)),
+        Command::Snapshot(Snapshot::Import(import)) => {
+            (Some(&mut import.document.file), Some(&mut import.images))
+        }
+        Command::Keys(Keys::Adopt { file, .. })
+        | Command::Images(ImageCommand::Check { file, .. }) => (Some(file), None),
+        _ => (None, None),
+    }
+}
+
+/// Runs `up` again without `--environment`. It repeats its own command line at each restart, which must not depend on
+/// the checkout.
+fn exec_up(common: &Common, state: &Path, up: &Up) -> Failure {
+    let program = match system::own_program_or_refuse() {
+        Ok(program) => program,
+        Err(failure) => return failure,
+    };
+    let mut command = std::process::Command::new(&program);
+    command
+        .args(["--target=local", "--state"])
+        .arg(state)
+        .args(["up", "--file"])
+        .args(&up.document.file);
+    command.arg(format!("--timeout={}s", up.timeout.as_secs()));
+    command.args(up.detach.then_some("--detach")).args(common.quiet.then_some("--quiet"));
+    command.args(std::iter::repeat_n("--verbose", common.verbose.into()));
+    command.args((!state.join("state.json").exists()).then_some("--address=auto"));
+    cannot("run", &program)(command.exec())
+}

@@ -1,0 +1,120 @@
+//! Approvals, exceptions and rejections of a release. All are signed statements, which differ in the digest that they
+//! name, so a cluster of an earlier version never mistakes the latter two for an approval.
+
+use std::collections::BTreeMap;
+
+use jiff::Timestamp;
+
+use super::{Accepted, Signed, Statement, enough, judge};
+use crate::approvers::Approvers;
+use crate::canonical::Digest;
+use crate::release::Policy;
+
+/// What an approver says about a release.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Vote {
+    /// It may be deployed.
+    Approval,
+    /// It may be deployed during a freeze or outside the windows.
+    Exception,
+    /// It must not be deployed, until the same person approves it.
+    Rejection,
+}
+
+impl Vote {
+    /// Returns the digest that a statement of this kind names.
+    #[must_use]
+    pub fn subject(self, release: &Digest) -> Digest {
+        match self {
+            Self::Approval => release.clone(),
+            Self::Exception => Digest::compute(format!("exception for {release}").as_bytes()),
+            Self::Rejection => Digest::compute(format!("rejection of {release}").as_bytes()),
+        }
+    }
+}
+
+/// The statements about one release in one environment.
+pub struct Votes<'a> {
+    /// The release.
+    pub release: &'a Digest,
+    /// The environment.
+    pub environment: &'a str,
+    /// The policy that says who may vote.
+    pub policy: &'a Policy,
+    /// All approvals, including void ones, which still lift an earlier rejection.
+    pub approvals: Vec<Signed>,
+    /// The exceptions.
+    pub exceptions: Vec<Signed>,
+    /// The rejections. They do not expire.
+    pub rejections: Vec<Signed>,
+}
+
+/// The result of counting [`Votes`].
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Tally {
+    /// The approvals that count, or a description of what is missing.
+    pub approvals: Result<Vec<Accepted>, String>,
+    /// Whether as many approvers as the policy requires have granted an exception.
+    pub exception: bool,
+    /// The rejections that are in force.
+    pub rejections: Vec<Accepted>,
+}
+
+impl Default for Tally {
+    /// Returns the result for an environment that requires no approvals.
+    fn default() -> Self {
+        Self { approvals: Ok(Vec::new()), exception: false, rejections: Vec::new() }
+    }
+}
+
+impl Votes<'_> {
+    /// Counts the votes. A rejection withdraws the same person's earlier approvals and exceptions.
+    #[must_use]
+    pub fn tally(
+        &self,
+        authors: &[String],
+        is_void: impl Fn(&Signed) -> bool,
+        now: Timestamp,
+    ) -> Tally {
+        let rejected = self.latest(Vote::Rejection, &self.rejections);
+        let count = |vote: Vote, all: &[Signed]| {
+            let is_withdrawn = |signed: &Signed| {
+                let signer = (!rejected.is_empty()).then(|| self.signer(vote, signed)).flatten();
+                signer.is_some_and(|(person, made, _)| {
+                    rejected.get(&person).is_some_and(|(at, _)| made <= *at)
+                })
+            };
+            let valid = all.iter().filter(|signed| !is_void(signed) && !is_withdrawn(signed));
+            let subject = (&vote.subject(self.release), self.environment, authors);
+            enough(subject, self.policy, &Vec::from_iter(valid.cloned()), None, now)
+        };
+        let approvals = count(Vote::Approval, &self.approvals);
+        let exception = count(Vote::Exception, &self.exceptions).is_ok();
+        let approved = match rejected.is_empty() {
+            true => BTreeMap::new(),
+            false => self.latest(Vote::Approval, &self.approvals),
+        };
+        let in_force = rejected
+            .into_iter()
+            .filter(|(person, (at, _))| approved.get(person).is_none_or(|(made, _)| made <= at));
+        Tally { approvals, exception, rejections: in_force.map(|(_, (_, it))| it).collect() }
+    }
+
+    /// Returns each person's latest valid statement and its date.
+    fn latest(&self, vote: Vote, all: &[Signed]) -> BTreeMap<usize, (Timestamp, Accepted)> {
+        let mut valid: Vec<_> = all.iter().filter_map(|signed| self.signer(vote, signed)).collect();
+        valid.sort_by_key(|(_, made, _)| *made);
+        valid.into_iter().map(|(person, made, accepted)| (person, (made, accepted))).collect()
+    }
+
+    /// Returns the person who signed a statement, and when, if it was valid then.
+    fn signer(&self, vote: Vote, signed: &Signed) -> Option<(usize, Timestamp, Accepted)> {
+        let (made, alone) = (Statement::read(&signed.statement).ok()?.made, [signed.clone()]);
+        let subject = vote.subject(self.release);
+        let accepted =
+            judge(&subject, self.environment, &[], self.policy, &alone, made).accepted.pop()?;
+        let approvers = Approvers::read(&self.policy.approvers).ok()?;
+        let line = approvers.lines().find(|line| line.names.contains(&accepted.principal))?;
+        Some((line.person, made, accepted))
+    }
+}

@@ -1,0 +1,67 @@
+//! The files that a release makes servers and checks run. Their digests are part of the release, so that replacing one
+//! needs approvals. Plugins are not among them, because the document has their checksums.
+
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::io::{self, Read};
+use std::path::{Path, PathBuf};
+
+use aws_lc_rs::digest::{Context, SHA256};
+use vaultyard_delivery::canonical::Digest;
+use vaultyard_model::Cluster;
+use vaultyard_model::cluster::Seal;
+use vaultyard_model::verification::{Probe, Verification};
+use vaultyard_runtime::failure::{Failure, failed};
+
+use crate::PipelineError;
+
+/// Digests by path.
+type Digests = BTreeMap<String, Digest>;
+
+/// Returns the digests of a local cluster's server binary and PKCS#11 library. A missing file is left out: only the
+/// machine that runs the cluster needs it.
+pub(crate) fn of_servers(cluster: &Cluster) -> Digests {
+    let library = match cluster.asked_seal() {
+        Some(Seal::Pkcs11(seal)) => Some(&seal.library),
+        _ => None,
+    };
+    let files = cluster.servers.binary.iter().chain(library);
+    files.filter_map(|file| Some((file.display().to_string(), digest(file).ok()?))).collect()
+}
+
+/// Returns the digests of the scripts in `directory` that these checks run, directly or through an interpreter.
+pub(crate) fn of_checks(verification: &Verification, directory: &Path) -> Digests {
+    let scripts = verification.checks.iter().filter_map(|check| match &check.probe {
+        Probe::Command(words) if words.first()?.starts_with('.') => words.first(),
+        Probe::Command(words) => words
+            .iter()
+            .find(|word| Path::new(word).is_relative() && directory.join(word).is_file()),
+        _ => None,
+    });
+    scripts.filter_map(|it| Some((it.clone(), digest(&directory.join(it)).ok()?))).collect()
+}
+
+/// Fails unless the files still have these digests.
+pub(crate) fn verify(files: &Digests) -> Result<(), Failure> {
+    let is_intact = |file: &str, expected| digest(Path::new(file)).is_ok_and(|it| it == expected);
+    match files.iter().find(|(file, expected)| !is_intact(file, Digest::clone(expected))) {
+        Some((file, _)) => Err(failed(PipelineError::FileChanged(PathBuf::from(file)))),
+        None => Ok(()),
+    }
+}
+
+/// Returns whether a file has another content in the second release.
+pub(crate) fn are_replaced(before: &Digests, after: &Digests) -> bool {
+    after.iter().any(|(file, digest)| before.get(file).is_some_and(|old| old != digest))
+}
+
+fn digest(file: &Path) -> io::Result<Digest> {
+    let (mut file, mut sum, mut buffer) =
+        (File::open(file)?, Context::new(&SHA256), vec![0; 1 << 16]);
+    loop {
+        match file.read(&mut buffer)? {
+            0 => return Ok(Digest::from_sum(sum.finish().as_ref())),
+            length => sum.update(&buffer[..length]),
+        }
+    }
+}

@@ -1,0 +1,201 @@
+//! Compares each environment with the release that its log says it runs, and restores that release.
+
+use std::time::Duration;
+
+use serde_json::Value;
+use tokio::time::{Instant, sleep};
+use vaultyard_admin::{Activity, Observation};
+use vaultyard_delivery::course::Health;
+use vaultyard_delivery::difference::differences;
+use vaultyard_delivery::log::{EnvironmentState, Event, Step};
+use vaultyard_model::ClusterName;
+use vaultyard_runtime::failure::{Failure, Kind};
+
+use crate::cluster::Cluster;
+use crate::context::{DeliveryContext, name};
+use crate::identity::Sighting;
+use crate::manual::{is_in_maintenance, protect};
+use crate::verify::Client;
+
+/// How long a cluster may take to become ready without help, for example after a leader change.
+const GRACE: Duration = Duration::from_secs(20);
+
+/// Returns the health of an environment, without changing anything.
+pub(crate) fn assess(
+    context: &DeliveryContext<'_>,
+    environment: &ClusterName,
+    sighting: &Result<Sighting, String>,
+) -> Result<Health, Failure> {
+    let (state, sighting) = match sighting {
+        Ok(sighting) => (context.folder.state(environment)?, sighting),
+        Err(why) => return Ok(Health::Unreachable(why.clone())),
+    };
+    // An interrupted deployment starts the cluster itself.
+    let is_changing = state.interrupted.as_ref().is_some_and(|it| it.step == Step::Apply);
+    let Some(running) = state.running.as_ref().filter(|_| !sighting.moves && !is_changing) else {
+        return Ok(Health::default());
+    };
+    let cluster = context.cluster(environment, &context.folder.release(running)?)?;
+    Ok(judge(&cluster, &state, &sighting.observation))
+}
+
+fn judge(cluster: &Cluster<'_>, state: &EnvironmentState, observation: &Observation) -> Health {
+    match (&observation.activity, drift(cluster, state, observation)) {
+        (Activity::Stopped, drift) => {
+            Health::Down(drift.unwrap_or_else(|| "it is stopped".to_owned()))
+        }
+        (_, Some(drift)) => Health::Degraded(drift),
+        (Activity::Unknown(why), None) => Health::Down(why.clone()),
+        (Activity::Running { status, since }, None) if status.is_ready() => {
+            Health::Healthy { since: *since, rechecked: false }
+        }
+        (Activity::Running { status, .. }, None) => {
+            let why = format!("it is {}: {}", status.phase, status.reason);
+            if status.leader().is_some() { Health::Degraded(why) } else { Health::Down(why) }
+        }
+    }
+}
+
+/// Describes how the cluster differs from its release. A release that failed may never have been declared.
+fn drift(
+    cluster: &Cluster<'_>,
+    state: &EnvironmentState,
+    observation: &Observation,
+) -> Option<String> {
+    state.verified_since?;
+    let (wanted, images) = (&cluster.request.document, &cluster.request.images);
+    let Some(found) = &observation.document else {
+        return Some("drift: its document was deleted or is invalid".to_owned());
+    };
+    let mut fields = Vec::new();
+    if found.cluster != wanted.cluster {
+        let spec = |text| serde_saphyr::from_str::<Value>(text).unwrap_or_default()["spec"].take();
+        let changed = differences(&spec(&wanted.text), &spec(&found.text));
+        fields.extend(changed.into_iter().map(|it| format!("spec.{}", it.path)));
+    }
+    // The images may come from a mirror.
+    let differs = |found: &str, wanted: &Option<String>| {
+        wanted.as_ref().is_some_and(|wanted| wanted.rsplit('@').next() != found.rsplit('@').next())
+    };
+    let found = observation.images.as_ref();
+    if found.is_some_and(|it| {
+        differs(&it.vaultyard, &images.image) || differs(&it.server, &images.server_image)
+    }) {
+        fields.push("the images".to_owned());
+    }
+    (!fields.is_empty()).then(|| format!("drift in {}", fields.join(", ")))
+}
+
+/// Starts a stopped environment and undoes drift, except during a maintenance. Returns its health afterwards.
+pub(crate) async fn restore(
+    context: &DeliveryContext<'_>,
+    environment: &ClusterName,
+    sighting: &Result<Sighting, String>,
+) -> Result<Health, Failure> {
+    let (history, mut health) =
+        (context.folder.history(environment)?, assess(context, environment, sighting)?);
+    let state = EnvironmentState::after(&history);
+    let (Some(running), Ok(Sighting { observation, moves: false })) = (&state.running, sighting)
+    else {
+        return Ok(health);
+    };
+    let cluster = context.cluster(environment, &context.folder.release(running)?)?;
+    let needs_repair = matches!(observation.activity, Activity::Stopped)
+        || drift(&cluster, &state, observation).is_some();
+    if let Some(problem) = health.problem().map(str::to_owned) {
+        note_unhealthy(context, environment, &problem).await?;
+        if is_in_maintenance(&history, context.clock.now()) {
+            return Ok(health);
+        }
+        if needs_repair {
+            context
+                .progress
+                .done(format!("{environment}: {problem}; restoring {}", name(context, running)));
+            protect(context, environment, running).await?;
+            match cluster.apply().await {
+                Ok(()) => protect(context, environment, running).await?,
+                Err(failure) if failure.kind() == Kind::Interrupted => return Err(failure),
+                Err(failure) => {
+                    let why = format!(
+                        "{problem}, and cannot be restored: {}",
+                        context.report(environment, &failure)
+                    );
+                    return Ok(if let Health::Down(_) = health {
+                        Health::Down(why)
+                    } else {
+                        Health::Degraded(why)
+                    });
+                }
+            }
+            context.note(environment, running, Event::Restored).await?;
+        }
+        health = settled(&cluster, &state).await;
+    }
+    let state = context.folder.state(environment)?;
+    if health.problem().is_none() && state.unhealthy.is_some() && state.interrupted.is_none() {
+        // These checks start a soak, so they cannot also end it.
+        if let problem @ Health::Degraded(_) = recheck(context, environment).await? {
+            return Ok(problem);
+        }
+    }
+    Ok(health)
+}
+
+/// Observes a cluster until it is healthy, or for [`GRACE`].
+async fn settled(cluster: &Cluster<'_>, state: &EnvironmentState) -> Health {
+    let deadline = Instant::now() + GRACE;
+    loop {
+        let observed = cluster.observe().await;
+        let health = observed.map_or_else(Health::Unreachable, |it| judge(cluster, state, &it));
+        let Some(problem) = health.problem().filter(|_| Instant::now() < deadline) else {
+            return health;
+        };
+        cluster.progress.waiting(problem);
+        sleep(Duration::from_secs(1)).await;
+    }
+}
+
+/// Runs the checks of the running release again. A failure causes no rollback, because the release has passed before.
+pub(crate) async fn recheck(
+    context: &DeliveryContext<'_>,
+    environment: &ClusterName,
+) -> Result<Health, Failure> {
+    let (digest, release) = context.folder.running(environment)?;
+    context
+        .progress
+        .waiting(format!("verifying {} in {environment} again", name(context, &digest)));
+    let checked =
+        match Client::for_release(&context.cluster(environment, &release)?, &release).await {
+            Ok(client) => client.verify().await,
+            Err(failure) => Err(failure.message().to_owned()),
+        };
+    match checked {
+        Ok(checks) => {
+            context.note(environment, &digest, Event::Verified { checks }).await?;
+            context.progress.done(format!("{environment} passed its checks again"));
+            Ok(Health::Healthy { since: None, rechecked: true })
+        }
+        Err(why) => {
+            let problem = format!("its checks fail: {why}");
+            note_unhealthy(context, environment, &problem).await?;
+            Ok(Health::Degraded(problem))
+        }
+    }
+}
+
+/// Logs the start of an episode in which a verified release is not healthy.
+async fn note_unhealthy(
+    context: &DeliveryContext<'_>,
+    environment: &ClusterName,
+    reason: &str,
+) -> Result<(), Failure> {
+    let state = context.folder.state(environment)?;
+    match state.running.filter(|_| state.verified_since.is_some() && state.unhealthy.is_none()) {
+        Some(running) => {
+            context
+                .note(environment, &running, Event::Unhealthy { reason: reason.to_owned() })
+                .await
+        }
+        None => Ok(()),
+    }
+}

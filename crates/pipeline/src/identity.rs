@@ -1,0 +1,198 @@
+//! Finds each environment's cluster, and refuses any other one.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use vaultyard_admin::{Location, Observation};
+use vaultyard_delivery::identity::{self, Identity};
+use vaultyard_delivery::log::{EnvironmentState, Event};
+use vaultyard_delivery::release::Images;
+use vaultyard_model::ClusterName;
+use vaultyard_runtime::failure::{Failure, Kind, bad_input, failed};
+
+use crate::cluster::Cluster;
+use crate::documents::original;
+use crate::{DeliveryContext, PipelineError};
+
+/// How long a cluster's API may take to answer.
+const TIMEOUT: Duration = Duration::from_secs(30);
+
+/// The cluster at an environment's location.
+pub(crate) struct Sighting {
+    pub(crate) observation: Observation,
+    /// Whether the pipeline replaces the environment's cluster with this one.
+    pub(crate) moves: bool,
+}
+
+/// The cluster of each permanent environment, or why it cannot be reached.
+pub(crate) type Sightings = BTreeMap<ClusterName, Result<Sighting, String>>;
+
+impl Cluster<'_> {
+    /// Observes whichever cluster is at the location.
+    pub(crate) async fn observe(&self) -> Result<Observation, String> {
+        let observed = self.admin.observe(&self.request.document.cluster);
+        match tokio::time::timeout(TIMEOUT, observed).await {
+            Ok(observed) => observed.map_err(|failure| failure.message().to_owned()),
+            Err(_) => Err(format!("cannot reach the cluster: timed out after {TIMEOUT:?}")),
+        }
+    }
+}
+
+/// Observes all permanent environments, and fails if one is not the cluster in its log.
+pub(crate) async fn find_all(context: &DeliveryContext<'_>) -> Result<Sightings, Failure> {
+    let mut sightings = Sightings::new();
+    let mut taken = Vec::new();
+    for name in context.folder.undeclared(context.pipeline)? {
+        let state = context.folder.state(&name)?;
+        taken.extend(state.identity.filter(|_| !state.removed).map(|identity| (name, identity)));
+    }
+    for name in context.permanent() {
+        let sighting = find(context, name).await?;
+        if let Ok(Sighting { observation: Observation { identity, .. }, .. }) = &sighting {
+            if let Some((other, _)) = taken.iter().find(|(_, it)| it.is_same_cluster(identity)) {
+                return Err(bad_input(PipelineError::SameCluster(other.clone(), name.clone())));
+            }
+            taken.push((name.clone(), identity.clone()));
+        }
+        sightings.insert(name.clone(), sighting);
+    }
+    Ok(sightings)
+}
+
+/// Observes one environment. `Ok(Err)` means that it cannot be reached.
+pub(crate) async fn find(
+    context: &DeliveryContext<'_>,
+    environment: &ClusterName,
+) -> Result<Result<Sighting, String>, Failure> {
+    let observation = match context.cluster(environment, &context.release.1)?.observe().await {
+        Ok(observation) => observation,
+        Err(unreachable) => return Ok(Err(unreachable)),
+    };
+    let (found, state) = (&observation.identity, context.folder.state(environment)?);
+    let proposal = state.change.proposal.as_ref().map(|(_, proposal)| proposal);
+    let proposal = proposal.filter(|it| it.content == context.release.0);
+    let proposal = proposal.or(state.change.proposal_of(&context.release.0));
+    if let Some(destination) = proposal.and_then(|it| it.destination.as_ref()) {
+        return match destination.place.is_same_site(&found.place) {
+            true => Ok(Ok(Sighting { observation, moves: true })),
+            false => Err(other_cluster(environment, Some(destination), found)),
+        };
+    }
+    let moves = !is_expected(context, environment, &state, found);
+    let replaces = context.declaration(environment).and_then(|it| it.replaces_cluster.as_ref());
+    let is_replaced = replaces.is_some_and(|replaced| {
+        replaced == identity::id(state.identity.as_ref())
+            || state.identity.as_ref().is_some_and(|it| it.ids.contains(replaced))
+    });
+    if moves && !is_replaced {
+        return Err(other_cluster(environment, state.identity.as_ref(), found));
+    }
+    Ok(Ok(Sighting { observation, moves }))
+}
+
+/// Fails unless the environment's own cluster can be reached.
+pub(crate) async fn require(
+    context: &DeliveryContext<'_>,
+    environment: &ClusterName,
+) -> Result<(), Failure> {
+    let cluster = context.cluster(environment, &context.release.1)?;
+    let found = cluster.observe().await.map_err(|why| Failure::text(Kind::Failed, why))?.identity;
+    let state = context.folder.state(environment)?;
+    match is_expected(context, environment, &state, &found) {
+        true => Ok(()),
+        false => Err(other_cluster(environment, state.identity.as_ref(), &found)),
+    }
+}
+
+fn is_expected(
+    context: &DeliveryContext<'_>,
+    environment: &ClusterName,
+    state: &EnvironmentState,
+    found: &Identity,
+) -> bool {
+    match &state.identity {
+        Some(known) if known.exists() => known.is_same_cluster(found),
+        _ if state.was_deployed() && !found.exists() => false,
+        None => true,
+        // There is no cluster yet. Only a place that depends on who runs the command must stay the same.
+        Some(Identity { place, .. }) => {
+            let is_declared =
+                context.declaration(environment).is_some_and(|it| it.kubernetes.is_some());
+            let is_shared = context.folder.bucket.is_some() && found.place.is_local();
+            is_declared || place.is_same_site(&found.place) || (place.is_local() && !is_shared)
+        }
+    }
+}
+
+fn other_cluster(environment: &ClusterName, known: Option<&Identity>, found: &Identity) -> Failure {
+    let expected = match known {
+        Some(known) if known.exists() => {
+            format!("is the cluster {} in {}", identity::id(Some(known)), known.place)
+        }
+        Some(known) => format!("belongs in {}", known.place),
+        None => "was deployed before".to_owned(),
+    };
+    let here = match known {
+        _ if found.exists() => format!("another cluster is in {}", found.place),
+        Some(known) if known.place == found.place => "that cluster no longer exists".to_owned(),
+        _ => format!("there is no cluster in {}", found.place),
+    };
+    let (environment, id) = (environment.clone(), identity::id(known).to_owned());
+    failed(PipelineError::OtherCluster { environment, expected, here, id })
+}
+
+/// Logs the cluster of an environment, or its place until a release is accepted, unless the log has it.
+pub(crate) async fn record(
+    context: &DeliveryContext<'_>,
+    environment: &ClusterName,
+    found: &Identity,
+) -> Result<(), Failure> {
+    let (state, mut found) = (context.folder.state(environment)?, found.clone());
+    if state.accepted.is_none() {
+        found.ids.clear();
+    }
+    let is_new = state.identity.is_none_or(|known| match known.exists() {
+        true => known.is_same_cluster(&found) && found.ids.iter().any(|id| !known.ids.contains(id)),
+        false => found.exists() || !known.place.is_same_site(&found.place),
+    });
+    if is_new {
+        context.note(environment, &context.release.0, Event::Located(found)).await?;
+    }
+    Ok(())
+}
+
+/// An environment, for a command that works on one cluster.
+pub struct Selected {
+    /// Where it runs.
+    pub location: Location,
+    /// Its merged document in the release.
+    pub document: String,
+    /// Its images.
+    pub images: Option<Images>,
+}
+
+/// Resolves an environment. With `verify`, fails if another cluster is there, or if its own is missing and would be
+/// somewhere else. A missing cluster in its own place can be recovered with such commands.
+///
+/// # Errors
+/// That, or the release does not have the environment.
+pub async fn select(
+    context: &DeliveryContext<'_>,
+    environment: &ClusterName,
+    verify: bool,
+) -> Result<Selected, Failure> {
+    let (release, original) = (&context.release.1, original(context.pipeline, environment));
+    let cluster = context.cluster(environment, release)?;
+    if verify && original == environment {
+        let found =
+            cluster.observe().await.map_err(|why| Failure::text(Kind::Failed, why))?.identity;
+        let state = context.folder.state(environment)?;
+        let is_vacant = !found.exists()
+            && state.identity.as_ref().is_some_and(|it| it.place.is_same_site(&found.place));
+        if !is_vacant && !is_expected(context, environment, &state, &found) {
+            return Err(other_cluster(environment, state.identity.as_ref(), &found));
+        }
+    }
+    let images = release.images_of(original.as_str()).cloned();
+    Ok(Selected { location: cluster.location, document: cluster.request.document.text, images })
+}

@@ -1,0 +1,182 @@
+//! Reports what runs where and what waits, without changing anything.
+
+use std::collections::BTreeMap;
+
+use vaultyard_delivery::course::{Health, Next, Situation, Stage, has_arrived, next_steps};
+use vaultyard_delivery::identity::Place;
+use vaultyard_model::ClusterName;
+use vaultyard_runtime::failure::Failure;
+use vaultyard_runtime::images::gate::Inventories;
+
+use crate::context::name;
+use crate::history::Preview;
+use crate::identity::{self, Sightings};
+use crate::manual::is_in_maintenance;
+use crate::{Checkout, DeliveryContext, Plan, health, order, plan, proposal, verdicts};
+
+/// The health of each environment. One that is missing was just changed, and counts as healthy.
+pub(crate) type Healths = BTreeMap<ClusterName, Health>;
+
+/// The state of a release in its pipeline.
+pub struct Ending {
+    /// The name of the release.
+    pub release: String,
+    /// The environments.
+    pub environments: Vec<EnvironmentReport>,
+    /// Whether all permanent environments run the release and are healthy.
+    pub arrived: bool,
+    /// The failures that need an operator, and the actions taken in response.
+    pub failed: Vec<String>,
+}
+
+/// The state of one environment.
+pub struct EnvironmentReport {
+    /// The next step.
+    pub stage: Stage,
+    /// The release's plan.
+    pub plan: Plan,
+    /// The name of the release that it runs.
+    pub running: Option<String>,
+    /// Where it runs, or will run.
+    pub place: Option<Place>,
+    /// Why it is not healthy.
+    pub problem: Option<String>,
+    /// Whether changes need approvals.
+    pub needs_approvals: bool,
+}
+
+/// Observes the environments, and reports the state of `context.release`.
+///
+/// # Errors
+/// A log or a release is unreadable.
+pub async fn survey(context: &DeliveryContext<'_>) -> Result<Ending, Failure> {
+    let healths = assess(context, &find_all(context).await)?;
+    ending(context, &healths, Vec::new(), async |stage| {
+        context.folder.plan(&context.release, &stage.environment, context.clock.now())
+    })
+    .await
+}
+
+/// Reports what [`deliver_files`](crate::deliver_files) would find and plan. Writes no log, so it needs no key.
+///
+/// # Errors
+/// The files are not a valid release.
+pub async fn preview(
+    context: &DeliveryContext<'_>,
+    checkout: &dyn Checkout,
+) -> Result<Ending, Failure> {
+    context.folder.preview.replace(Some(Preview::default()));
+    context.folder.refuse_abandoned(context.pipeline)?;
+    if let Err(outdated) = order::refuse_outdated(context, checkout, None) {
+        context.progress.warn(format!("Warning: {}", outdated.message()));
+    }
+    let (sightings, mut inventories) = (find_all(context).await, Inventories::default());
+    let (content, release) = (&context.release.0, verdicts::add(context, &mut inventories).await?);
+    let context = &DeliveryContext { release, ..*context };
+    proposal::propose(context, content, checkout, &sightings).await?;
+    record_places(context, &sightings).await?;
+    let healths = assess(context, &sightings)?;
+    ending(context, &healths, Vec::new(), async |stage| {
+        let is_unreachable =
+            matches!(healths.get(&stage.environment), Some(Health::Unreachable(_)));
+        plan::for_environment(context, &stage.environment, !is_unreachable, &mut inventories).await
+    })
+    .await
+}
+
+/// Logs the clusters that were found, unless the environment still has to move there.
+pub(crate) async fn record_places(
+    context: &DeliveryContext<'_>,
+    sightings: &Sightings,
+) -> Result<(), Failure> {
+    for (environment, sighting) in sightings {
+        if let Some(sighting) = sighting.as_ref().ok().filter(|it| !it.moves) {
+            identity::record(context, environment, &sighting.observation.identity).await?;
+        }
+    }
+    Ok(())
+}
+
+/// Observes the environments. One whose cluster is elsewhere counts as unreachable.
+async fn find_all(context: &DeliveryContext<'_>) -> Sightings {
+    let mut sightings = Sightings::new();
+    for name in context.permanent() {
+        let found = identity::find(context, name).await;
+        sightings.insert(name.clone(), found.unwrap_or_else(|it| Err(it.message().to_owned())));
+    }
+    sightings
+}
+
+fn assess(context: &DeliveryContext<'_>, sightings: &Sightings) -> Result<Healths, Failure> {
+    let each =
+        sightings.iter().map(|(name, it)| Ok((name.clone(), health::assess(context, name, it)?)));
+    each.collect()
+}
+
+/// Returns the next step for each environment, and what it follows from.
+pub(crate) fn stages(
+    context: &DeliveryContext<'_>,
+    healths: &Healths,
+) -> Result<(Vec<Stage>, BTreeMap<ClusterName, Situation>), Failure> {
+    let DeliveryContext { folder, pipeline, release, .. } = context;
+    let (now, mut situations) = (context.clock.now(), BTreeMap::new());
+    let declared = pipeline.environments.iter().map(|it| it.name.clone());
+    for name in declared.chain(folder.to_remove(pipeline)?) {
+        let mut env_state = folder.state(&name)?;
+        if env_state.change.proposal_of(&release.0).is_some_and(|it| it.destination.is_some()) {
+            env_state.leave_cluster();
+        }
+        let (votes, health) = (folder.tally(&name, release, now)?, healths.get(&name).cloned());
+        situations.insert(name, Situation { env_state, votes, health: health.unwrap_or_default() });
+    }
+    Ok((next_steps(pipeline, &release.0, &situations, now), situations))
+}
+
+/// Builds the report. `failed` are the failures of this run; earlier ones are repeated until an operator decides.
+pub(crate) async fn ending(
+    context: &DeliveryContext<'_>,
+    healths: &Healths,
+    mut failed: Vec<String>,
+    mut plan: impl AsyncFnMut(&Stage) -> Result<Plan, Failure>,
+) -> Result<Ending, Failure> {
+    let (stages, situations) = stages(context, healths)?;
+    let (arrived, is_repeated) = (has_arrived(context.pipeline, &stages), failed.is_empty());
+    let mut environments = Vec::new();
+    for stage in stages {
+        let environment = &stage.environment;
+        let Some(situation) = situations.get(environment) else { continue };
+        let (state, problem) = (&situation.env_state, situation.problem().map(str::to_owned));
+        // A failed rehearsal also appears as the reason why its successors wait.
+        let failed_here = state.frozen.is_some() || state.refused.contains_key(&stage.release);
+        match (&stage.next, &problem) {
+            (Next::Wait(why), _) if why.is_failure() && failed_here => {
+                failed.extend(is_repeated.then(|| format!("{environment} {why}")));
+            }
+            (_, Some(problem))
+                if !is_in_maintenance(
+                    &context.folder.history(environment)?,
+                    context.clock.now(),
+                ) =>
+            {
+                failed.push(format!("{environment} is not healthy: {problem}"));
+            }
+            _ => {}
+        }
+        let destination =
+            state.change.proposal.as_ref().and_then(|(_, it)| it.destination.as_ref());
+        let place = destination.or(state.identity.as_ref()).map(|it| it.place.clone());
+        let running = state.running.as_ref().map(|digest| name(context, digest));
+        let needs_approvals =
+            context.folder.policy(environment, state, Some(&context.release.1))?.is_some();
+        let plan = plan(&stage).await?;
+        environments.push(EnvironmentReport {
+            stage,
+            plan,
+            running,
+            place,
+            problem,
+            needs_approvals,
+        });
+    }
+    Ok(Ending { release: name(context, &context.release.0), environments, arrived, failed })
+}
