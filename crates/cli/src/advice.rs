@@ -72,6 +72,15 @@ fn for_pipeline_error(error: &PipelineError) -> Option<String> {
                  the pipeline"
             ));
         }
+        E::FileChanged(_) => {
+            "restore the file, and deliver the new one under another path. To start the servers with the file as it is, \
+             run `vaultyard up --detach`"
+        }
+        E::WasRolledBack(release, environment) => {
+            return Some(format!(
+                "to try it again, make it the newest release and run `vaultyard promote {release} {environment}`"
+            ));
+        }
         E::Abandoned(name) => {
             return Some(format!(
                 "if you renamed it, add `renamedFrom: {name}` to the environment; to stop managing it, add \

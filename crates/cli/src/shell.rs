@@ -36,13 +36,14 @@ impl SameCluster {
         if variable("VAULTYARD_TARGET").as_deref().unwrap_or("local") != target {
             options.push(("--target", target.to_owned()));
         }
-        if common.target == Target::Kubernetes {
-            let kubernetes = &common.kubernetes;
-            let file = kubernetes.kubeconfig.as_deref().map(|file| file.display().to_string());
-            options.extend(file.map(|file| ("--kubeconfig", file)));
-            options.extend(kubernetes.context.clone().map(|name| ("--context", name)));
-            options.extend(kubernetes.namespace.clone().map(|name| ("--namespace", name)));
-        }
+        // A pipeline uses these without `--target`.
+        let kubernetes = &common.kubernetes;
+        let file = kubernetes.kubeconfig.as_deref().map(|file| file.display().to_string());
+        options.extend(file.map(|file| ("--kubeconfig", file)));
+        options.extend(kubernetes.context.clone().map(|name| ("--context", name)));
+        let namespace =
+            kubernetes.namespace.clone().filter(|_| common.target == Target::Kubernetes);
+        options.extend(namespace.map(|name| ("--namespace", name)));
         let pipeline = Some(common.pipeline.display().to_string()).filter(|it| it != PIPELINE);
         options.extend(pipeline.map(|file| ("--pipeline", file)));
         options.extend(common.environment.clone().map(|name| ("--environment", name)));

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use jiff::{SignedDuration, Timestamp};
-use vaultyard_delivery::approval::{FORMAT, Signed, Statement, Vote, judge};
+use vaultyard_delivery::approval::{FORMAT, Refusal, Refused, Signed, Statement, Vote, judge};
 use vaultyard_delivery::canonical::Digest;
 use vaultyard_delivery::log::EnvironmentState;
 use vaultyard_delivery::protection::maintenance;
@@ -142,6 +142,10 @@ impl Folder {
         if change(&self.state(environment)?) != ballot.change {
             return Err(refused(PipelineError::ChangedMeanwhile(environment.clone())));
         }
+        let rejections = match subject {
+            Subject::Release(release, _) => self.tally(environment, release, now)?.rejections,
+            Subject::Maintenance => Vec::new(),
+        };
         for (digest, signed) in digests.iter().zip(signed) {
             let (authors, at) = match subject {
                 // An author may reject, and a rejection counts whatever its date.
@@ -152,7 +156,11 @@ impl Folder {
             };
             let alone = std::slice::from_ref(signed);
             let judged = judge(digest, environment.as_str(), authors, policy, alone, at);
-            if let Some(refusal) = judged.refused.into_iter().next() {
+            // An author's approval never counts, but it lifts that author's rejection.
+            let lifts = |it: &Refused| {
+                it.why == Refusal::Author && rejections.iter().any(|by| by.principal == it.who)
+            };
+            if let Some(refusal) = judged.refused.into_iter().find(|it| !lifts(it)) {
                 return Err(refused(PipelineError::DoesNotCount(refusal)));
             }
         }

@@ -53,6 +53,28 @@ impl Folder {
     pub(crate) async fn synchronise(&self) -> Result<(), Failure> {
         let Some(bucket) = self.bucket.as_deref() else { return Ok(()) };
         let _lock = self.wait_for(LOCK).await?;
+        let there = self.synchronise_files(bucket).await?;
+        let logged = there.iter().filter_map(|it| it.strip_prefix("log-")?.split('.').next());
+        let mut environments = self.environments()?;
+        environments.extend(logged.filter_map(|name| ClusterName::new(name).ok()));
+        for environment in &environments {
+            self.synchronise_log(bucket, environment, &there).await?;
+        }
+        Ok(())
+    }
+
+    /// Fetches the votes that were cast during a delivery. The logs are left alone, so that a concurrent delivery is
+    /// still detected.
+    pub(crate) async fn fetch_votes(&self) -> Result<(), Failure> {
+        let Some(bucket) = self.bucket.as_deref() else { return Ok(()) };
+        self.synchronise_files(bucket).await.map(drop)
+    }
+
+    /// Synchronises releases and approvals, and returns the names of all objects.
+    async fn synchronise_files(
+        &self,
+        bucket: &dyn SnapshotStore,
+    ) -> Result<BTreeSet<String>, Failure> {
         let there: BTreeSet<_> =
             bucket.list().await.map_err(failed)?.into_iter().map(|it| it.name).collect();
         for kind in [RELEASES, APPROVALS] {
@@ -68,13 +90,7 @@ impl Folder {
                 };
             }
         }
-        let logged = there.iter().filter_map(|it| it.strip_prefix("log-")?.split('.').next());
-        let mut environments = self.environments()?;
-        environments.extend(logged.filter_map(|name| ClusterName::new(name).ok()));
-        for environment in &environments {
-            self.synchronise_log(bucket, environment, &there).await?;
-        }
-        Ok(())
+        Ok(there)
     }
 
     async fn synchronise_log(

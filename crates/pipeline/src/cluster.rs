@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use vaultyard_admin::images::ImageOptions;
+use vaultyard_admin::kubernetes::connect;
 use vaultyard_admin::{ApplyRequest, ClusterAdmin, KubernetesLocation, Location, Takeover};
 use vaultyard_delivery::canonical::Digest;
 use vaultyard_delivery::identity::Place;
@@ -85,7 +86,10 @@ impl DeliveryContext<'_> {
             return Ok(named.cloned());
         }
         Ok(match self.folder.state(environment)?.identity.map(|identity| identity.place) {
-            Some(Place::Kubernetes { context, .. }) => context,
+            // Another user, or a pod, may reach the same cluster without that context.
+            Some(Place::Kubernetes { context, .. }) => {
+                context.filter(|it| connect::has_context(it))
+            }
             _ => None,
         })
     }

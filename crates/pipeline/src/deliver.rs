@@ -61,6 +61,7 @@ async fn advance(
         notify::send_pending(context).await;
         clear_away(context, sightings).await?;
         failed.extend(failed_release::decide(context).await?);
+        context.folder.fetch_votes().await?;
         let (stages, _) = survey::stages(context, &healths)?;
         let Some(stage) = first_step(&stages) else { break stages };
         if let Next::Recheck(environment) = &stage.next {

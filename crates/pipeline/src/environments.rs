@@ -3,8 +3,9 @@
 use std::collections::BTreeSet;
 
 use vaultyard_delivery::log::Event;
+use vaultyard_delivery::release::Release;
 use vaultyard_model::ClusterName;
-use vaultyard_model::pipeline::Pipeline;
+use vaultyard_model::pipeline::{Environment, Pipeline};
 use vaultyard_runtime::failure::{Failure, bad_input};
 
 use crate::{Folder, PipelineError};
@@ -43,9 +44,13 @@ impl Folder {
         let mut all = Vec::new();
         for environment in pipeline.environments.iter().filter(|it| it.rehearsal.is_none()) {
             let (name, state) = (&environment.name, self.state(&environment.name)?);
-            let accepted = state.accepted.map(|digest| self.release(&digest)).transpose()?;
-            let before = state.identity.map(|identity| !identity.place.is_local());
-            let before = before.or(accepted.map(|it| it.images_of(name.as_str()).is_some()));
+            let last = state.accepted.or(state.change.proposal.map(|(digest, _)| digest));
+            let last = last.map(|digest| self.release(&digest)).transpose()?;
+            // A location that was declared and no longer is has been given up.
+            let declarations = last.iter().flat_map(|release| self.declarations(release, name));
+            let was_declared = declarations.into_iter().any(|it| it.kubernetes.is_some());
+            let before =
+                last.map(|it| it.images_of(name.as_str()).is_some()).filter(|_| !was_declared);
             by_default |= environment.kubernetes.is_none() && before == Some(true) && !is_mixed;
             all.push((
                 name,
@@ -81,11 +86,37 @@ impl Folder {
             }
         }
         for name in self.undeclared(pipeline)? {
-            if !pipeline.removed.contains(&name) && !self.state(&name)?.removed {
+            let state = self.state(&name)?;
+            // An earlier version let the pipeline drop an environment without a word.
+            let is_in = |release: &Release| {
+                let mut all = release.environments.iter();
+                all.any(|(own, it)| {
+                    own == name.as_str() || it.renamed_from.as_deref() == Some(name.as_str())
+                })
+            };
+            let was_dropped = state.change.proposal.is_none()
+                && self.newest(pipeline)?.is_some_and(|(_, newest)| !is_in(&newest));
+            if !pipeline.removed.contains(&name) && !state.removed && !was_dropped {
                 return Err(bad_input(PipelineError::Abandoned(name)));
             }
         }
         Ok(())
+    }
+
+    /// Returns what a release's pipeline declares for an environment, under any of its names.
+    pub(crate) fn declarations(
+        &self,
+        release: &Release,
+        environment: &ClusterName,
+    ) -> Vec<Environment> {
+        let definition = release.definition.as_ref().map(ToString::to_string).unwrap_or_default();
+        let (pipeline, names) =
+            (vaultyard_manifest::pipeline("the release", definition), self.lineage(environment));
+        pipeline
+            .into_iter()
+            .flat_map(|it| it.environments)
+            .filter(|it| names.contains(&&it.name))
+            .collect()
     }
 
     /// Returns the names under which a release was accepted.

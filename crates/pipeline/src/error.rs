@@ -103,8 +103,16 @@ pub enum PipelineError {
     #[error("cannot use the name {0}: it is the previous name of {1}; choose another name")]
     NameReused(ClusterName, ClusterName),
     /// A file that the servers run is not the one in the release.
-    #[error("cannot run {}: it is missing or differs from the file in the release; restore it, or deliver a release with the new file", .0.display())]
+    #[error("cannot run {}: it is missing or differs from the file in the release", .0.display())]
     FileChanged(PathBuf),
+    /// A check's script is not the one in the release.
+    #[error(
+        "cannot run the release's checks: {0} is missing or differs from the file in the release; check out its commit"
+    )]
+    ScriptChanged(String),
+    /// A rollback must not undo another one without the gates.
+    #[error("cannot roll back to {0}: it has failed or was rolled back in {1}")]
+    WasRolledBack(String, ClusterName),
     /// What the user confirmed is out of date.
     #[error("{0} has changed since the plan was shown; run the command again")]
     ChangedMeanwhile(ClusterName),

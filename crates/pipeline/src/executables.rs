@@ -41,13 +41,17 @@ pub(crate) fn of_checks(verification: &Verification, directory: &Path) -> Digest
     scripts.filter_map(|it| Some((it.clone(), digest(&directory.join(it)).ok()?))).collect()
 }
 
-/// Fails unless the files still have these digests.
+/// Returns the files that are missing or no longer have these digests. Relative paths start at `directory`.
+pub(crate) fn changed<'a>(files: &'a Digests, directory: &Path) -> Vec<&'a String> {
+    let differs =
+        |file: &str, expected| digest(&directory.join(file)).ok().as_ref() != Some(expected);
+    files.iter().filter(|(file, expected)| differs(file, expected)).map(|(file, _)| file).collect()
+}
+
+/// Fails unless the files that servers run still have these digests.
 pub(crate) fn verify(files: &Digests) -> Result<(), Failure> {
-    let is_intact = |file: &str, expected| digest(Path::new(file)).is_ok_and(|it| it == expected);
-    match files.iter().find(|(file, expected)| !is_intact(file, Digest::clone(expected))) {
-        Some((file, _)) => Err(failed(PipelineError::FileChanged(PathBuf::from(file)))),
-        None => Ok(()),
-    }
+    let changed = changed(files, Path::new("")).pop();
+    changed.map_or(Ok(()), |file| Err(failed(PipelineError::FileChanged(PathBuf::from(file)))))
 }
 
 /// Returns whether a file has another content in the second release.

@@ -39,6 +39,8 @@ pub(crate) const APPROVALS: &str = "approvals";
 /// The state directory of a pipeline.
 pub struct Folder {
     root: PathBuf,
+    /// The directory of the pipeline file, in which the commands of checks run.
+    pub checkout: PathBuf,
     /// The file with the key that signs the logs, and the trusted signers.
     pub(crate) signing: Option<(PathBuf, Approvers)>,
     /// Where releases, approvals and logs are written first.
@@ -77,8 +79,9 @@ impl Folder {
         };
         let signing = pipeline.signing.as_ref().map(signing).transpose()?;
         let bucket = pipeline.store.as_ref().and_then(key_store::for_snapshots);
+        let checkout = std::path::absolute(file).map_err(cannot("find", file))?.with_file_name("");
         let (renames, preview) = Default::default();
-        let mut folder = Self { root, signing, bucket, renames, preview };
+        let mut folder = Self { root, checkout, signing, bucket, renames, preview };
         folder.synchronise().await?;
         folder.renames = folder.read_renames(pipeline)?;
         Ok(folder)

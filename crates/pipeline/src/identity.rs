@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use vaultyard_admin::{Location, Observation};
 use vaultyard_delivery::identity::{self, Identity};
-use vaultyard_delivery::log::{EnvironmentState, Event};
+use vaultyard_delivery::log::{EnvironmentState, Event, Proposal};
 use vaultyard_delivery::release::Images;
 use vaultyard_model::ClusterName;
 use vaultyard_runtime::failure::{Failure, Kind, bad_input, failed};
@@ -69,10 +69,7 @@ pub(crate) async fn find(
         Err(unreachable) => return Ok(Err(unreachable)),
     };
     let (found, state) = (&observation.identity, context.folder.state(environment)?);
-    let proposal = state.change.proposal.as_ref().map(|(_, proposal)| proposal);
-    let proposal = proposal.filter(|it| it.content == context.release.0);
-    let proposal = proposal.or(state.change.proposal_of(&context.release.0));
-    if let Some(destination) = proposal.and_then(|it| it.destination.as_ref()) {
+    if let Some(destination) = proposal(context, &state).and_then(|it| it.destination.as_ref()) {
         return match destination.place.is_same_site(&found.place) {
             true => Ok(Ok(Sighting { observation, moves: true })),
             false => Err(other_cluster(environment, Some(destination), found)),
@@ -104,6 +101,15 @@ pub(crate) async fn require(
     }
 }
 
+/// Returns the proposal of `context.release`, which may still lack its verdicts.
+fn proposal<'a>(
+    context: &DeliveryContext<'_>,
+    state: &'a EnvironmentState,
+) -> Option<&'a Proposal> {
+    let (digest, proposal) = state.change.proposal.as_ref()?;
+    [digest, &proposal.content].contains(&&context.release.0).then_some(proposal)
+}
+
 fn is_expected(
     context: &DeliveryContext<'_>,
     environment: &ClusterName,
@@ -116,8 +122,9 @@ fn is_expected(
         None => true,
         // There is no cluster yet. Only a place that depends on who runs the command must stay the same.
         Some(Identity { place, .. }) => {
-            let is_declared =
-                context.declaration(environment).is_some_and(|it| it.kubernetes.is_some());
+            let declared = context.declaration(environment).and_then(|it| it.kubernetes.as_ref());
+            let is_new = proposal(context, state).is_none();
+            let is_declared = declared.is_some_and(|it| it.context.is_some() || is_new);
             let is_shared = context.folder.bucket.is_some() && found.place.is_local();
             is_declared || place.is_same_site(&found.place) || (place.is_local() && !is_shared)
         }

@@ -8,7 +8,7 @@ use vaultyard_delivery::protection::maintenance;
 use vaultyard_model::ClusterName;
 use vaultyard_runtime::failure::{Failure, bad_input, refused};
 
-use crate::{DeliveryContext, PipelineError, identity, notify};
+use crate::{DeliveryContext, PipelineError, executables, identity, notify};
 
 /// The person who promotes or rolls back a release.
 pub struct Operator {
@@ -87,6 +87,9 @@ pub async fn promote(
     let DeliveryContext { folder, release, .. } = context;
     let (_lock, state) = (folder.lock()?, folder.state(environment)?);
     folder.refuse_superseded(release)?;
+    if let Some(script) = executables::changed(&release.1.scripts, &folder.checkout).pop() {
+        return Err(bad_input(PipelineError::ScriptChanged(script.clone())));
+    }
     if exception && folder.policy(environment, &state, Some(&release.1))?.is_some() {
         let release = crate::context::name(context, &release.0);
         return Err(refused(PipelineError::ExceptionNeedsApprovals(release, environment.clone())));

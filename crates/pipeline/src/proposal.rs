@@ -7,7 +7,7 @@ use vaultyard_model::ClusterName;
 use vaultyard_runtime::failure::{Failure, bad_input};
 
 use crate::identity::Sightings;
-use crate::{Checkout, DeliveryContext, PipelineError, Since};
+use crate::{Checkout, DeliveryContext, Folder, PipelineError, Since};
 
 /// Proposes `context.release`, which was built from files with the digest `content`, unless it is the newest already.
 pub(crate) async fn propose(
@@ -61,7 +61,7 @@ fn source(
     let (digest, release) = &context.release;
     let previous = state.change.proposal.as_ref().map(|(_, proposal)| &proposal.source);
     let base = previous.filter(|it| !it.shallow).or(state.change.next_base());
-    let (committers, is_complete) = checkout.authors(since(context, state, base)?.as_ref());
+    let (committers, is_complete) = checkout.authors(context.folder.since(state, base)?.as_ref());
     let mut source = Source { shallow: !is_complete, ..checkout.source() };
     // The release predates this version of Vaultyard, so the user who runs it did not necessarily write it.
     if let Some(author) = release.author.as_ref().filter(|_| previous.is_none()) {
@@ -94,21 +94,26 @@ fn update(
     }
     // `--author` is ignored: the user who runs a job again has changed nothing.
     let (authors, _) =
-        checkout.authors(since(context, state, state.change.base.as_ref())?.as_ref());
+        checkout.authors(context.folder.since(state, state.change.base.as_ref())?.as_ref());
     Ok(Some(Event::SourceUpdated { source: Source { authors, ..source } }))
 }
 
-/// Returns where the search for authors ends. For a release of an earlier version, only its date is known.
-fn since(
-    context: &DeliveryContext<'_>,
-    state: &EnvironmentState,
-    base: Option<&Source>,
-) -> Result<Option<Since>, Failure> {
-    Ok(match (base, &state.accepted) {
-        (Some(base), _) => Some(base.into()),
-        (None, Some(accepted)) => {
-            context.folder.first_seen(accepted)?.map(|at| Since { commit: None, at })
-        }
-        (None, None) => None,
-    })
+impl Folder {
+    /// Returns where the search for authors ends: at `base`, or at the date of a release of an earlier version.
+    ///
+    /// # Errors
+    /// A log is unreadable.
+    pub fn since(
+        &self,
+        state: &EnvironmentState,
+        base: Option<&Source>,
+    ) -> Result<Option<Since>, Failure> {
+        Ok(match (base, &state.accepted) {
+            (Some(base), _) => Some(base.into()),
+            (None, Some(accepted)) => {
+                self.first_seen(accepted)?.map(|at| Since { commit: None, at })
+            }
+            (None, None) => None,
+        })
+    }
 }

@@ -86,8 +86,8 @@ async fn accept(
     digest: &Digest,
 ) -> Result<(), Failure> {
     let state = context.folder.state(environment)?;
-    let moves = state.change.proposal_of(digest).is_some_and(|it| it.destination.is_some());
-    if !moves && state.interrupted.is_some_and(|it| it.release == *digest) {
+    let destination = state.change.proposal_of(digest).and_then(|it| it.destination.clone());
+    if destination.is_none() && state.interrupted.is_some_and(|it| it.release == *digest) {
         return Ok(());
     }
     let (approvals, exception) = approvals(context, environment)?;
@@ -95,8 +95,8 @@ async fn accept(
         let exception = exception || state.change.promoted.get(digest) == Some(&true);
         context.note(environment, digest, Event::Accepted { approvals, exception }).await?;
     }
-    if moves {
-        context.note(environment, digest, Event::Moved).await?;
+    if let Some(destination) = destination {
+        context.note(environment, digest, Event::Moved(destination)).await?;
     }
     Ok(())
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use vaultyard_delivery::course::{Health, Next, Situation, Stage, has_arrived, next_steps};
+use vaultyard_delivery::course::{Health, Next, Situation, Stage, Why, has_arrived, next_steps};
 use vaultyard_delivery::identity::Place;
 use vaultyard_model::ClusterName;
 use vaultyard_runtime::failure::Failure;
@@ -50,8 +50,7 @@ pub struct EnvironmentReport {
 /// # Errors
 /// A log or a release is unreadable.
 pub async fn survey(context: &DeliveryContext<'_>) -> Result<Ending, Failure> {
-    let healths = assess(context, &find_all(context).await)?;
-    ending(context, &healths, Vec::new(), async |stage| {
+    observed(context, &find_all(context).await, async |stage, _| {
         context.folder.plan(&context.release, &stage.environment, context.clock.now())
     })
     .await
@@ -75,13 +74,32 @@ pub async fn preview(
     let context = &DeliveryContext { release, ..*context };
     proposal::propose(context, content, checkout, &sightings).await?;
     record_places(context, &sightings).await?;
-    let healths = assess(context, &sightings)?;
-    ending(context, &healths, Vec::new(), async |stage| {
-        let is_unreachable =
-            matches!(healths.get(&stage.environment), Some(Health::Unreachable(_)));
-        plan::for_environment(context, &stage.environment, !is_unreachable, &mut inventories).await
+    observed(context, &sightings, async |stage, is_reachable| {
+        plan::for_environment(context, &stage.environment, is_reachable, &mut inventories).await
     })
     .await
+}
+
+/// Builds a report from these sightings. Approvers may be unable to reach a cluster, so its log then says what waits.
+async fn observed(
+    context: &DeliveryContext<'_>,
+    sightings: &Sightings,
+    mut plan: impl AsyncFnMut(&Stage, bool) -> Result<Plan, Failure>,
+) -> Result<Ending, Failure> {
+    let mut healths = Healths::new();
+    for (name, sighting) in sightings.iter().filter(|(_, sighting)| sighting.is_ok()) {
+        healths.insert(name.clone(), health::assess(context, name, sighting)?);
+    }
+    let plan = async |stage: &Stage| plan(stage, healths.contains_key(&stage.environment)).await;
+    let mut ending = ending(context, &healths, Vec::new(), plan).await?;
+    for EnvironmentReport { stage, problem, .. } in &mut ending.environments {
+        let Some(Err(why)) = sightings.get(&stage.environment) else { continue };
+        (*problem, ending.arrived) = (Some(why.clone()), false);
+        if stage.next == Next::Done {
+            stage.next = Next::Wait(Why::Unobserved(why.clone()));
+        }
+    }
+    Ok(ending)
 }
 
 /// Logs the clusters that were found, unless the environment still has to move there.
@@ -105,12 +123,6 @@ async fn find_all(context: &DeliveryContext<'_>) -> Sightings {
         sightings.insert(name.clone(), found.unwrap_or_else(|it| Err(it.message().to_owned())));
     }
     sightings
-}
-
-fn assess(context: &DeliveryContext<'_>, sightings: &Sightings) -> Result<Healths, Failure> {
-    let each =
-        sightings.iter().map(|(name, it)| Ok((name.clone(), health::assess(context, name, it)?)));
-    each.collect()
 }
 
 /// Returns the next step for each environment, and what it follows from.

@@ -8,10 +8,10 @@ use vaultyard_model::ClusterName;
 use vaultyard_model::verification::{Check, ExpectedAnswer, Probe, Verification};
 use vaultyard_runtime::failure::Failure;
 
-use crate::Clusters;
 use crate::cluster::Cluster;
 use crate::documents::rehearsal_of;
 use crate::files::checks;
+use crate::{Clusters, executables};
 
 /// How long to wait for the first response.
 pub(crate) const SERVED: Duration = Duration::from_secs(120);
@@ -36,7 +36,20 @@ impl<'a> Client<'a> {
         // Requests may still be held after a change. That must not count against the declared checks.
         let checks =
             std::iter::once(answers()).chain(declared.into_iter().flat_map(|it| it.checks));
-        let verification = Verification { checks: checks.collect() };
+        // An earlier release's script may have been replaced by one that is broken or not approved.
+        let replaced = executables::changed(&release.scripts, &context.folder.checkout);
+        let may_run = |check: &Check| {
+            let Probe::Command(words) = &check.probe else { return true };
+            let script = words.iter().find(|word| replaced.contains(word));
+            let skipped = |script| {
+                format!(
+                    "skipping the check {:?}: {script} has changed since that release",
+                    check.name
+                )
+            };
+            script.inspect(|script| cluster.progress.warn(skipped(*script))).is_none()
+        };
+        let verification = Verification { checks: checks.filter(may_run).collect() };
         let endpoint = cluster.admin.endpoint().await?;
         Ok(Self { clusters: context.clusters, environment, endpoint, verification })
     }

@@ -156,6 +156,11 @@ impl Api {
         Self::with(config)
     }
 
+    /// Returns the names of the contexts in these kubeconfig files; none if they cannot be read.
+    pub fn contexts(paths: &[PathBuf]) -> Vec<String> {
+        read(paths).into_iter().flat_map(|it| it.contexts).map(|context| context.name).collect()
+    }
+
     /// Creates an in-cluster client with the pod's service account.
     ///
     /// # Errors

@@ -66,6 +66,11 @@ fn is_too_old(version: &str) -> bool {
     matches!((parts.next().flatten(), parts.next().flatten()), (Some(1), Some(minor)) if minor < OLDEST)
 }
 
+/// Returns whether the default kubeconfig has this context.
+pub fn has_context(name: &str) -> bool {
+    Api::contexts(&kubeconfigs()).iter().any(|context| context == name)
+}
+
 /// Returns the kubeconfig paths that kubectl uses.
 fn kubeconfigs() -> Vec<PathBuf> {
     match system::variable("KUBECONFIG") {

@@ -127,7 +127,11 @@ pub(super) async fn down(common: &Common) -> Result<ExitCode, Failure> {
 
 /// Loads the pipeline and opens its state directory.
 async fn known(common: &Common) -> Result<(Pipeline, Folder), Failure> {
-    let pipeline = vaultyard_pipeline::pipeline(&common.pipeline)?;
+    let mut pipeline = vaultyard_pipeline::pipeline(&common.pipeline)?;
+    // A cluster's identity is verified, so a command for one environment may reach it through another context.
+    if common.kubernetes.context.is_some() {
+        pipeline.environments.iter_mut().for_each(|it| it.kubernetes = None);
+    }
     let folder = Folder::open(common.state.as_deref(), &pipeline, &common.pipeline).await?;
     Ok((pipeline, folder))
 }
@@ -189,7 +193,7 @@ async fn with_context<T>(
         let progress =
             &Progress::to(Pasteable(SameCluster::new(common, system::variable), progress.clone()));
         let (clusters, clock) =
-            (&RealClusters { directory: directory(&common.pipeline) }, &SystemClock);
+            (&RealClusters { directory: folder.checkout.clone() }, &SystemClock);
         interruptible(work(&DeliveryContext {
             folder,
             pipeline,

@@ -25,6 +25,9 @@ pub enum Why {
     /// Its cluster is not healthy.
     #[error("is not healthy: {0}")]
     Unhealthy(String),
+    /// Its log has the release, but its cluster cannot be observed from here.
+    #[error("had the release, but cannot be observed: {0}")]
+    Unobserved(String),
     /// The environment to rehearse cannot be copied.
     #[error("cannot copy {environment}: {reason}")]
     Original {

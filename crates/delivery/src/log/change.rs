@@ -80,7 +80,7 @@ impl Change {
                 self.promoted.retain(|promoted, _| promoted == release);
                 (self.is_settled, self.is_accepted) = (true, true);
             }
-            (Event::Moved, _) => {
+            (Event::Moved(_), _) => {
                 self.proposal.iter_mut().for_each(|(_, proposal)| proposal.destination = None);
             }
             (Event::Promoted { exception, .. }, Some(release)) => {

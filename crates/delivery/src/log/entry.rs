@@ -59,8 +59,8 @@ pub enum Event {
     },
     /// The environment is this cluster.
     Located(Identity),
-    /// The environment left its cluster for the proposal's destination.
-    Moved,
+    /// The environment left its cluster for this place.
+    Moved(Identity),
     /// The pipeline no longer manages the environment.
     Removed {
         /// The approvals; empty if none are required.

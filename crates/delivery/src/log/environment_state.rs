@@ -131,8 +131,13 @@ impl EnvironmentState {
             (Event::Unhealthy { reason }, _) => self.unhealthy = Some(reason.clone()),
             (Event::Removed { .. }, _) => self.removed = true,
             (Event::Proposed(_), _) => self.removed = false,
-            (Event::Destroyed | Event::Moved, _) => {
+            (Event::Destroyed, _) => {
                 self.leave_cluster();
+                good.clear();
+            }
+            (Event::Moved(destination), _) => {
+                self.leave_cluster();
+                self.identity = Some(destination.clone());
                 good.clear();
             }
             (Event::RolledBack { to, reason, by, .. }, left) => {

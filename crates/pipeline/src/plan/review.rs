@@ -110,10 +110,6 @@ impl Folder {
     }
 
     fn freezes(&self, release: &Release, environment: &ClusterName) -> Vec<Freeze> {
-        let definition = release.definition.as_ref().map(ToString::to_string).unwrap_or_default();
-        let pipeline = vaultyard_manifest::pipeline("the release", definition);
-        let (all, names) =
-            (pipeline.into_iter().flat_map(|it| it.environments), self.lineage(environment));
-        all.filter(|it| names.contains(&&it.name)).flat_map(|it| it.freezes).collect()
+        self.declarations(release, environment).into_iter().flat_map(|it| it.freezes).collect()
     }
 }

@@ -93,3 +93,28 @@ async fn a_rejection_blocks_until_the_same_person_approves_even_if_the_clock_goe
     assert!(matches!(last_step(&fixture.deliver().await), Next::Wait(Why::Rejected { .. })));
     assert!(fixture.approve().await.arrived);
 }
+
+#[tokio::test]
+async fn an_author_can_lift_their_rejection_without_approving() {
+    let fixture = Fixture::new(PROTECTED);
+    fixture.release("2.7.2").await;
+    for vote in [Vote::Rejection, Vote::Approval] {
+        fixture.vote_at(0, "ann", vote).await.unwrap();
+    }
+    assert!(needs_approval(&fixture.deliver().await) && fixture.approve().await.arrived);
+}
+
+#[tokio::test]
+async fn a_rollback_cannot_return_to_the_release_that_it_left() {
+    let fixture = Fixture::new(TWO);
+    for version in ["2.7.1", "2.7.2"] {
+        fixture.release(version).await;
+    }
+    fixture.roll_back(false).await.unwrap();
+    let forward = fixture.at(1, async |context, _| {
+        let left = Some(context.release.0.clone());
+        roll_back(context, &fixture::named("production"), left, Data::Keep, fixture::operator())
+            .await
+    });
+    assert!(forward.await.unwrap_err().message().contains("was rolled back"));
+}

@@ -34,7 +34,7 @@ fn checks(password: &str, address: &str, outside: &Outside) -> String {
             format!("{path} in {environment}"),
             json!({"path": path, "expect": {"status": status}}),
         );
-        json!({"name": name, "login": login, "environments": [environment], "request": request})
+        json!({"name": name, "login": login, "environments": [environment], "inRehearsal": false, "request": request})
     };
     let dns = json!({"name": "vault.vault.test", "server": format!("{address}:8053"), "network": format!("{address}/32")});
     let metric = json!({"name": "go_goroutines", "minimum": 1, "maximum": 100_000});

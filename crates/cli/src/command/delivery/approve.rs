@@ -7,7 +7,7 @@ use std::time::Duration;
 use vaultyard_delivery::approval::Vote;
 use vaultyard_delivery::canonical::Digest;
 use vaultyard_model::port::clock::Clock;
-use vaultyard_pipeline::{Ballot, Checkout, Folder, Since, Subject, pipeline_of};
+use vaultyard_pipeline::{Ballot, Checkout, Folder, Subject, pipeline_of};
 use vaultyard_runtime::failure::{Failure, Kind};
 use vaultyard_runtime::system::{self, SystemClock};
 
@@ -114,7 +114,8 @@ async fn hidden_authors(
     digest: &Digest,
 ) -> Vec<String> {
     let authors = async {
-        let change = folder.state(&ballot.environment).ok()?.change;
+        let state = folder.state(&ballot.environment).ok()?;
+        let change = &state.change;
         let commit =
             Some(&change.proposal_of(digest)?.source).filter(|it| it.shallow)?.commit.as_ref()?;
         let images =
@@ -123,7 +124,7 @@ async fn hidden_authors(
             deliver::read(common, &common.pipeline, images.unzip().into()).await.ok()?;
         let checkout = Git::open(&common.pipeline, &files, None, true).at(commit)?;
         let (authors, is_complete) =
-            checkout.authors(change.base.as_ref().map(Since::from).as_ref());
+            checkout.authors(folder.since(&state, change.base.as_ref()).ok()?.as_ref());
         is_complete.then_some(authors)
     };
     authors.await.into_iter().flatten().collect()

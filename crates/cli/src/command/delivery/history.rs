@@ -84,7 +84,7 @@ fn words(event: &Event) -> String {
             Some(id) => format!("is the cluster {id} in {}", identity.place),
             None => format!("belongs in {}", identity.place),
         },
-        Event::Moved => "left its cluster".to_owned(),
+        Event::Moved(destination) => format!("moved to {}", destination.place),
         Event::Removed { approvals } if approvals.is_empty() => "removed".to_owned(),
         Event::Removed { approvals } => format!("removed, {}", approved(approvals)),
         Event::Unhealthy { reason } => format!("not healthy: {reason}"),

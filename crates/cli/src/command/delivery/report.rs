@@ -89,7 +89,7 @@ impl Row {
 
     fn state(&self) -> String {
         printable(&match self.problem.as_ref().filter(|it| !self.message.contains(*it)) {
-            Some(problem) => format!("{}; is not healthy: {problem}", self.message),
+            Some(problem) => format!("{}; problem: {problem}", self.message),
             None => self.message.clone(),
         })
     }
@@ -190,6 +190,7 @@ fn choices(release: &str, report: &EnvironmentReport) -> Option<String> {
         Next::Wait(Why::VerificationFailed { .. } | Why::RolledBack { .. }) => {
             retry(release, environment.as_str())
         }
+        Next::Wait(Why::Unobserved(_)) => return None,
         _ if report.problem.is_some() => format!(
             "run `vaultyard status --environment {environment}` for details; `vaultyard deliver` tries again"
         ),

@@ -46,7 +46,7 @@ pub(crate) async fn environment(
     );
     let is_offline = matches!(command, Command::Render(_));
     let (mut file, mut images) = inputs(command);
-    let (mut pipeline, folder) = known(common).await?;
+    let (pipeline, folder) = known(common).await?;
     let environment = &folder.environment_named(&pipeline, name)?;
     let release = match folder.running(environment) {
         running if uses_files && pipeline.environments.iter().any(|it| it.name == *environment) => {
@@ -61,10 +61,6 @@ pub(crate) async fn environment(
         }
         running => running?,
     };
-    // The cluster's identity is verified, so a user may reach it through a context with another name.
-    if common.kubernetes.context.is_some() {
-        pipeline.environments.iter_mut().for_each(|it| it.kubernetes = None);
-    }
     let subject = (&pipeline, &folder, release);
     let selected = with_context(common, ImageOptions::default(), subject, async |context| {
         select(context, environment, !is_offline).await
