@@ -99,8 +99,8 @@ impl ClusterAdmin for Local {
         Ok(Status { snapshots, ..status })
     }
 
-    async fn observe(&self, _: &Cluster) -> Result<Observation> {
-        observe::observe(self).await
+    async fn observe(&self, cluster: &Cluster) -> Result<Observation> {
+        observe::observe(self, cluster).await
     }
 
     async fn declared(&self) -> Result<Declared> {

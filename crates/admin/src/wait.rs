@@ -7,6 +7,7 @@ use vaultyard_runtime::failure::{Failure, Kind};
 use vaultyard_runtime::progress::Progress;
 
 use crate::Result;
+use crate::location::no_leader;
 
 /// Reports the statuses that `next` returns until one is `Ready` and passes `is_current`, which sees every status.
 ///
@@ -30,6 +31,19 @@ pub(crate) async fn until_ready(
     };
     let ready = tokio::time::timeout(timeout, ready).await;
     ready.unwrap_or_else(|_| Err(not_ready(timeout, &reason).hint(hint)))
+}
+
+/// Returns the leader of a rehearsal's original. A leader change there must not count as a failure of the release.
+pub(crate) async fn until_leader(status: impl AsyncFn() -> Result<Status>) -> Result<String> {
+    let leader = async {
+        loop {
+            if let Some(leader) = status().await?.leader() {
+                return Ok(leader.to_owned());
+            }
+            tokio::time::sleep(Duration::from_millis(500)).await;
+        }
+    };
+    tokio::time::timeout(Duration::from_secs(60), leader).await.unwrap_or_else(|_| Err(no_leader()))
 }
 
 /// Returns the error for a timeout.

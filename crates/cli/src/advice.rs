@@ -65,7 +65,15 @@ fn for_pipeline_error(error: &PipelineError) -> Option<String> {
                  revert the files and deliver them"
             ));
         }
-        E::OtherCluster { environment, id, .. } => {
+        E::OtherCluster { id: None, .. } => {
+            "nothing was changed; run the command on the machine or with the context that has this cluster"
+        }
+        E::NothingBefore(environment) => {
+            return Some(format!(
+                "if `vaultyard history` shows a release that passed there, run `vaultyard rollback {environment} RELEASE`"
+            ));
+        }
+        E::OtherCluster { environment, id: Some(id), .. } => {
             return Some(format!(
                 "nothing was changed; run the command on the machine or with the context that has this cluster. If \
                  {environment} is meant to use another cluster or an empty one, add `replacesCluster: \"{id}\"` to it in \
@@ -107,13 +115,12 @@ fn for_pipeline_error(error: &PipelineError) -> Option<String> {
                 "run `vaultyard rollback {environment} --restore`; it asks for confirmation"
             ));
         }
-        E::NeedsMaintenance(environment) => {
+        E::NeedsMaintenance(environment) | E::NoMaintenance(environment, _) => {
             return Some(format!(
                 "run `vaultyard approve maintenance --environment {environment} --reason TEXT \
                  --valid-for 1h`, then `vaultyard maintenance {environment}`"
             ));
         }
-        E::NoMaintenance(..) => "run `vaultyard approve maintenance --reason TEXT --valid-for 1h`",
         E::Untrusted(_, Untrusted::Unsigned | Untrusted::Stranger(_)) => {
             "if you have just changed spec.signing or its signers, run `vaultyard history sign` to sign the logs as they are"
         }

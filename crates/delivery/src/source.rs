@@ -43,9 +43,9 @@ pub enum Ancestry {
     Ahead,
     /// It contains the commit, and no later change of the files.
     Same,
-    /// It has the commit on another branch, or had it before an amend or a rebase.
-    Diverged,
-    /// It precedes the commit, or has a complete history without it.
+    /// It had the commit before an amend or a rebase, and no branch has it now.
+    Rewritten,
+    /// It precedes the commit, is on another branch, or has a complete history without it.
     Behind,
     /// The history is too shallow to tell.
     Unknown,
@@ -66,7 +66,7 @@ impl Source {
             Ancestry::Ahead => true,
             Ancestry::Same if newest.dirty => edited_in_place || (self.dirty && !is_known),
             Ancestry::Same => self.dirty || !is_known,
-            Ancestry::Diverged => edited_in_place && own.at >= other.at,
+            Ancestry::Rewritten => edited_in_place && own.at >= other.at,
             Ancestry::Behind => false,
             Ancestry::Unknown if other.parents.contains(&own.id) => false,
             Ancestry::Unknown => own.at > other.at || (own.at == other.at && !is_known),
@@ -83,7 +83,7 @@ impl Source {
         recorded.commit.as_ref().is_none_or(|other| match ancestry {
             Ancestry::Ahead => true,
             Ancestry::Same => recorded.shallow,
-            Ancestry::Diverged | Ancestry::Behind => own.at > other.at,
+            Ancestry::Rewritten | Ancestry::Behind => own.at > other.at,
             Ancestry::Unknown => false,
         })
     }

@@ -90,8 +90,8 @@ pub enum PipelineError {
         expected: String,
         /// What was found.
         here: String,
-        /// The value for `replacesCluster`.
-        id: String,
+        /// The value for `replacesCluster`, if a delivery could use it.
+        id: Option<String>,
     },
     /// Two locations lead to one cluster.
     #[error("{0} and {1} are the same cluster; give {1} another location, or use renamedFrom")]
@@ -111,8 +111,11 @@ pub enum PipelineError {
     )]
     ScriptChanged(String),
     /// A rollback must not undo another one without the gates.
-    #[error("cannot roll back to {0}: it has failed or was rolled back in {1}")]
+    #[error("cannot roll back to {0}: it was rolled back in {1}")]
     WasRolledBack(String, ClusterName),
+    /// The pipeline's name has changed, and with it the default state directory.
+    #[error("cannot start a new pipeline: this file was delivered under another metadata.name, in {}; restore the name, or create {} if this is another pipeline", .0.display(), .1.display())]
+    PipelineRenamed(PathBuf, PathBuf),
     /// What the user confirmed is out of date.
     #[error("{0} has changed since the plan was shown; run the command again")]
     ChangedMeanwhile(ClusterName),

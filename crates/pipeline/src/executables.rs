@@ -11,7 +11,8 @@ use vaultyard_delivery::canonical::Digest;
 use vaultyard_model::Cluster;
 use vaultyard_model::cluster::Seal;
 use vaultyard_model::verification::{Probe, Verification};
-use vaultyard_runtime::failure::{Failure, failed};
+use vaultyard_runtime::error::RuntimeError;
+use vaultyard_runtime::failure::{Failure, bad_input, failed};
 
 use crate::PipelineError;
 
@@ -30,15 +31,26 @@ pub(crate) fn of_servers(cluster: &Cluster) -> Digests {
 }
 
 /// Returns the digests of the scripts in `directory` that these checks run, directly or through an interpreter.
-pub(crate) fn of_checks(verification: &Verification, directory: &Path) -> Digests {
+pub(crate) fn of_checks(verification: &Verification, directory: &Path) -> Result<Digests, Failure> {
+    let is_relative = |word: &String| Path::new(word).is_relative();
     let scripts = verification.checks.iter().filter_map(|check| match &check.probe {
-        Probe::Command(words) if words.first()?.starts_with('.') => words.first(),
-        Probe::Command(words) => words
-            .iter()
-            .find(|word| Path::new(word).is_relative() && directory.join(word).is_file()),
+        Probe::Command(words)
+            if words.first().is_some_and(|it| is_relative(it) && it.contains('/')) =>
+        {
+            words.first()
+        }
+        Probe::Command(words) => {
+            words.iter().skip(1).find(|it| is_relative(it) && directory.join(it).is_file())
+        }
         _ => None,
     });
-    scripts.filter_map(|it| Some((it.clone(), digest(&directory.join(it)).ok()?))).collect()
+    let read = |script: &String| {
+        let file = directory.join(script);
+        let digest =
+            digest(&file).map_err(|error| bad_input(RuntimeError::Unreadable { file, error }))?;
+        Ok((script.clone(), digest))
+    };
+    scripts.map(read).collect()
 }
 
 /// Returns the files that are missing or no longer have these digests. Relative paths start at `directory`.

@@ -90,7 +90,7 @@ impl PipelineFiles {
             all_would_run(&pipeline, checks.clone())?;
             for Environment { name, rehearsal, .. } in &pipeline.environments {
                 let own = checks.clone().for_environment(name, rehearsal.as_ref().map(|it| &it.of));
-                scripts.extend(executables::of_checks(&own, &beside(file, Path::new(""))));
+                scripts.extend(executables::of_checks(&own, &beside(file, Path::new("")))?);
             }
         }
         let overlays = permanent().filter_map(|it| it.overlay.as_deref());

@@ -66,7 +66,10 @@ impl Folder {
             Some(named) => std::path::absolute(named).map_err(cannot("find", named))?,
             None => {
                 let default = vaultyard_daemon::state::folder(None)?;
-                default.with_file_name("vaultyard-pipelines").join(pipeline.name.as_str())
+                let root =
+                    default.with_file_name("vaultyard-pipelines").join(pipeline.name.as_str());
+                refuse_renamed(&root, file)?;
+                root
             }
         };
         // After `eval "$(vaultyard env)"`, VAULTYARD_STATE names the directory of an environment.
@@ -167,4 +170,26 @@ impl Folder {
         let file = File::options().create(true).read(true).append(true).open(&path);
         Ok((file.map_err(cannot("open", &path))?, path))
     }
+}
+
+/// Refuses a new default directory if another one was used with the same file. The pipeline's name has changed then,
+/// and a delivery would create all environments again.
+fn refuse_renamed(root: &Path, file: &Path) -> Result<(), Failure> {
+    let (Some(all), Ok(file), false) = (root.parent(), std::path::absolute(file), root.exists())
+    else {
+        return Ok(());
+    };
+    for other in std::fs::read_dir(all).into_iter().flatten().flatten() {
+        let (checkout, signing, bucket, renames, preview) = Default::default();
+        let other = Folder { root: other.path(), checkout, signing, bucket, renames, preview };
+        if other
+            .last_proposal()
+            .ok()
+            .flatten()
+            .is_some_and(|(_, it)| Path::new(&it.source.path) == file)
+        {
+            return Err(bad_input(PipelineError::PipelineRenamed(other.root, root.to_owned())));
+        }
+    }
+    Ok(())
 }

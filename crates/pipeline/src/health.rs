@@ -105,7 +105,8 @@ pub(crate) async fn restore(
     if let Some(problem) = health.problem().map(str::to_owned) {
         note_unhealthy(context, environment, &problem).await?;
         if is_in_maintenance(&history, context.clock.now()) {
-            return Ok(health);
+            let why = format!("{problem}; nothing is restored during the maintenance");
+            return Ok(with_reason(&health, why));
         }
         if needs_repair {
             context
@@ -120,11 +121,7 @@ pub(crate) async fn restore(
                         "{problem}, and cannot be restored: {}",
                         context.report(environment, &failure)
                     );
-                    return Ok(if let Health::Down(_) = health {
-                        Health::Down(why)
-                    } else {
-                        Health::Degraded(why)
-                    });
+                    return Ok(with_reason(&health, why));
                 }
             }
             context.note(environment, running, Event::Restored).await?;
@@ -139,6 +136,10 @@ pub(crate) async fn restore(
         }
     }
     Ok(health)
+}
+
+fn with_reason(health: &Health, why: String) -> Health {
+    if let Health::Down(_) = health { Health::Down(why) } else { Health::Degraded(why) }
 }
 
 /// Observes a cluster until it is healthy, or for [`GRACE`].

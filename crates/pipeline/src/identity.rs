@@ -72,7 +72,7 @@ pub(crate) async fn find(
     if let Some(destination) = proposal(context, &state).and_then(|it| it.destination.as_ref()) {
         return match destination.place.is_same_site(&found.place) {
             true => Ok(Ok(Sighting { observation, moves: true })),
-            false => Err(other_cluster(environment, Some(destination), found)),
+            false => Err(other_cluster(environment, Some(destination), found, false)),
         };
     }
     let moves = !is_expected(context, environment, &state, found);
@@ -82,7 +82,7 @@ pub(crate) async fn find(
             || state.identity.as_ref().is_some_and(|it| it.ids.contains(replaced))
     });
     if moves && !is_replaced {
-        return Err(other_cluster(environment, state.identity.as_ref(), found));
+        return Err(other_cluster(environment, state.identity.as_ref(), found, true));
     }
     Ok(Ok(Sighting { observation, moves }))
 }
@@ -97,7 +97,7 @@ pub(crate) async fn require(
     let state = context.folder.state(environment)?;
     match is_expected(context, environment, &state, &found) {
         true => Ok(()),
-        false => Err(other_cluster(environment, state.identity.as_ref(), &found)),
+        false => Err(other_cluster(environment, state.identity.as_ref(), &found, false)),
     }
 }
 
@@ -131,7 +131,12 @@ fn is_expected(
     }
 }
 
-fn other_cluster(environment: &ClusterName, known: Option<&Identity>, found: &Identity) -> Failure {
+fn other_cluster(
+    environment: &ClusterName,
+    known: Option<&Identity>,
+    found: &Identity,
+    is_delivery: bool,
+) -> Failure {
     let expected = match known {
         Some(known) if known.exists() => {
             format!("is the cluster {} in {}", identity::id(Some(known)), known.place)
@@ -144,8 +149,12 @@ fn other_cluster(environment: &ClusterName, known: Option<&Identity>, found: &Id
         Some(known) if known.place == found.place => "that cluster no longer exists".to_owned(),
         _ => format!("there is no cluster in {}", found.place),
     };
-    let (environment, id) = (environment.clone(), identity::id(known).to_owned());
-    failed(PipelineError::OtherCluster { environment, expected, here, id })
+    // On another machine, the remedy is never to replace the cluster.
+    let is_elsewhere = known.is_some_and(|it| {
+        it.place.is_local() && found.place.is_local() && !it.place.is_same_site(&found.place)
+    });
+    let id = (is_delivery && !is_elsewhere).then(|| identity::id(known).to_owned());
+    failed(PipelineError::OtherCluster { environment: environment.clone(), expected, here, id })
 }
 
 /// Logs the cluster of an environment, or its place until a release is accepted, unless the log has it.
@@ -197,7 +206,7 @@ pub async fn select(
         let is_vacant = !found.exists()
             && state.identity.as_ref().is_some_and(|it| it.place.is_same_site(&found.place));
         if !is_vacant && !is_expected(context, environment, &state, &found) {
-            return Err(other_cluster(environment, state.identity.as_ref(), &found));
+            return Err(other_cluster(environment, state.identity.as_ref(), &found, false));
         }
     }
     let images = release.images_of(original.as_str()).cloned();

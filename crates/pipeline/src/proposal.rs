@@ -93,9 +93,12 @@ fn update(
         return Ok(None);
     }
     // `--author` is ignored: the user who runs a job again has changed nothing.
-    let (authors, _) =
+    let (authors, is_complete) =
         checkout.authors(context.folder.since(state, state.change.base.as_ref())?.as_ref());
-    Ok(Some(Event::SourceUpdated { source: Source { authors, ..source } }))
+    let is_new = is_complete || ancestry != Ancestry::Same;
+    Ok(is_new.then_some(Event::SourceUpdated {
+        source: Source { authors, shallow: !is_complete, ..source },
+    }))
 }
 
 impl Folder {

@@ -39,7 +39,7 @@ fn rollback_target(
         Event::RolledBack { to, .. } if repeats => Some(to.clone()),
         _ => None,
     });
-    let to = named.or(begun.clone()).or(env_state.last_good);
+    let to = named.or(begun).or(env_state.last_good);
     let to = to.ok_or_else(|| bad_input(PipelineError::NothingBefore(environment.clone())))?;
     // What was verified in a cluster that the environment has left does not count.
     let here = history.iter().rev().take_while(|it| !matches!(it.event, Event::Moved(_)));
@@ -48,8 +48,15 @@ fn rollback_target(
         let (environment, release) = (environment.clone(), name(context, &to));
         return Err(refused(PipelineError::NeverVerified { environment, release }));
     }
-    let is_retry = failed_release::is_under_way(history) && env_state.running.as_ref() == Some(&to);
-    if env_state.refused.contains_key(&to) && !is_retry && begun.as_ref() != Some(&to) {
+    let was_left =
+        history.iter().rev().filter(|it| it.release.as_ref() == Some(&to)).find_map(|it| match &it
+            .event
+        {
+            Event::RolledBack { to: other, .. } if *other != to => Some(true),
+            Event::Verified { .. } => Some(false),
+            _ => None,
+        });
+    if was_left == Some(true) {
         return Err(refused(PipelineError::WasRolledBack(name(context, &to), environment.clone())));
     }
     Ok(to)

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use vaultyard_delivery::course::{Health, Next, Situation, Stage, Why, has_arrived, next_steps};
 use vaultyard_delivery::identity::Place;
 use vaultyard_model::ClusterName;
+use vaultyard_plan::rollback_class::RollbackClass;
 use vaultyard_runtime::failure::Failure;
 use vaultyard_runtime::images::gate::Inventories;
 
@@ -12,7 +13,9 @@ use crate::context::name;
 use crate::history::Preview;
 use crate::identity::{self, Sightings};
 use crate::manual::is_in_maintenance;
-use crate::{Checkout, DeliveryContext, Plan, health, order, plan, proposal, verdicts};
+use crate::{
+    Checkout, DeliveryContext, Plan, failed_release, health, order, plan, proposal, verdicts,
+};
 
 /// The health of each environment. One that is missing was just changed, and counts as healthy.
 pub(crate) type Healths = BTreeMap<ClusterName, Health>;
@@ -43,6 +46,8 @@ pub struct EnvironmentReport {
     pub problem: Option<String>,
     /// Whether changes need approvals.
     pub needs_approvals: bool,
+    /// What a rollback of a frozen environment requires; `None` if it has no earlier release.
+    pub rollback: Option<RollbackClass>,
 }
 
 /// Observes the environments, and reports the state of `context.release`.
@@ -180,6 +185,13 @@ pub(crate) async fn ending(
         let running = state.running.as_ref().map(|digest| name(context, digest));
         let needs_approvals =
             context.folder.policy(environment, state, Some(&context.release.1))?.is_some();
+        let rollback = match (&state.frozen, &state.last_good, &state.running) {
+            (Some(_), Some(to), Some(from)) => {
+                let releases = [&context.folder.release(to)?, &context.folder.release(from)?];
+                Some(failed_release::between(releases, environment)?)
+            }
+            _ => None,
+        };
         let plan = plan(&stage).await?;
         environments.push(EnvironmentReport {
             stage,
@@ -188,6 +200,7 @@ pub(crate) async fn ending(
             place,
             problem,
             needs_approvals,
+            rollback,
         });
     }
     Ok(Ending { release: name(context, &context.release.0), environments, arrived, failed })

@@ -13,7 +13,8 @@ use vaultyard_vault::verification::replay::Replayed;
 
 use super::connect::ClusterHandle;
 use super::{apply, destroy, exec, import, install, login, rehearsal};
-use crate::location::{no_leader, not_a_copy, other_target};
+use crate::location::{not_a_copy, other_target};
+use crate::wait::until_leader;
 use crate::{ApplyRequest, DestroyOptions, KubernetesLocation, Location};
 
 /// Returns the original of a copy, which has the same name in another namespace.
@@ -67,9 +68,8 @@ pub(super) async fn recorded_reads(
     if !rehearsal::is_marked(api, &copy.names).await? {
         return Err(not_a_copy(copy.names.namespace()));
     }
-    let status = original.written_status().await?;
-    let leader = status.leader().ok_or_else(no_leader)?;
-    let reads = match exec::run(api, (names, leader), &["reads"], None).await {
+    let leader = &until_leader(async || original.written_status().await).await?;
+    let reads = match exec::run(api, (names, leader.as_str()), &["reads"], None).await {
         // Do not block the release that upgrades Vaultyard.
         Err(failure) if failure.message().contains("unrecognized subcommand") => {
             progress.done("no reads are replayed: the original runs an older Vaultyard");

@@ -18,6 +18,7 @@ use vaultyard_vault::verification::replay::Replayed;
 
 use super::{Local, destroy, has_cluster};
 use crate::location::{no_leader, not_a_copy, other_target};
+use crate::wait::until_leader;
 use crate::{Caller, ClusterAdmin, Location};
 
 /// How long a copy may take to become ready.
@@ -65,12 +66,13 @@ pub(super) async fn recorded_reads(
     original: &Location,
 ) -> Result<Vec<Replayed>, Failure> {
     let original = local_at(original)?;
-    let (status, copy, original) = (original.status().await?, local.known()?, original.known()?);
+    let leader = until_leader(async || original.status().await).await?;
+    let (copy, original) = (local.known()?, original.known()?);
     if !copy.document.cluster.is_rehearsal() {
         return Err(not_a_copy(local.directory()?.display()));
     }
     let mut servers = original.layout.servers.iter().map(|it| &it.name);
-    let leader = servers.find(|it| status.leader() == Some(it.as_str())).ok_or_else(no_leader)?;
+    let leader = servers.find(|it| it.as_str() == leader).ok_or_else(no_leader)?;
     let reads = rehearsal::reads(&original.state.paths().server(leader).audit())?;
     let at = login::log_in(&copy).await?;
     rehearsal::load(at.client.with_token(&at.login.token), reads).await

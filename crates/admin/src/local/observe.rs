@@ -3,13 +3,14 @@
 use vaultyard_daemon::control::client::AskError;
 use vaultyard_daemon::{document, ownership};
 use vaultyard_delivery::identity::{Identity, Place};
+use vaultyard_model::Cluster;
 use vaultyard_runtime::failure::failed;
 use vaultyard_target_local::StateDirectory;
 
 use super::{Local, has_cluster};
 use crate::{Activity, Observation, Result};
 
-pub(super) async fn observe(local: &Local) -> Result<Observation> {
+pub(super) async fn observe(local: &Local, cluster: &Cluster) -> Result<Observation> {
     let directory = local.directory()?;
     let place =
         Place::Local { host: ownership::host_name(), directory: directory.display().to_string() };
@@ -17,6 +18,7 @@ pub(super) async fn observe(local: &Local) -> Result<Observation> {
         return Ok(Observation::stopped(Identity { place, ids: Vec::new() }));
     }
     let (state, control) = (StateDirectory::open(&directory).map_err(failed)?, local.control()?);
+    state.refuse_other(&cluster.name).map_err(failed)?;
     let activity = match control.status().await {
         Ok(status) => {
             let started = control.program().await.ok().map(|program| program.began);

@@ -54,7 +54,7 @@ pub enum Why {
     #[error("waits for manual promotion")]
     Promotion,
     /// Automatic delivery is suspended.
-    #[error("is frozen until an operator resumes it: {reason}")]
+    #[error("is suspended until an operator resumes it: {reason}")]
     Frozen {
         /// The reason for the suspension.
         reason: String,

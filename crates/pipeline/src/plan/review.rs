@@ -8,6 +8,7 @@ use vaultyard_delivery::canonical::Digest;
 use vaultyard_delivery::identity;
 use vaultyard_delivery::log::{Entry, EnvironmentState, Event};
 use vaultyard_delivery::release::Release;
+use vaultyard_delivery::window::may_change;
 use vaultyard_model::ClusterName;
 use vaultyard_model::pipeline::Freeze;
 use vaultyard_runtime::failure::Failure;
@@ -71,6 +72,11 @@ impl Folder {
         if release.environments.contains_key(environment.as_str()) {
             notes.extend(self.lifted_freezes(release, environment, &history, now)?);
         }
+        let closed = self
+            .declarations(release, environment)
+            .into_iter()
+            .find_map(|it| may_change(&it, now).err());
+        notes.extend(closed.map(|why| format!("can be deployed now only with --exception: {why}")));
         let source = proposal.map(|proposal| &proposal.source);
         let commit = source.and_then(|source| source.commit.as_ref());
         Ok(Review {

@@ -193,11 +193,11 @@ fn disturb(cluster: &Kube, roles: &[Role], round: u32) {
             let _ = cluster.try_kubectl(&["get", "--raw", &path]);
         }
         // Permissions for document changes are tested once the others are granted.
-        if left(roles).len() <= 3 && lacks("patch", "persistentvolumeclaims") {
+        if left(roles).len() <= 4 && lacks("patch", "persistentvolumeclaims") {
             let size = format!("{}Gi", 11 + round / 64);
             declare(cluster, &json!({"storage": {"raft": {"size": size}}}));
         }
-        if left(roles).len() == 1 && lacks("create", "pods/eviction") {
+        if left(roles).len() <= 2 && lacks("create", "pods/eviction") {
             // Servers are replaced only when all are healthy, and one that started late is already up to date.
             let longest = if (round / 64).is_multiple_of(2) { "1000h" } else { "2000h" };
             declare(cluster, &json!({"configuration": {"max_lease_ttl": longest}}));

@@ -13,7 +13,7 @@ use crate::key_stores::hand_in;
 
 /// Returns a check that expects `status` for a request without a token. The real status is 403.
 fn expects(status: u16, environment: &str) -> Value {
-    json!({"environments": [environment], "request": {"path": "sys/mounts", "expect": {"status": status}}})
+    json!({"environments": [environment], "inRehearsal": false, "request": {"path": "sys/mounts", "expect": {"status": status}}})
 }
 
 #[test]

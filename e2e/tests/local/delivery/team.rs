@@ -2,7 +2,7 @@
 
 use vaultyard_e2e::{Home, Team, openbao};
 
-use super::{deliver, delivery_state, written};
+use super::{deliver, delivery_state, production_alone, written};
 
 #[test]
 fn two_people_and_a_ci_job_deliver_a_revert_and_a_hot_fix() {
@@ -41,9 +41,53 @@ fn the_files_that_servers_and_checks_run_are_part_of_the_release() {
     let third = release();
     assert!(first != second && second != third);
 
+    // The rollback does not fail on the broken script, which is not its own.
+    let broken = home.shell("echo 'exit 3' >> smoke.sh; vaultyard deliver");
+    for message in ["skipping the check", &format!("production is rolled back to {third}")] {
+        assert!(broken.stderr.contains(message), "{broken:#?}");
+    }
+    assert!(!broken.stderr.contains("the rollback failed too"), "{broken:#?}");
+
     // The base document in the working directory does not replace the environment's.
     let line =
         "test -e server.new; vaultyard down --all; vaultyard --state state/production up --detach
                 grep -q default_lease_ttl state/production/servers/*/server.json";
     let _ = home.shell(line).done();
+}
+
+/// Production waits for approval throughout, so no cluster starts.
+#[test]
+fn git_history_decides_the_authors_and_the_order() {
+    let home = written();
+    production_alone(&home, 1, "");
+    let git = |line: &str| {
+        let commit = r#"commit() { git add *.yaml approvers; git -c user.name=$1 -c user.email=$1@example.org commit -qm change $2; }"#;
+        home.shell(&format!("{commit}\n{line}"))
+    };
+    let first = git(
+        "git init -qb main; commit ann; git branch stale
+         echo '  snapshots: {retain: 3}' >> vaultyard.yaml; commit cy
+         git mv vaultyard.yaml base.yaml; sed -i s/vaultyard.yaml/base.yaml/ pipeline.yaml; commit dee
+         vaultyard deliver",
+    );
+    let authors = "Authors: ann <ann@example.org>, cy <cy@example.org>, dee <dee@example.org>\n";
+    assert!(first.stdout.contains(authors), "{first:#?}");
+    let amended =
+        git("sed -i 's/retain: 3/retain: 4/' base.yaml; commit dee --amend; vaultyard deliver");
+    assert!(amended.stdout.contains("waits for approvals"), "{amended:#?}");
+
+    let stale = git(
+        "git checkout -q stale; echo '  snapshots: {retain: 5}' >> vaultyard.yaml; commit ann; vaultyard deliver",
+    );
+    assert_eq!((stale.code, stale.stdout.as_str()), (Some(5), ""), "{stale:#?}");
+    let hint = stale.stderr.rsplit('`').nth(1).unwrap();
+    assert!(hint.contains("--supersede") && git(hint).stdout.contains("waits for approvals"));
+
+    let renamed = home.new_terminal(
+        "vaultyard deliver || true; sed -i 's/name: vault/name: other/' pipeline.yaml; vaultyard deliver",
+    );
+    assert!(
+        renamed.code == Some(2) && renamed.stderr.contains("another metadata.name"),
+        "{renamed:#?}"
+    );
 }

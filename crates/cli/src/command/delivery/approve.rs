@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use vaultyard_delivery::approval::Vote;
 use vaultyard_delivery::canonical::Digest;
+use vaultyard_delivery::log::EnvironmentState;
 use vaultyard_model::port::clock::Clock;
 use vaultyard_pipeline::{Ballot, Checkout, Folder, Subject, pipeline_of};
 use vaultyard_runtime::failure::{Failure, Kind};
@@ -52,11 +53,15 @@ pub(crate) async fn approve(common: &Common, arguments: &Approve) -> Result<Exit
     let missing =
         vote_on(common, &folder, &ballot, (&arguments.signature, arguments.valid_for), question)
             .await?;
-    let is_elsewhere = folder.state(environment)?.identity.map(|it| it.place).filter(|place| {
+    let state = folder.state(environment)?;
+    let is_elsewhere = state.identity.as_ref().map(|it| &it.place).filter(|place| {
         place.is_local() && !folder.environment(environment).exists() && pipeline.store.is_some()
     });
     let message = match (missing, &release, is_elsewhere) {
         (Some(missing), ..) => format!("approved for {environment}; {missing}"),
+        (None, Some((digest, _)), _) if runs(&state, digest) => {
+            format!("approved; {environment} already runs it")
+        }
         (None, _, Some(place)) => {
             format!("approved for {environment}; it continues where the pipeline runs ({place})")
         }
@@ -78,8 +83,12 @@ pub(crate) async fn reject(common: &Common, arguments: &Reject) -> Result<ExitCo
         (pipeline_of(&release.1, pipeline)?, Subject::Release(&release, Vote::Rejection));
     let ballot = folder.ballot(&pipeline, common.environment.as_deref(), subject)?;
     let (environment, state) = (&ballot.environment, folder.state(&ballot.environment)?);
-    if state.running == Some(release.0.clone()) && state.verified_since.is_some() {
-        let what = format!("cannot reject {}: {environment} already runs it", arguments.release);
+    let has_begun = state.interrupted.as_ref().is_some_and(|it| it.release == release.0);
+    if has_begun || runs(&state, &release.0) {
+        let what = format!(
+            "cannot reject {}: it is already deployed to {environment}, fully or in part",
+            arguments.release
+        );
         let hint =
             format!("run `vaultyard rollback {environment}` to return to the previous release");
         return Err(Failure::text(Kind::Refused, what).hint(hint));
@@ -89,6 +98,10 @@ pub(crate) async fn reject(common: &Common, arguments: &Reject) -> Result<ExitCo
         "rejected for {environment}, until you approve it or another release supersedes it"
     ))?;
     Ok(ExitCode::SUCCESS)
+}
+
+fn runs(state: &EnvironmentState, release: &Digest) -> bool {
+    state.running.as_ref() == Some(release) && state.verified_since.is_some()
 }
 
 /// Asks the question if there is one, then signs and submits the ballot. Returns what is still missing.

@@ -1,5 +1,7 @@
 //! Reads the history of a release's files with the `git` command.
 
+mod authors;
+
 use std::collections::BTreeSet;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
@@ -8,10 +10,6 @@ use std::process::{Command, Stdio};
 use jiff::Timestamp;
 use vaultyard_delivery::source::{Ancestry, Commit, Source};
 use vaultyard_pipeline::{Checkout, PipelineFiles, Since};
-
-/// The fields of a commit: hash, date, parents, and its authors as written, after `.mailmap` and in trailers.
-const AUTHORS: &str = "--format=%H%x00%ct%x00%P%x00%an <%ae>%x00%aN <%aE>%x00\
-                       %(trailers:key=Co-authored-by,valueonly,unfold,separator=%x00)";
 
 /// Returns the output of a Git command, or `None` if it fails or Git is not installed.
 pub(super) fn output(directory: &Path, words: &[&str], files: &[PathBuf]) -> Option<String> {
@@ -32,6 +30,8 @@ pub(super) fn user(directory: &Path) -> Option<String> {
 /// The checkout of a pipeline, which need not be in a repository.
 pub(super) struct Git {
     directory: PathBuf,
+    /// The top of the working tree.
+    root: PathBuf,
     /// The release's files that are in the repository, those with approvers last.
     files: Vec<PathBuf>,
     /// How many of them are not approvers files.
@@ -81,8 +81,15 @@ impl Git {
         };
         let (documents, has_named_author) = (inside(&files.documents), !source.authors.is_empty());
         let (documents, files) = (documents.len(), [documents, inside(&files.approvers)].concat());
-        let mut git =
-            Self { directory, files, documents, source, has_named_author, head: "HEAD".to_owned() };
+        let mut git = Self {
+            directory,
+            root: root.unwrap_or_default().into(),
+            files,
+            documents,
+            source,
+            has_named_author,
+            head: "HEAD".to_owned(),
+        };
         git.read_state();
         git
     }
@@ -160,14 +167,18 @@ impl Checkout for Git {
                 self.on_files(&["rev-list", "-1", &format!("{id}..HEAD")]).unwrap_or_default();
             return if later.is_empty() { Ancestry::Same } else { Ancestry::Ahead };
         }
+        let is_rewritten = || {
+            self.run(&["for-each-ref", "--count=1", "--contains", id])
+                .is_some_and(|it| it.is_empty())
+        };
         match (has_it, self.source.shallow) {
             (true, _) if self.is_ancestor("HEAD", id) => Ancestry::Behind,
             (_, true) if self.roots().iter().any(|root| root.parents.contains(id)) => {
                 Ancestry::Ahead
             }
             (_, true) => Ancestry::Unknown,
-            (true, false) => Ancestry::Diverged,
-            (false, false) => Ancestry::Behind,
+            (true, false) if is_rewritten() => Ancestry::Rewritten,
+            (_, false) => Ancestry::Behind,
         }
     }
 
@@ -175,39 +186,7 @@ impl Checkout for Git {
         if self.source.commit.is_none() || (since.is_none() && self.has_named_author) {
             return (BTreeSet::new(), self.source.commit.is_some() || !self.source.shallow);
         }
-        let base = since.and_then(|since| since.commit.as_deref());
-        let is_usable = |id: &&str| {
-            self.commit(id).is_some() && (!self.source.shallow || self.is_ancestor(id, &self.head))
-        };
-        let excluded = base.filter(is_usable).map(|id| format!("^{id}"));
-        // Without the commit, only its date tells where to stop.
-        let after = since.filter(|_| excluded.is_none()).map_or(Timestamp::MIN, |since| since.at);
-        // Before the first release, approvers add their own keys.
-        let files =
-            &self.files[..if since.is_some() { self.files.len() } else { self.documents.max(1) }];
-        let words: Vec<_> =
-            ["log", AUTHORS, &self.head].into_iter().chain(excluded.as_deref()).collect();
-        let mut authors = BTreeSet::new();
-        for line in output(&self.directory, &words, files).unwrap_or_default().lines() {
-            let fields: Vec<_> = line.split('\0').collect();
-            let [id, seconds, parents, names @ ..] = fields.as_slice() else { continue };
-            let at = seconds.parse().ok().and_then(|it| Timestamp::from_second(it).ok());
-            // Merging is no change, unless the merge commit differs from all its parents.
-            let is_clean_merge = || {
-                let own = ["diff-tree", "--cc", "--no-commit-id", "-p", id];
-                parents.contains(' ') && self.on_files(&own).is_some_and(|it| !it.contains("@@"))
-            };
-            if at >= Some(after) && !is_clean_merge() {
-                authors.extend(names.iter().filter(|it| !it.is_empty()).map(|it| (*it).to_owned()));
-            }
-        }
-        let reaches_base = |root: &Commit| {
-            root.at < after || root.parents.iter().all(|it| Some(it.as_str()) == base)
-        };
-        (
-            authors,
-            !self.source.shallow || excluded.is_some() || self.roots().iter().all(reaches_base),
-        )
+        self.read_authors(since)
     }
 
     fn last_author(&self) -> Option<String> {

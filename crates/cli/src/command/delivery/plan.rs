@@ -30,7 +30,7 @@ pub(super) fn shown(environment: &str, plan: &Plan) -> String {
     }
     if review.authors_incomplete {
         lines.push(
-            "Warning: the Git history was too shallow, or unreadable, so there may be more authors; deliver from a full \
+            "Warning: the Git history was too shallow, unreadable or in a submodule, so there may be more authors; deliver from a full \
              clone (fetch-depth: 0, GIT_DEPTH: 0)"
                 .to_owned(),
         );

@@ -6,6 +6,7 @@ use serde::Serialize;
 use vaultyard_delivery::course::{Next, Why};
 use vaultyard_delivery::identity::Place;
 use vaultyard_pipeline::{Ending, EnvironmentReport, Plan};
+use vaultyard_plan::rollback_class::RollbackClass;
 use vaultyard_runtime::failure::{Failure, Kind};
 use vaultyard_runtime::system;
 
@@ -123,8 +124,12 @@ pub(super) fn dry_run(
     ending: Ending,
     format: Format,
 ) -> Result<ExitCode, Failure> {
-    output::print(format, &Report::new(ending), Report::with_plans)?;
-    output::note(common, "\nThe files are valid. This was a dry run; nothing was changed.")
+    let report = Report::new(ending);
+    output::print(format, &report, Report::with_plans)?;
+    for row in report.environments.iter().filter(|it| it.problem.is_some()) {
+        eprintln!("\nWarning: the plan for {} may be incomplete; see its state above.", row.name);
+    }
+    output::note(common, "\nThis was a dry run; nothing was changed.")
 }
 
 /// Prints what runs where.
@@ -173,14 +178,23 @@ fn choices(release: &str, report: &EnvironmentReport) -> Option<String> {
                 "for a hot fix, run `vaultyard promote {release} {environment} --exception --reason TEXT`"
             )
         }
-        Next::Wait(Why::Frozen { .. }) => format!(
-            "{environment} stays as it is until you choose:\n  \
-             - continue with this release, once the cause is fixed: `vaultyard promote {release} {environment}`\n  \
-             - roll forward: change the documents, run `vaultyard deliver`, and promote the release that it prints\n  \
-             - roll back, if the old version can read the data: `vaultyard rollback {environment}`\n  \
-             - roll back version and data, and lose later writes: `vaultyard rollback {environment} --restore`\n    \
-             (a snapshot restore, so a protected environment needs `vaultyard maintenance {environment}` first)"
-        ),
+        Next::Wait(Why::Frozen { .. }) => {
+            let rollback = match &report.rollback {
+                Some(class) if class.is_safe() => {
+                    format!("\n  - roll back: `vaultyard rollback {environment}`")
+                }
+                Some(RollbackClass::Restore { .. }) => format!(
+                    "\n  - roll back version and data, and lose later writes: `vaultyard rollback {environment} --restore`\n    \
+                     (a snapshot restore, so a protected environment needs `vaultyard maintenance {environment}` first)"
+                ),
+                _ => String::new(),
+            };
+            format!(
+                "{environment} stays as it is until you choose:\n  \
+                 - continue with this release, once the cause is fixed: `vaultyard promote {release} {environment}`\n  \
+                 - roll forward: change the documents, run `vaultyard deliver`, and promote the release that it prints{rollback}"
+            )
+        }
         Next::Wait(Why::Promotion) => {
             format!("run `vaultyard promote {release} {environment}` to continue")
         }

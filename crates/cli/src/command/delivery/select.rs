@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use vaultyard_admin::Location;
 use vaultyard_admin::images::ImageOptions;
-use vaultyard_pipeline::{Selected, select};
+use vaultyard_pipeline::{Selected, pipeline_of, select};
 use vaultyard_runtime::failure::{Failure, Kind, bad_input, cannot};
 use vaultyard_runtime::system;
 
@@ -46,7 +46,7 @@ pub(crate) async fn environment(
     );
     let is_offline = matches!(command, Command::Render(_));
     let (mut file, mut images) = inputs(command);
-    let (pipeline, folder) = known(common).await?;
+    let (mut pipeline, folder) = known(common).await?;
     let environment = &folder.environment_named(&pipeline, name)?;
     let release = match folder.running(environment) {
         running if uses_files && pipeline.environments.iter().any(|it| it.name == *environment) => {
@@ -61,6 +61,11 @@ pub(crate) async fn environment(
         }
         running => running?,
     };
+    // Until a move has happened, the environment is where its running release says.
+    let proposal = folder.state(environment)?.change.proposal;
+    if proposal.is_some_and(|(_, it)| it.destination.is_some()) && !uses_files {
+        pipeline = pipeline_of(&release.1, pipeline)?;
+    }
     let subject = (&pipeline, &folder, release);
     let selected = with_context(common, ImageOptions::default(), subject, async |context| {
         select(context, environment, !is_offline).await

@@ -33,7 +33,11 @@ impl Signer {
         let key = match (given, setting("user.signingKey")) {
             (Some(file), _) => Key::File(file.to_owned()),
             (None, None) => return Err(missing("no key is configured")),
-            (None, Some(key)) if ["key::", "ssh-"].iter().any(|it| key.starts_with(it)) => {
+            (None, Some(key))
+                if ["key::", "ssh-", "ecdsa-sha2-", "sk-ssh-", "sk-ecdsa-"]
+                    .iter()
+                    .any(|it| key.starts_with(it)) =>
+            {
                 Key::Literal(key.trim_start_matches("key::").to_owned())
             }
             (None, Some(key)) => {
@@ -76,6 +80,7 @@ impl Signer {
             std::fs::write(&file, text).map_err(cannot("write", &file)).map(|()| file.clone())
         };
         let (mut sign, statement) = (Command::new(&self.program), write("statement", text)?);
+        sign.args((self.program == "ssh-keygen").then_some("-q"));
         sign.args(["-Y", "sign", "-n", NAMESPACE, "-f"]);
         match &self.key {
             Key::File(file) => sign.arg(file),

@@ -4,7 +4,7 @@
 
 use serde_json::Value;
 use tokio::sync::Mutex;
-use tracing::debug;
+use tracing::{debug, warn};
 use vaultyard_model::ServerName;
 use vaultyard_model::port::clock::Clock;
 use vaultyard_render::kubernetes::Names;
@@ -70,6 +70,7 @@ impl Nodes {
         }
         let (operations, account) = (self.names.operations(), self.names.node_reader());
         let token = self.api.request_token(operations, &account, None, LIFETIME).await;
+        let token = token.inspect_err(|error| warn!("cannot check for cordoned nodes: {error}"));
         let token = token.map_err(failed)?;
         let api = Api::in_cluster_as(&token.token).map_err(failed)?;
         *reader = Some((api.clone(), Span { since: now, until: token.until }));
