@@ -55,8 +55,7 @@ pub(crate) async fn decide(context: &DeliveryContext<'_>) -> Result<Vec<String>,
     for environment in context.permanent() {
         let history = context.folder.history(environment)?;
         let env_state = EnvironmentState::after(&history);
-        let newest = env_state.change.proposal.as_ref();
-        let moves = newest.is_some_and(|(_, proposal)| proposal.destination.is_some());
+        let moves = env_state.change.destination().is_some();
         let (Some(refusal), Some(running), false) =
             (env_state.undecided(), &env_state.running, moves)
         else {

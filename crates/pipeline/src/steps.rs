@@ -86,7 +86,7 @@ async fn accept(
     digest: &Digest,
 ) -> Result<(), Failure> {
     let state = context.folder.state(environment)?;
-    let destination = state.change.proposal_of(digest).and_then(|it| it.destination.clone());
+    let destination = state.change.destination().cloned();
     if destination.is_none() && state.interrupted.is_some_and(|it| it.release == *digest) {
         return Ok(());
     }

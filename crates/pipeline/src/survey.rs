@@ -140,7 +140,7 @@ pub(crate) fn stages(
     let declared = pipeline.environments.iter().map(|it| it.name.clone());
     for name in declared.chain(folder.to_remove(pipeline)?) {
         let mut env_state = folder.state(&name)?;
-        if env_state.change.proposal_of(&release.0).is_some_and(|it| it.destination.is_some()) {
+        if env_state.change.destination().is_some() {
             env_state.leave_cluster();
         }
         let (votes, health) = (folder.tally(&name, release, now)?, healths.get(&name).cloned());
@@ -179,9 +179,8 @@ pub(crate) async fn ending(
             }
             _ => {}
         }
-        let destination =
-            state.change.proposal.as_ref().and_then(|(_, it)| it.destination.as_ref());
-        let place = destination.or(state.identity.as_ref()).map(|it| it.place.clone());
+        let place =
+            state.change.destination().or(state.identity.as_ref()).map(|it| it.place.clone());
         let running = state.running.as_ref().map(|digest| name(context, digest));
         let needs_approvals =
             context.folder.policy(environment, state, Some(&context.release.1))?.is_some();

@@ -9,6 +9,7 @@ use jiff::Timestamp;
 
 use super::{Entry, Event, Proposal};
 use crate::canonical::Digest;
+use crate::identity::Identity;
 use crate::source::Source;
 
 /// The current change of one environment.
@@ -41,6 +42,12 @@ impl Change {
     #[must_use]
     pub fn proposal_of(&self, release: &Digest) -> Option<&Proposal> {
         self.proposal.as_ref().filter(|(newest, _)| newest == release).map(|(_, it)| it)
+    }
+
+    /// Returns where the newest release moves the environment, until that has happened.
+    #[must_use]
+    pub fn destination(&self) -> Option<&Identity> {
+        self.proposal.as_ref()?.1.destination.as_ref()
     }
 
     /// Returns what [`Self::base`] becomes with the next proposal.

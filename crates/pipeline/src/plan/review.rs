@@ -64,7 +64,7 @@ impl Folder {
                 ),
             });
         } else if state.running.is_none() {
-            notes.push(format!("is the first release of {environment}{place}"));
+            notes.push(format!("is the first one for {environment}{place}"));
         }
         let is_renamed = self.log(environment)?.environment_state().accepted.is_none();
         let former = self.renames.get(environment).filter(|_| is_renamed);

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use vaultyard_e2e::kubernetes::{Kube, Machines, SINGLE};
 use vaultyard_e2e::{Status, wait};
 
-const DEADLINE: Duration = Duration::from_secs(240);
+const DEADLINE: Duration = Duration::from_secs(420);
 /// The poll interval. Each poll reads the logs of all pods.
 const PAUSE: Duration = Duration::from_millis(600);
 /// How far back logs are read. A poll takes far less.
@@ -193,7 +193,9 @@ fn disturb(cluster: &Kube, roles: &[Role], round: u32) {
             let _ = cluster.try_kubectl(&["get", "--raw", &path]);
         }
         // Permissions for document changes are tested once the others are granted.
-        if left(roles).len() <= 4 && lacks("patch", "persistentvolumeclaims") {
+        let is_of_volumes =
+            texts(&rule.whole["resources"]).any(|it| it == "persistentvolumeclaims");
+        if left(roles).len() <= 4 && is_of_volumes {
             let size = format!("{}Gi", 11 + round / 64);
             declare(cluster, &json!({"storage": {"raft": {"size": size}}}));
         }

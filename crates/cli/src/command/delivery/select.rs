@@ -62,8 +62,7 @@ pub(crate) async fn environment(
         running => running?,
     };
     // Until a move has happened, the environment is where its running release says.
-    let proposal = folder.state(environment)?.change.proposal;
-    if proposal.is_some_and(|(_, it)| it.destination.is_some()) && !uses_files {
+    if folder.state(environment)?.change.destination().is_some() && !uses_files {
         pipeline = pipeline_of(&release.1, pipeline)?;
     }
     let subject = (&pipeline, &folder, release);

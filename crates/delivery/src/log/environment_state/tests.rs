@@ -78,7 +78,7 @@ fn a_release_that_fails_is_refused_and_the_one_before_is_the_last_good_one() {
 #[test]
 fn a_failure_is_decided_once_a_rollback_or_a_freeze_follows() {
     let failed = [("2", Began), ("2", Applied), ("2", failed())];
-    let frozen = Event::Frozen { reason: "no way back".to_owned() };
+    let frozen = Event::Frozen { reason: "no rollback".to_owned() };
     for decision in [back_to("1"), frozen] {
         let decided = state_after(&[&failed[..], &[("2", decision)]].concat());
         assert_eq!(decided.undecided(), None);
@@ -112,9 +112,9 @@ fn an_automatic_rollback_keeps_the_reason_of_the_failure() {
 
 #[test]
 fn an_environment_is_frozen_until_a_person_resumes_it() {
-    let frozen = ("1", Event::Frozen { reason: "no way back".to_owned() });
+    let frozen = ("1", Event::Frozen { reason: "no rollback".to_owned() });
     let resumed = ("1", Event::Resumed { reason: "repaired".to_owned() });
-    assert_eq!(state_after(std::slice::from_ref(&frozen)).frozen.as_deref(), Some("no way back"));
+    assert_eq!(state_after(std::slice::from_ref(&frozen)).frozen.as_deref(), Some("no rollback"));
     assert_eq!(state_after(&[frozen, resumed]).frozen, None);
 }
 
