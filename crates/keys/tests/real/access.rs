@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use futures_util::FutureExt;
-use futures_util::future::join_all;
+use futures_util::{StreamExt, stream};
 use jiff::Timestamp;
 use vaultyard_keys::access::roots::{BEING_MADE, living_roots, root_accessors};
 use vaultyard_keys::access::step::Step;
@@ -245,11 +245,13 @@ async fn a_scan_for_root_tokens_does_not_interrupt_a_login() {
     let role = Identity::Administrator.as_str();
     let token = cluster.administrator.log_in(role, LONG).await.unwrap().token;
     let administrator = cluster.administrator.with_token(&token);
-    let look = join_all((0..600_u64).map(async |number| {
-        tokio::time::sleep(Duration::from_millis(number * 5)).await;
+    // Without a limit, scans pile up on a slow machine until one times out.
+    let began = tokio::time::Instant::now();
+    let look = stream::iter(0..600_u64).for_each_concurrent(32, async |number| {
+        tokio::time::sleep_until(began + Duration::from_millis(number * 5)).await;
         assert!(root_accessors(administrator, BEING_MADE).await.unwrap().is_empty());
-    }));
-    tokio::select! { () = log_in => (), _ = look => () }
+    });
+    tokio::select! { () = log_in => (), () = look => () }
 }
 
 /// A rate limit quota counts by client address, which Unix socket clients lack.

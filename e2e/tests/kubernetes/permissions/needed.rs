@@ -43,6 +43,9 @@ impl Rule {
         let mut rule = Self { whole, given: BTreeSet::new() };
         if !taken(&rule) {
             rule.given = rule.verbs();
+        } else if texts(&rule.whole["resources"]).any(|it| it == "persistentvolumeclaims") {
+            // A claim is read only if its node is cordoned, which would disturb the tests that share the nodes.
+            rule.given.extend(rule.verbs().take("get"));
         }
         rule
     }
@@ -193,9 +196,7 @@ fn disturb(cluster: &Kube, roles: &[Role], round: u32) {
             let _ = cluster.try_kubectl(&["get", "--raw", &path]);
         }
         // Permissions for document changes are tested once the others are granted.
-        let is_of_volumes =
-            texts(&rule.whole["resources"]).any(|it| it == "persistentvolumeclaims");
-        if left(roles).len() <= 4 && is_of_volumes {
+        if left(roles).len() <= 4 && lacks("patch", "persistentvolumeclaims") {
             let size = format!("{}Gi", 11 + round / 64);
             declare(cluster, &json!({"storage": {"raft": {"size": size}}}));
         }
