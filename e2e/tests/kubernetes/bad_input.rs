@@ -198,7 +198,7 @@ fn pods_that_pod_security_refuses() {
     });
     let change = "[JSONPatch{op: \"add\", path: \"/spec/hostNetwork\", value: true}]";
     let policy = json!({
-        "apiVersion": "admissionregistration.k8s.io/v1",
+        "apiVersion": "admissionregistration.k8s.io/v1beta1",
         "kind": "MutatingAdmissionPolicy",
         "metadata": {"name": name},
         "spec": {
@@ -211,7 +211,7 @@ fn pods_that_pod_security_refuses() {
         },
     });
     let binding = json!({
-        "apiVersion": "admissionregistration.k8s.io/v1",
+        "apiVersion": "admissionregistration.k8s.io/v1beta1",
         "kind": "MutatingAdmissionPolicyBinding",
         "metadata": {"name": name},
         "spec": {"policyName": name},
@@ -224,7 +224,7 @@ fn pods_that_pod_security_refuses() {
     let _ = cluster.kubectl(&["create", "namespace", &tries]);
     let tried = ["run", "tried", "--image", "none", "--dry-run=server"];
     let tried = [&tried, &["--namespace", &tries, "--output", "jsonpath={.spec.hostNetwork}"][..]];
-    wait("pods are changed on their way", Duration::from_secs(60), || {
+    wait("the policy mutates pods", Duration::from_secs(60), || {
         (cluster.try_kubectl(&tried.concat()).stdout == "true").then_some(())
     });
     let _ = cluster.kubectl(&["delete", "namespace", &tries, "--wait=false"]);
