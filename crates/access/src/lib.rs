@@ -1,0 +1,1 @@
+//! A model of the ACL system of OpenBao and HashiCorp Vault.

@@ -1,0 +1,204 @@
+//! Settings after expansion: a flat list of API paths with their fields.
+//!
+//! Releases and receipts store these types, so changes to their JSON must be additive. They contain no secrets, only
+//! [references](crate::reference) to them.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::Origin;
+
+/// The fields of a request or response, by the server's names.
+pub type Fields = BTreeMap<String, Value>;
+
+/// The desired settings of a cluster.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Settings {
+    /// What to do about changes made outside Vaultyard.
+    pub drift: DriftMode,
+    /// The items, sorted by address. Addresses are unique.
+    pub items: Vec<Item>,
+    /// The access tests.
+    pub tests: Vec<AccessTest>,
+    /// The undeclared items that may be deleted although they hold data.
+    pub remove: BTreeSet<Address>,
+}
+
+/// What to do about changes made outside Vaultyard.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub enum DriftMode {
+    /// Report them.
+    #[default]
+    Report,
+    /// Revert them.
+    Enforce,
+}
+
+/// An API path in a namespace.
+#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct Address {
+    /// The namespace, such as `team/dev`; empty for the root namespace.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub namespace: String,
+    /// The path, without `/v1/` and without a leading or trailing slash.
+    pub path: String,
+}
+
+impl Address {
+    /// Creates an address.
+    pub fn new(namespace: &str, path: impl Into<String>) -> Self {
+        Self { namespace: namespace.to_owned(), path: path.into() }
+    }
+
+    /// Returns another path in the same namespace.
+    #[must_use]
+    pub fn sibling(&self, path: impl Into<String>) -> Self {
+        Self::new(&self.namespace, path)
+    }
+}
+
+/// Formats the address as a request path, in which the namespace is a prefix.
+impl fmt::Display for Address {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if !self.namespace.is_empty() {
+            write!(f, "{}/", self.namespace)?;
+        }
+        f.write_str(&self.path)
+    }
+}
+
+/// The kind of an item, which determines its path, its fields and the requests that maintain it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub enum Kind {
+    /// `sys/namespaces/NAME`, in the parent namespace.
+    Namespace,
+    /// `sys/auth/PATH`. The fields are those of that endpoint, with the tuning fields in the map `config`.
+    AuthMethod,
+    /// `sys/mounts/PATH`, with fields as for an auth method. The type `kv-v2` is `kv` with `options.version` `"2"`.
+    Engine,
+    /// `sys/policies/acl/NAME`, with the text in `policy`.
+    Policy,
+    /// `identity/group/name/NAME`.
+    Group,
+    /// `identity/group-alias/GROUP`, with `name` and `mount_accessor`. The server knows an alias only by its ID.
+    GroupAlias,
+    /// `MOUNT/issuer/NAME`, with the fields that generate it, and optionally `default` and `signedBy` (`MOUNT/NAME`).
+    Issuer,
+    /// Any other path.
+    Path,
+    /// A path that is written once and never read.
+    Once,
+}
+
+impl Kind {
+    /// Returns the part of the path that precedes the name, for the kinds that have a fixed one.
+    pub fn prefix(self) -> &'static str {
+        match self {
+            Self::Namespace => "sys/namespaces/",
+            Self::AuthMethod => "sys/auth/",
+            Self::Engine => "sys/mounts/",
+            Self::Policy => "sys/policies/acl/",
+            Self::Group => "identity/group/name/",
+            Self::GroupAlias => "identity/group-alias/",
+            Self::Issuer | Self::Path | Self::Once => "",
+        }
+    }
+}
+
+/// One object in the server.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct Item {
+    /// Its path.
+    pub address: Address,
+    /// Its kind.
+    pub kind: Kind,
+    /// The declared fields. Strings may contain [references](crate::reference).
+    pub fields: Fields,
+    /// Where it is declared.
+    #[serde(skip)]
+    pub origin: Origin,
+    /// Where each field is declared. A tuning field is listed as `config.NAME`.
+    #[serde(skip)]
+    pub field_origins: BTreeMap<String, Origin>,
+}
+
+impl Item {
+    /// Creates an item that is not declared in a file.
+    pub fn new(address: Address, kind: Kind, fields: Fields) -> Self {
+        Self { address, kind, fields, origin: Origin::default(), field_origins: BTreeMap::new() }
+    }
+
+    /// Returns the path without the [prefix](Kind::prefix) of its kind.
+    pub fn name(&self) -> &str {
+        self.address.path.strip_prefix(self.kind.prefix()).unwrap_or(&self.address.path)
+    }
+
+    /// Returns a string field.
+    pub fn text(&self, field: &str) -> Option<&str> {
+        self.fields.get(field)?.as_str()
+    }
+
+    /// Returns the path at which a mount is served, such as `auth/approle` or `secret`.
+    pub fn mount_path(&self) -> Option<Address> {
+        match self.kind {
+            Kind::AuthMethod => Some(self.address.sibling(format!("auth/{}", self.name()))),
+            Kind::Engine => Some(self.address.sibling(self.name())),
+            _ => None,
+        }
+    }
+
+    /// Returns where a field is declared, or else the item.
+    pub fn origin_of(&self, field: &str) -> &Origin {
+        self.field_origins.get(field).unwrap_or(&self.origin)
+    }
+}
+
+/// Ignores positions, so that moving a declaration changes nothing.
+impl PartialEq for Item {
+    fn eq(&self, other: &Self) -> bool {
+        (&self.address, self.kind, &self.fields) == (&other.address, other.kind, &other.fields)
+    }
+}
+
+/// A statement about one capability on every path that matches a pattern.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct AccessTest {
+    /// The namespace of the pattern and the principals.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub namespace: String,
+    /// The capability, such as `read`.
+    pub capability: String,
+    /// The path pattern, as in a policy.
+    pub pattern: String,
+    /// Who has the capability.
+    pub expect: Expectation,
+    /// Where it is declared.
+    #[serde(skip)]
+    pub origin: Origin,
+}
+
+/// Ignores positions.
+impl PartialEq for AccessTest {
+    fn eq(&self, other: &Self) -> bool {
+        (&self.namespace, &self.capability, &self.pattern, &self.expect)
+            == (&other.namespace, &other.capability, &other.pattern, &other.expect)
+    }
+}
+
+/// Who has a capability. A principal is the path of a role or user, `group/NAME` or `entity/NAME`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub enum Expectation {
+    /// This principal has it on every matching path.
+    May(String),
+    /// This principal has it on no matching path.
+    MayNot(String),
+    /// No other principal has it on any matching path.
+    Only(BTreeSet<String>),
+}
