@@ -9,6 +9,7 @@ mod keys;
 mod kubernetes;
 mod plugins;
 mod seal;
+mod settings;
 
 use serde_json::Value as Json;
 use vaultyard_model::cluster::{self, Cluster, Prefix, Replicas};
@@ -70,6 +71,7 @@ fn cluster(document: &VaultCluster) -> Result<Cluster, Misread> {
         ingress: ingress::ingress(&spec.ingress)?,
         monitoring: ingress::monitoring(&spec.monitoring)?,
         kubernetes: kubernetes::kubernetes(&spec.kubernetes)?,
+        settings: settings::settings(spec)?,
         images: images::images(&spec.images)?,
         name,
     })

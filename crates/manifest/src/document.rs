@@ -26,6 +26,7 @@ mod pipeline;
 pub(crate) mod plugins;
 pub(crate) mod seal;
 mod servers;
+mod settings;
 mod snapshots;
 pub(crate) mod verification;
 
@@ -50,8 +51,10 @@ pub(crate) use pipeline::{
 };
 pub(crate) use seal::Seal;
 pub(crate) use servers::{Resources, Servers, Software};
+pub(crate) use settings::SecretSource;
 pub(crate) use snapshots::{SnapshotStore, Snapshots};
 
+use crate::format::File;
 use crate::scalar::FormattedString;
 use crate::{API_VERSION, KIND};
 
@@ -129,8 +132,18 @@ pub(crate) struct Spec {
     /// Settings for all objects and pods on Kubernetes, named as in a pod. Ignored on one
     /// machine.
     pub(crate) kubernetes: Kubernetes,
-    /// Files with `VaultSettings` documents (policies, auth methods, secrets engines), relative to this file.
-    pub(crate) settings: Vec<Planned>,
+    /// Files or directories with `VaultSettings` documents (policies, auth methods, secrets engines), relative to this
+    /// file. `up`, `plan` and `apply` include them.
+    pub(crate) settings: Vec<FormattedString<File>>,
+    /// A file with a JSON merge patch for the settings, relative to this file. An environment's overlay usually sets
+    /// it, and the path is then still relative to the base file.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-vaultyard-default" = "none"))]
+    pub(crate) settings_overlay: Option<FormattedString<File>>,
+    /// The only secrets that settings can refer to, by the name used in `$(secret NAME)`.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    #[schemars(extend("x-vaultyard-default" = "none"))]
+    pub(crate) settings_secrets: BTreeMap<String, SecretSource>,
     /// Where images come from, and which checks they must pass.
     pub(crate) images: Images,
 }

@@ -210,7 +210,6 @@ fn kind(shape: &Shape) -> String {
     match &shape.kind {
         Kind::Object(_) | Kind::Free => "Object".to_owned(),
         Kind::Map(entry) => format!("map[string]{}", kind(entry)),
-        Kind::List { entry, .. } if entry.support == Support::Planned => "[]string".to_owned(),
         Kind::List { entry, .. } => format!("[]{}", kind(entry)),
         Kind::Text(_) => "string".to_owned(),
         Kind::Integer(_) => "integer".to_owned(),
@@ -236,9 +235,6 @@ fn default(shape: &Shape) -> Option<String> {
 fn allowed(shape: &Shape) -> Option<String> {
     match &shape.kind {
         Kind::Object(Object { one_of: true, .. }) => Some("exactly one of the fields".to_owned()),
-        Kind::List { entry, .. } if entry.support == Support::Planned => {
-            Some("an empty list; entries are not supported by this version".to_owned())
-        }
         Kind::Object(_) | Kind::Map(_) | Kind::Free | Kind::Bool => None,
         Kind::Text(shape::Text { words, format: None, .. }) if words.is_empty() => None,
         _ => Some(shape.allowed()),

@@ -198,11 +198,6 @@ fn fields(object: &Object, dialect: Dialect) -> Map<String, Json> {
 
 fn list(entry: &Shape, unique: bool, dialect: Dialect) -> Map<String, Json> {
     let mut schema = entries([("type", "array".into())]);
-    if entry.support == Support::Planned {
-        schema.insert("maxItems".to_owned(), 0.into());
-        schema.insert("items".to_owned(), json!({"type": "string"}));
-        return schema;
-    }
     schema.insert("items".to_owned(), published(entry, dialect).into());
     match dialect {
         Dialect::JsonSchema if unique => schema.insert("uniqueItems".to_owned(), true.into()),

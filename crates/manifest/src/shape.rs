@@ -159,6 +159,14 @@ fn for_type<T: JsonSchema>() -> Shape {
 }
 
 impl Shape {
+    /// Returns the shape of the value at this key of an object or a map.
+    pub(crate) fn below(&self, key: &str) -> Option<&Self> {
+        match &self.kind {
+            Kind::Map(entry) => Some(entry),
+            _ => Some(&self.object()?.field(key)?.shape),
+        }
+    }
+
     /// The object, when it is one.
     pub(crate) fn object(&self) -> Option<&Object> {
         match &self.kind {
@@ -181,6 +189,9 @@ impl Shape {
                 usable => format!("a map with exactly one of the keys {}", alternatives(usable)),
             },
             Kind::Object(object) => format!("a map with the keys {}", object.usable().join(", ")),
+            Kind::Map(entry) if entry.object().is_some() => {
+                format!("a map, each value {}", entry.allowed())
+            }
             Kind::Map(_) => "a map of strings".to_owned(),
             Kind::Free => "a map of settings".to_owned(),
             Kind::List { entry, .. } => format!("a list, each entry {}", entry.allowed()),

@@ -12,6 +12,7 @@ mod plugin;
 mod reloading;
 mod resources;
 mod seal;
+mod settings;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -49,6 +50,7 @@ pub use resources::{Cpu, Limits, Requests, Resources};
 pub use seal::{
     AwsSeal, AzureSeal, GoogleSeal, KmipSeal, Pkcs11Seal, Seal, StaticKey, StaticSeal, TransitSeal,
 };
+pub use settings::{SecretSource, SettingsSpec};
 
 use crate::port::server::KeyKind;
 use crate::{ClusterName, Namespace, ServerName, Software, Value, Version, Zone};
@@ -80,6 +82,8 @@ pub struct Cluster {
     pub monitoring: Monitoring,
     /// `spec.kubernetes`.
     pub kubernetes: Kubernetes,
+    /// `spec.settings` and its related fields.
+    pub settings: SettingsSpec,
     /// `spec.images`.
     pub images: Images,
 }

@@ -120,7 +120,8 @@ pub fn upgrade_path(old: &Cluster, new: &Cluster, from: &Version) -> Option<Viol
     Violation::between("spec.servers.version", from.to_string(), to.to_string(), why)
 }
 
-/// Returns whether anything changed other than the servers' count, version, binary, plugins and configuration.
+/// Returns whether anything changed other than the servers' count, version, binary, plugins and configuration, and
+/// the settings.
 pub fn beyond_servers(old: &Cluster, new: &Cluster) -> bool {
     let mut as_new = old.clone();
     let (before, after) = (&mut as_new.servers, &new.servers);
@@ -131,14 +132,16 @@ pub fn beyond_servers(old: &Cluster, new: &Cluster) -> bool {
     before.plugins.clone_from(&after.plugins);
     before.performance_multiplier = after.performance_multiplier;
     before.replicas = after.replicas;
+    as_new.settings.clone_from(&new.settings);
     as_new != *new
 }
 
-/// Returns whether two documents differ in more than the server version and binary.
+/// Returns whether two documents differ in more than the server version, the binary and the settings.
 pub fn is_otherwise(one: &Cluster, other: &Cluster) -> bool {
     let mut as_other = one.clone();
     as_other.servers.version = other.servers.version.clone();
     as_other.servers.binary.clone_from(&other.servers.binary);
+    as_other.settings.clone_from(&other.settings);
     as_other != *other
 }
 
@@ -215,7 +218,8 @@ mod tests {
         new.servers.performance_multiplier = 5;
         assert!(!beyond_servers(&old, &new) && is_otherwise(&old, &new));
         new.servers.performance_multiplier = 1;
-        assert!(!is_otherwise(&old, &new));
+        new.settings.files.push("settings.yaml".into());
+        assert!(!beyond_servers(&old, &new) && !is_otherwise(&old, &new));
         new.ingress.proxy.max_held += 1;
         assert!(beyond_servers(&old, &new));
     }

@@ -169,6 +169,18 @@ macro_rules! reconciler_table {
             }),
             ..row("image-policy", ReportScope::OfCluster)
         };
+        /// Finds settings that were changed outside Vaultyard, and reverts them if the settings request it.
+        DRIFT = Row {
+            wanted: |cluster| !cluster.is_rehearsal(),
+            trusted: true,
+            quiet: true,
+            condition: Some(Shown {
+                kind: "SettingsInSync",
+                holds: ("InSync", "the cluster matches the settings that were last applied"),
+                waits: ["Unknown", "Drifted"],
+            }),
+            ..row("drift", ReportScope::OfLeader)
+        };
         /// Takes the snapshot before a version change, on Kubernetes.
         ASKED_SNAPSHOTS = Row { reported_as: "snapshots", ..row("asked-snapshots", ReportScope::Within) };
         /// Maintains the accounts that an unsealer uses to test logins, on Kubernetes.
@@ -177,6 +189,8 @@ macro_rules! reconciler_table {
         DEPARTURES = row("departures", ReportScope::Within);
         /// Runs operations that users request, on Kubernetes.
         OPERATIONS = row("operations", ReportScope::Within);
+        /// Applies the cluster's `VaultSettings` object, on Kubernetes.
+        SETTINGS_OBJECT = row("settings-object", ReportScope::Within);
     } };
 }
 

@@ -9,7 +9,7 @@ use jiff::Timestamp;
 use vaultyard_model::cluster::{
     Certificates, Checksum, Dns, DnsPolicy, DnsProvider, Encryption, ImageReference, Images,
     Ingress, Issuer, Keys, Kubernetes, Monitoring, Ownership, Plugin, PluginKind, PluginName,
-    PluginSource, PrivateCa, Proxy, Replicas, Resources, Servers, Snapshots, Store,
+    PluginSource, PrivateCa, Proxy, Replicas, Resources, Servers, SettingsSpec, Snapshots, Store,
 };
 use vaultyard_model::mount::{Mount, Purpose};
 use vaultyard_model::observed::{
@@ -79,6 +79,7 @@ pub fn cluster(replicas: u64) -> Cluster {
             account_annotations: BTreeMap::new(),
             resources: Resources::default(),
         },
+        settings: SettingsSpec::default(),
         images: Images::default(),
         seal: None,
         former_seal: None,

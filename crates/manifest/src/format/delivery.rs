@@ -1,4 +1,4 @@
-//! String formats used only by `Pipeline` and `Verification` documents.
+//! The string formats of `Pipeline` and `Verification` documents.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -55,15 +55,7 @@ impl Readable for Period {
     const FORMAT: Format = Format::Period;
 
     fn read(text: &str) -> Result<Self, Option<String>> {
-        let Some((days, rest)) = text.split_once('d') else {
-            return duration::parse(text).map(Self).map_err(|_| None);
-        };
-        let is_number = !days.is_empty() && days.bytes().all(|digit| digit.is_ascii_digit());
-        let days: Option<u64> = days.parse().ok().filter(|_| is_number);
-        let days = days.and_then(|days| days.checked_mul(86_400)).map(Duration::from_secs);
-        let rest = if rest.is_empty() { Ok(Duration::ZERO) } else { duration::parse(rest) };
-        let whole = days.zip(rest.ok()).and_then(|(days, rest)| days.checked_add(rest));
-        whole.map(Self).ok_or(None)
+        duration::parse_with_days(text).map(Self).map_err(|_| None)
     }
 }
 

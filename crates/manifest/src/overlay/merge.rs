@@ -60,7 +60,8 @@ impl Merge<'_, '_> {
                 continue;
             }
             let before = before.map(|entry| entry.value);
-            let value = self.merged(known.map(|field| &field.shape), before, value, &path);
+            let value =
+                self.merged(shape.and_then(|shape| shape.below(&key)), before, value, &path);
             let entry = Some(Entry { key, at: key_at, value });
             match place.and_then(|place| entries.get_mut(place)) {
                 Some(free) => *free = entry,
