@@ -103,8 +103,7 @@ fn edited(
 ) -> Result<Option<String>, Findings> {
     let source = Source::new(file, text.as_bytes())?;
     let yaml::Read { documents, .. } = yaml::read(&source)?;
-    let chosen =
-        stream::document(&source, &documents, DocumentKind::Cluster, target, &mut Vec::new());
+    let chosen = stream::document(&source, &documents, DocumentKind::Cluster, &mut Vec::new());
     let edit = chosen.and_then(|chosen| edit(chosen.root, chosen.number.is_none()));
     let edited = edit.and_then(|edit| edit.made_in(source.text()));
     Ok(edited.filter(|text| parse(file, text, target).is_ok_and(|declared| declared == *wanted)))

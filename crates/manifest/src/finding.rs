@@ -17,11 +17,11 @@ const MOST_PRINTED: usize = 30;
 
 /// A position in a file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct At {
+pub struct At {
     /// From 1.
-    pub(crate) line: usize,
+    pub line: usize,
     /// From 1, in characters.
-    pub(crate) column: usize,
+    pub column: usize,
     /// How many characters of this line it covers; at least 1.
     pub(crate) width: usize,
 }

@@ -38,6 +38,7 @@ mod shape;
 mod source;
 mod spelling;
 mod stream;
+pub mod syntax;
 mod yaml;
 
 use std::fmt;
@@ -112,7 +113,7 @@ impl fmt::Display for Target {
 /// All errors in the document, in line order. Invalid YAML, or a file of more than [`LARGEST`] bytes, yields a single
 /// finding.
 pub fn parse(file: &str, content: impl AsRef<[u8]>, target: Target) -> Result<Cluster, Findings> {
-    read(file, content.as_ref(), DocumentKind::Cluster, target, |root, report| {
+    read(file, content.as_ref(), DocumentKind::Cluster, |root, report| {
         let values = check::check(root, DocumentKind::Cluster, target, report)?;
         settled(values, root, target, report)
     })
@@ -148,7 +149,7 @@ pub fn written_pipeline(
     content: impl AsRef<[u8]>,
 ) -> Result<(Pipeline, serde_json::Value), Findings> {
     let kind = DocumentKind::Pipeline;
-    read(file, content.as_ref(), kind, Target::Local, |root, report| {
+    read(file, content.as_ref(), kind, |root, report| {
         let values = check::check(root, kind, Target::Local, report)?;
         let document = check::typed(values.clone(), root, report)?;
         rules::pipeline(&document, root, report);
@@ -162,7 +163,7 @@ pub fn written_pipeline(
 /// As for [`parse`].
 pub fn verification(file: &str, content: impl AsRef<[u8]>) -> Result<Verification, Findings> {
     let kind = DocumentKind::Verification;
-    read(file, content.as_ref(), kind, Target::Local, |root, report| {
+    read(file, content.as_ref(), kind, |root, report| {
         let values = check::check(root, kind, Target::Local, report)?;
         let document = check::typed(values, root, report)?;
         rules::verification(&document, root, report);
@@ -175,13 +176,12 @@ fn read<T>(
     file: &str,
     content: &[u8],
     kind: DocumentKind,
-    target: Target,
     make: impl FnOnce(&Node, &mut Report<'_>) -> Option<T>,
 ) -> Result<T, Findings> {
     let Decoded { bytes, broken } = Encoding::detect(content).read(content);
     let source = Source::decoded(file, &bytes, broken)?;
     let Read { documents, mut findings } = yaml::read(&source)?;
-    let chosen = stream::document(&source, &documents, kind, target, &mut findings);
+    let chosen = stream::document(&source, &documents, kind, &mut findings);
     let Some(Chosen { root, number }) = chosen else {
         return Err(Findings::new(findings));
     };

@@ -4,43 +4,55 @@ use crate::finding::{At, quoted, shortened};
 
 /// A value and its position.
 #[derive(Debug, Clone, PartialEq)]
-pub(crate) struct Node {
-    pub(crate) value: Value,
-    pub(crate) at: At,
+pub struct Node {
+    /// The value.
+    pub value: Value,
+    /// The position of the value.
+    pub at: At,
 }
 
 /// A value as written. [`Node::scalar`] resolves the type of a plain scalar.
 #[derive(Debug, Clone, PartialEq)]
-pub(crate) enum Value {
+pub enum Value {
     /// Without quotes.
     Plain(String),
     /// In quotes, or a block.
     Quoted(String),
+    /// A sequence.
     List(Vec<Node>),
+    /// A mapping, in file order.
     Map(Vec<Entry>),
 }
 
 /// A key and its value. Keys are unique within a map.
 #[derive(Debug, Clone, PartialEq)]
-pub(crate) struct Entry {
-    pub(crate) key: String,
-    pub(crate) at: At,
-    pub(crate) value: Node,
+pub struct Entry {
+    /// The key.
+    pub key: String,
+    /// The position of the key.
+    pub at: At,
+    /// The value.
+    pub value: Node,
 }
 
 /// A scalar resolved by the YAML 1.2 core schema (section 10.3.2).
 #[derive(Debug, Clone, Copy, PartialEq)]
-pub(crate) enum Scalar<'a> {
+pub enum Scalar<'a> {
+    /// `null`, `~` or no value.
     Null,
+    /// `true` or `false`.
     Bool(bool),
+    /// A decimal, octal or hexadecimal integer.
     Integer(i128),
+    /// Any other number.
     Float(f64),
+    /// A string.
     Text(&'a str),
 }
 
 impl Node {
     /// The scalar; `None` for a list or a map.
-    pub(crate) fn scalar(&self) -> Option<Scalar<'_>> {
+    pub fn scalar(&self) -> Option<Scalar<'_>> {
         match &self.value {
             Value::Plain(text) => Some(resolve(text)),
             Value::Quoted(text) => Some(Scalar::Text(text)),

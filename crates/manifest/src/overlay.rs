@@ -42,14 +42,14 @@ pub fn overlaid(
     let (file, content) = base;
     let decoded = Encoding::detect(content).read(content);
     let source = Source::decoded(file, &decoded.bytes, decoded.broken)?;
-    let root = document(&source, false, target, &mut findings)?;
+    let root = document(&source, false, &mut findings)?;
 
     let overlay = overlay.map(|(file, content)| (file, Encoding::detect(content).read(content)));
     let (source, root) = match &overlay {
         None => (source, root),
         Some((file, decoded)) => {
             let over = Source::decoded(file, &decoded.bytes, decoded.broken)?;
-            let mut changes = document(&over, true, target, &mut findings)?;
+            let mut changes = document(&over, true, &mut findings)?;
             if let Some(changes) = &mut changes {
                 changes.move_down(source.length());
             }
@@ -81,7 +81,6 @@ pub fn overlaid(
 fn document(
     source: &Source<'_>,
     is_overlay: bool,
-    target: Target,
     findings: &mut Vec<Finding>,
 ) -> Result<Option<Node>, Findings> {
     let Read { documents, findings: found } = yaml::read(source)?;
@@ -92,6 +91,6 @@ fn document(
         findings.push(Finding { hint: Some(hint), ..finding });
         return Ok(None);
     }
-    let chosen = stream::document(source, &documents, DocumentKind::Cluster, target, findings);
+    let chosen = stream::document(source, &documents, DocumentKind::Cluster, findings);
     Ok(chosen.map(|chosen| chosen.root.clone()))
 }

@@ -11,6 +11,8 @@ pub(crate) struct Source<'a> {
     file: &'a str,
     text: &'a str,
     lines: Vec<&'a str>,
+    /// The size limit, in bytes.
+    pub(crate) limit: usize,
     /// A second file, whose line numbers continue after this one's.
     next: Option<Box<Source<'a>>>,
 }
@@ -23,8 +25,18 @@ impl<'a> Source<'a> {
 
     /// Like `new`. If `broken` is set, reports invalid UTF-16 at the end of the bytes.
     pub(crate) fn decoded(file: &'a str, bytes: &'a [u8], broken: bool) -> Result<Self, Findings> {
-        if bytes.len() > LARGEST {
-            let too_large = Unreadable::TooLarge { found: bytes.len() };
+        Self::limited(file, bytes, broken, LARGEST)
+    }
+
+    /// Like `decoded`, with another size limit.
+    pub(crate) fn limited(
+        file: &'a str,
+        bytes: &'a [u8],
+        broken: bool,
+        limit: usize,
+    ) -> Result<Self, Findings> {
+        if bytes.len() > limit {
+            let too_large = Unreadable::TooLarge { found: bytes.len(), limit };
             return Err(Self::empty(file).refuse(At::start(), too_large));
         }
         let (text, broken) = match std::str::from_utf8(bytes) {
@@ -35,7 +47,7 @@ impl<'a> Source<'a> {
             }
         };
         let text = text.strip_prefix('\u{feff}').unwrap_or(text);
-        let source = Self { file, text, lines: lines(text), next: None };
+        let source = Self { file, text, lines: lines(text), limit, next: None };
         if let Some(broken) = broken {
             return Err(source.refuse(source.position(text.len()), broken));
         }
@@ -48,7 +60,7 @@ impl<'a> Source<'a> {
     }
 
     fn empty(file: &'a str) -> Self {
-        Self { file, text: "", lines: Vec::new(), next: None }
+        Self { file, text: "", lines: Vec::new(), limit: 0, next: None }
     }
 
     /// The whole text, without a byte-order mark.

@@ -5,7 +5,7 @@ const LONGEST: usize = 40;
 
 /// Returns the word closest to `written`, if it is close enough: one edit (insertion, deletion, substitution or
 /// transposition) for words of up to five letters, otherwise up to a third of the letters. Ignores case, `_` and `-`.
-pub(crate) fn nearest<'w>(
+pub fn nearest<'w>(
     written: &str,
     words: impl IntoIterator<Item = &'w str>,
 ) -> Option<&'w str> {
@@ -21,8 +21,8 @@ pub(crate) fn nearest<'w>(
     near.min_by_key(|(distance, _)| *distance).map(|(_, word)| word)
 }
 
-/// `did you mean "threshold"?`
-pub(crate) fn did_you_mean<'w>(
+/// Returns a hint such as `did you mean "threshold"?`, if a word is [close enough](nearest).
+pub fn did_you_mean<'w>(
     written: &str,
     words: impl IntoIterator<Item = &'w str>,
 ) -> Option<String> {

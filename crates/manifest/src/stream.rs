@@ -1,14 +1,14 @@
 //! Selects the requested document from a YAML stream.
 
-use crate::Target;
 use crate::finding::{At, Finding, Problem, quoted};
 use crate::kind::DocumentKind;
 use crate::node::{Node, Scalar};
 use crate::source::Source;
 use crate::spelling::nearest;
 
-/// Kinds that a later version will allow in the same file as a cluster.
-const LATER: [&str; 1] = ["VaultSettings"];
+/// The hint for a `VaultSettings` document, which is parsed by another crate.
+const SETTINGS_HINT: &str =
+    "move this document to its own file, and list that file in spec.settings of the VaultCluster";
 
 /// The document to validate as the requested kind.
 #[derive(Debug, Clone, Copy)]
@@ -22,8 +22,6 @@ pub(crate) struct Chosen<'a> {
 enum Class<'a> {
     /// The requested kind, or a missing or misspelt one, which validation reports.
     Wanted,
-    /// A kind of a later version.
-    Later(&'a Node),
     /// Something else.
     Other(&'a Node),
 }
@@ -35,7 +33,6 @@ pub(crate) fn document<'a>(
     source: &Source<'_>,
     documents: &'a [Node],
     wanted: DocumentKind,
-    target: Target,
     findings: &mut Vec<Finding>,
 ) -> Option<Chosen<'a>> {
     let mut chosen: Option<Chosen<'a>> = None;
@@ -49,10 +46,7 @@ pub(crate) fn document<'a>(
             (Class::Wanted, Some(first)) => {
                 source.finding(root.at, "", second(wanted, first.root.at.line))
             }
-            (Class::Later(kind), _) => {
-                wrong_kind(source, kind, wanted, Problem::NotSupported { target })
-            }
-            (Class::Other(kind), _) => wrong_kind(source, kind, wanted, Problem::WrongValue),
+            (Class::Other(kind), _) => wrong_kind(source, kind, wanted),
         };
         findings.push(Finding { document: number, ..finding });
     }
@@ -93,9 +87,7 @@ fn class(root: &Node, wanted: DocumentKind) -> Class<'_> {
     let Some(kind) = root.at_path("kind") else {
         return Class::Wanted;
     };
-    let is_later = |word| wanted == DocumentKind::Cluster && LATER.contains(&word);
     match kind.scalar() {
-        Some(Scalar::Text(word)) if is_later(word) => Class::Later(kind),
         Some(Scalar::Text(word)) if nearest(word, [wanted.as_str()]).is_none() => {
             Class::Other(kind)
         }
@@ -104,15 +96,16 @@ fn class(root: &Node, wanted: DocumentKind) -> Class<'_> {
 }
 
 /// Returns the finding for a document of another kind, with a hint on where to use it.
-fn wrong_kind(source: &Source<'_>, kind: &Node, wanted: DocumentKind, problem: Problem) -> Finding {
-    let other = match kind.scalar() {
-        Some(Scalar::Text(word)) if problem == Problem::WrongValue => DocumentKind::named(word),
+fn wrong_kind(source: &Source<'_>, kind: &Node, wanted: DocumentKind) -> Finding {
+    let hint = match kind.scalar() {
+        Some(Scalar::Text("VaultSettings")) => Some(SETTINGS_HINT),
+        Some(Scalar::Text(word)) => DocumentKind::named(word).map(DocumentKind::taken_by),
         _ => None,
     };
     Finding {
         found: Some(kind.shown()),
         allowed: Some(quoted(wanted.as_str())),
-        hint: other.map(|other| other.taken_by().to_owned()),
-        ..source.finding(kind.at, "kind", problem)
+        hint: hint.map(str::to_owned),
+        ..source.finding(kind.at, "kind", Problem::WrongValue)
     }
 }

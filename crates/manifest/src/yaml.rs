@@ -13,8 +13,9 @@ use crate::source::Source;
 
 /// The maximum nesting depth, with aliases resolved.
 pub(crate) const DEEPEST: usize = 64;
-/// The maximum size of a stream, with aliases resolved: the length of all strings plus [`NODE_WEIGHT`] per value.
-const HEAVIEST: usize = 8 * 1024 * 1024;
+/// The maximum weight of a stream, as a multiple of the file size limit. The weight is the length of all strings plus
+/// [`NODE_WEIGHT`] per value, with aliases resolved.
+const WEIGHT_FACTOR: usize = 8;
 /// The fixed cost of a value, in addition to its text.
 const NODE_WEIGHT: usize = 64;
 
@@ -22,10 +23,12 @@ const NODE_WEIGHT: usize = 64;
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Unreadable {
     /// The file exceeds the size limit.
-    #[error("has {found} bytes; the limit is {}", crate::source::LARGEST)]
+    #[error("has {found} bytes; the limit is {limit}")]
     TooLarge {
         /// The file size.
         found: usize,
+        /// The size limit.
+        limit: usize,
     },
     /// Not UTF-8.
     #[error("is not UTF-8 text")]
@@ -284,7 +287,7 @@ impl<'a> Builder<'a> {
     /// Adds a completed value to its parent.
     fn finish(&mut self, built: Built, anchor: usize) -> Result<(), Unreadable> {
         self.weight += built.weight;
-        if self.weight > HEAVIEST {
+        if self.weight > WEIGHT_FACTOR * self.source.limit {
             return Err(Unreadable::TooMuch);
         }
         if self.open.len() + built.height > DEEPEST {

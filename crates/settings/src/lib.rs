@@ -11,6 +11,8 @@
 
 pub mod api;
 mod diagnostic;
+pub mod document;
+mod lint;
 mod model;
 pub mod reference;
 

@@ -192,7 +192,7 @@ impl PartialEq for AccessTest {
 }
 
 /// Who has a capability. A principal is the path of a role or user, `group/NAME` or `entity/NAME`.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Expectation {
     /// This principal has it on every matching path.

@@ -1,0 +1,170 @@
+//! The section `policies`: HCL text, or a map of rules from which HCL is generated.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::Value as Json;
+
+use super::items::{Items, by_path};
+use super::node::{Entry, Map, Node, Value};
+use super::report::Report;
+use crate::lint::Inventory;
+use crate::{Diagnostic, Kind, Origin};
+
+/// The capabilities, in the order in which generated policies list them.
+pub(crate) const CAPABILITIES: [&str; 11] = [
+    "create",
+    "read",
+    "update",
+    "patch",
+    "delete",
+    "list",
+    "scan",
+    "subscribe",
+    "recover",
+    "sudo",
+    "deny",
+];
+
+/// A word that stands for the rules of a KV path.
+struct Word {
+    name: &'static str,
+    version_1: &'static str,
+    /// The endpoints between the mount and the secret's path, with their capabilities.
+    version_2: &'static [(&'static str, &'static str)],
+}
+
+const WORDS: [Word; 5] = [
+    Word { name: "list", version_1: "list", version_2: &[("metadata", "list")] },
+    Word {
+        name: "read",
+        version_1: "read list",
+        version_2: &[("data", "read"), ("metadata", "read list")],
+    },
+    Word {
+        name: "write",
+        version_1: "create read update delete list",
+        version_2: &[
+            ("data", "create read update patch delete"),
+            ("metadata", "read list"),
+            ("delete undelete", "update"),
+        ],
+    },
+    Word {
+        name: "manage",
+        version_1: "create read update delete list",
+        version_2: &[
+            ("data", "create read update patch delete"),
+            ("metadata", "create read update patch delete list"),
+            ("delete undelete destroy", "update"),
+        ],
+    },
+    Word {
+        name: "deny",
+        version_1: "deny",
+        version_2: &[("data metadata detailed-metadata subkeys delete undelete destroy", "deny")],
+    },
+];
+
+pub(super) fn declare(
+    node: &Node,
+    namespace: &str,
+    mounts: &Inventory<'_>,
+    items: &mut Items,
+    report: &mut Report,
+) {
+    for (name, Entry { origin, node }) in by_path(node, report) {
+        let name = name.to_lowercase();
+        let Some(item) = items.declare(Kind::Policy, (namespace, &name), origin, report) else {
+            continue;
+        };
+        if let Some(first) = item.field_origins.get("policy") {
+            report.duplicate(&format!("the policy {name:?}"), first, &node.origin);
+            continue;
+        }
+        let text = match &node.value {
+            Value::Text(text) => Some(text.clone()),
+            Value::Map(map) if !map.is_empty() => {
+                let mut rules = Rules { namespace, mounts, rules: BTreeMap::new() };
+                rules.add_all(map, report);
+                for (pattern, (_, origin)) in &rules.rules {
+                    item.field_origins.insert(format!("policy.{pattern}"), (*origin).clone());
+                }
+                Some(rules.hcl())
+            }
+            _ => node.mismatch("HCL text or at least one rule", report),
+        };
+        item.set("policy", text.into(), &node.origin, report);
+    }
+}
+
+/// The rules of one policy, by pattern.
+struct Rules<'a> {
+    namespace: &'a str,
+    mounts: &'a Inventory<'a>,
+    rules: BTreeMap<String, (BTreeSet<&'a str>, &'a Origin)>,
+}
+
+impl<'a> Rules<'a> {
+    fn add_all(&mut self, map: &'a Map, report: &mut Report) {
+        for (pattern, Entry { origin, node }) in map {
+            let pattern = pattern.strip_prefix('/').unwrap_or(pattern);
+            match &node.value {
+                Value::Text(word) => self.add_word(pattern, word, origin, report),
+                Value::List(nodes) if !nodes.is_empty() => {
+                    let names = nodes
+                        .iter()
+                        .filter_map(|node| capability(node.text(report)?, &node.origin, report));
+                    self.add(pattern.to_owned(), names, origin);
+                }
+                _ => _ = node.mismatch::<()>("at least one capability, or a word for KV", report),
+            }
+        }
+    }
+
+    fn add(&mut self, pattern: String, names: impl Iterator<Item = &'a str>, origin: &'a Origin) {
+        self.rules.entry(pattern).or_insert((BTreeSet::new(), origin)).0.extend(names);
+    }
+
+    fn add_word(&mut self, pattern: &str, word: &str, origin: &'a Origin, report: &mut Report) {
+        let mount = self.mounts.mount_of(self.namespace, pattern);
+        let Some((mount, version)) = mount.and_then(|it| Some((it, it.kv_version()?))) else {
+            let message = format!("{pattern} is not in a declared KV mount, so it needs a list");
+            return report.hinted(origin, message, "list the capabilities, such as [read]");
+        };
+        let Some(word) = WORDS.iter().find(|it| it.name == word) else {
+            return report.not_one_of(origin, "word for KV", word, &WORDS.map(|it| it.name));
+        };
+        if version == 1 {
+            return self.add(pattern.to_owned(), word.version_1.split(' '), origin);
+        }
+        let (mount, secret) = (mount.path, mount.rest.unwrap_or_default());
+        if secret.starts_with("data/") || secret.starts_with("metadata/") {
+            let message = format!("{pattern} has a word, so data/ and metadata/ are added to it");
+            report.warn(Diagnostic::new(origin, message).hint("write the path as `bao kv` does"));
+        }
+        for (endpoints, names) in word.version_2 {
+            for endpoint in endpoints.split(' ') {
+                self.add(format!("{mount}/{endpoint}/{secret}"), names.split(' '), origin);
+            }
+        }
+    }
+
+    fn hcl(&self) -> String {
+        let rule = |(pattern, (names, _)): (&String, &(BTreeSet<&str>, _))| {
+            let names = CAPABILITIES.iter().filter(|name| names.contains(*name));
+            let names: Vec<String> = names.map(|name| format!("{name:?}")).collect();
+            let pattern = Json::from(pattern.as_str());
+            format!("path {pattern} {{\n  capabilities = [{}]\n}}\n", names.join(", "))
+        };
+        self.rules.iter().map(rule).collect()
+    }
+}
+
+/// Validates the name of a capability.
+pub(super) fn capability(name: &str, origin: &Origin, report: &mut Report) -> Option<&'static str> {
+    let known = CAPABILITIES.into_iter().find(|known| *known == name);
+    if known.is_none() {
+        report.not_one_of(origin, "capability", name, &CAPABILITIES);
+    }
+    known
+}

@@ -1,0 +1,86 @@
+//! Turns the expanded sections into settings.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::blocks::Block;
+use super::items::{Items, by_path, string, valid_path};
+use super::node::Node;
+use super::report::Report;
+use super::{access, groups, mounts, policies, removal};
+use crate::lint::{EXTERNAL, Inventory, external_address};
+use crate::{Address, DriftMode, Kind, Origin, Settings};
+
+/// Returns the settings, and the addresses that the section `external` lists.
+pub(super) fn compile(blocks: &[Block], report: &mut Report) -> (Settings, BTreeSet<Address>) {
+    let (mut settings, mut items) = (Settings::default(), Items::default());
+    let (mut external, mut removals) = (BTreeSet::new(), BTreeMap::new());
+    let mut drift_origin: Option<&Origin> = None;
+    for Block { namespace, section, node } in blocks {
+        if report.is_aborted() {
+            break;
+        }
+        match *section {
+            "auth" => mounts::declare(Kind::AuthMethod, node, namespace, &mut items, report),
+            "engines" => mounts::declare(Kind::Engine, node, namespace, &mut items, report),
+            "paths" => mounts::paths(Kind::Path, node, (namespace, ""), &mut items, report),
+            "groups" => groups::declare(node, namespace, &mut items, report),
+            "namespaces" => namespaces(node, namespace, &mut items, report),
+            "access" => access::declare(node, namespace, &mut settings.tests, report),
+            "external" => externals(node, namespace, &mut external, report),
+            "remove" => removal::declare(node, namespace, &mut removals, report),
+            "drift" => {
+                settings.drift = drift(node, report);
+                if let Some(first) = drift_origin.replace(&node.origin) {
+                    report.duplicate("drift", first, &node.origin);
+                }
+            }
+            _ => {}
+        }
+    }
+    mounts::finish(&mut items, report);
+    groups::finish(&mut items, report);
+    access::finish(&mut settings.tests);
+
+    // A policy's KV rules depend on the version of the mount.
+    let mounts: Vec<_> = items.0.values().filter(|it| it.kind == Kind::Engine).cloned().collect();
+    let inventory = Inventory::new(&mounts, &external);
+    for Block { namespace, node, .. } in blocks.iter().filter(|it| it.section == "policies") {
+        policies::declare(node, namespace, &inventory, &mut items, report);
+    }
+    removal::check(&removals, &items, report);
+    settings.items = items.0.into_values().collect();
+    settings.items.iter_mut().flat_map(|it| it.fields.values_mut()).for_each(|value| {
+        value.sort_all_objects();
+    });
+    settings.remove = removals.into_keys().collect();
+    (settings, external)
+}
+
+fn drift(node: &Node, report: &mut Report) -> DriftMode {
+    match node.text(report) {
+        Some("enforce") => return DriftMode::Enforce,
+        Some("report") | None => {}
+        Some(other) => report.not_one_of(&node.origin, "drift mode", other, &["report", "enforce"]),
+    }
+    DriftMode::Report
+}
+
+fn namespaces(node: &Node, parent: &str, items: &mut Items, report: &mut Report) {
+    for (name, entry) in by_path(node, report) {
+        let item = items.declare(Kind::Namespace, (parent, &name), &entry.origin, report);
+        if let (Some(item), Some(metadata)) = (item, entry.node.get("metadata")) {
+            item.extend("custom_metadata", metadata, string, report);
+        }
+    }
+}
+
+fn externals(node: &Node, namespace: &str, all: &mut BTreeSet<Address>, report: &mut Report) {
+    let lists = node.entries(report);
+    report.unknown_keys(lists, &EXTERNAL.map(|(list, _)| list));
+    for (list, entry) in lists {
+        for node in entry.node.list(report) {
+            let name = node.text(report).and_then(|name| valid_path(name, &node.origin, report));
+            all.extend(name.and_then(|name| external_address(namespace, list, &name)));
+        }
+    }
+}
