@@ -7,6 +7,7 @@ pub mod check;
 pub mod connect;
 mod copy;
 mod destroy;
+pub(crate) mod environment;
 mod exact_spec;
 pub mod exec;
 pub mod held_requests;
@@ -177,7 +178,9 @@ impl ClusterAdmin for Kubernetes {
 
     async fn protect(&self, cluster: &Cluster, protection: &Protection) -> Result<()> {
         let permit = serde_json::to_string_pretty(&protection.permit).map_err(failed)?;
-        protection::show(self.api().await?, &Names::for_cluster(cluster), &permit).await
+        let api = self.api().await?;
+        environment::mark(api, cluster, &protection.permit.environment).await?;
+        protection::show(api, &Names::for_cluster(cluster), &permit).await
     }
 
     async fn copy_from(

@@ -6,10 +6,13 @@ use vaultyard_daemon::document::{file_for, find, named_or_default};
 use vaultyard_daemon::state;
 use vaultyard_manifest::{Target, with_namespace};
 use vaultyard_model::Namespace;
+use vaultyard_render::kubernetes::Release;
 use vaultyard_runtime::document::{self, Document};
 use vaultyard_runtime::failure::{Failure, Kind, bad_input};
 
 use crate::Result;
+use crate::images::ImageOptions;
+use crate::kubernetes::environment;
 
 /// The environment variable that makes a process a [`Caller::Delivery`].
 pub const DELIVERY_VARIABLE: &str = "VAULTYARD_DELIVERY";
@@ -63,12 +66,44 @@ impl Location {
         }
     }
 
-    /// Returns the user's file that a change should be written to: the given one, else `./vaultyard.yaml`.
-    pub fn file(&self, named: Option<&Path>) -> Result<Option<PathBuf>> {
-        Ok(match self {
-            Self::Local(directory) => file_for(named, &state::folder(directory.as_deref())?),
-            Self::Kubernetes(_) => named_or_default(named),
+    /// Like [`Self::document`], for a change to the cluster. Unless a file is given, an environment of a pipeline
+    /// keeps its document, because `./vaultyard.yaml` lacks its overlay, and the images that `images` does not name.
+    pub async fn desired(
+        &self,
+        file: Option<&Path>,
+        images: &mut ImageOptions,
+    ) -> Result<Document> {
+        let Some((document, running)) = self.environment(file).await? else {
+            return self.document(file);
+        };
+        if let Some(running) = running {
+            images.image.get_or_insert(running.vaultyard);
+            images.server_image.get_or_insert(running.server);
+        }
+        Ok(document)
+    }
+
+    /// Returns the user's file that a change should be written to: the given one, else `./vaultyard.yaml` unless the
+    /// cluster is an environment of a pipeline.
+    pub async fn file(&self, named: Option<&Path>) -> Result<Option<PathBuf>> {
+        Ok(match (self, named_or_default(named)) {
+            (Self::Local(directory), _) => file_for(named, &state::folder(directory.as_deref())?),
+            (_, Some(file)) => self.environment(named).await?.is_none().then_some(file),
+            (_, None) => None,
         })
+    }
+
+    /// Returns the document and images of the environment on Kubernetes that a command without a file would change.
+    async fn environment(
+        &self,
+        file: Option<&Path>,
+    ) -> Result<Option<(Document, Option<Release>)>> {
+        let (Self::Kubernetes(location), None) = (self, file) else { return Ok(None) };
+        let namespace = match &location.namespace {
+            Some(namespace) => Namespace::new(namespace).map_err(bad_input)?,
+            None => self.document(None)?.cluster.namespace,
+        };
+        environment::find(location, namespace.as_str()).await
     }
 
     /// Sets the namespace of a document, if the location has one. `name` identifies the document in errors.

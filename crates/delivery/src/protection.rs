@@ -48,6 +48,8 @@ pub struct Protection {
 pub struct Permitted {
     /// The document of the cluster.
     pub document: Value,
+    /// The [digest](crate::release::settings_digest) of its settings; `None` if it has none.
+    pub settings: Option<Digest>,
     /// Its images.
     pub images: Option<Images>,
     /// The new protection state; `None` if the release requires no approvals.
@@ -84,6 +86,7 @@ impl Permit {
         let content = content.ok_or_else(|| format!("{name} has no environment {environment}"))?;
         let permitted = |protection| Permitted {
             document: content.document,
+            settings: content.settings,
             images: release.images,
             protection,
         };

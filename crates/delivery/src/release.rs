@@ -56,11 +56,18 @@ pub struct Images {
 }
 
 /// The desired state of one environment.
+///
+/// Settings can be much larger than the annotation that carries a release to a cluster on Kubernetes, so a release has
+/// only their digest. The pipeline stores their text next to the release. A cluster verifies settings by comparing
+/// their [`settings_digest`] with [`Permitted::settings`](crate::protection::Permitted::settings).
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Content {
     /// The document of its cluster, after the overlay was applied.
     pub document: Value,
+    /// The [`settings_digest`] of its compiled settings; `None` if its document names none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub settings: Option<Digest>,
     /// The approval policy for the next release. `None` if no approvals are required.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub policy: Option<Policy>,
@@ -167,11 +174,7 @@ impl Release {
         if self.format != FORMAT {
             return Err(ReleaseError::Format { found: self.format.into() });
         }
-        let value = serde_json::to_value(self).map_err(ReleaseError::NoRelease)?;
-        if let Some((place, number)) = rounded_number(&value) {
-            return Err(ReleaseError::Number { place, number });
-        }
-        let text = canonical::text(&value).map_err(ReleaseError::NoRelease)?;
+        let text = exact_text(self)?;
         check_length(&text)?;
         Ok(text)
     }
@@ -204,6 +207,26 @@ impl Release {
         }
         Ok((release, Digest::compute(text.as_bytes())))
     }
+}
+
+/// Returns the digest by which a release refers to compiled settings: that of their [`exact_text`].
+///
+/// # Errors
+/// Those of [`exact_text`].
+pub fn settings_digest(settings: &impl Serialize) -> Result<Digest, ReleaseError> {
+    Ok(Digest::compute(exact_text(settings)?.as_bytes()))
+}
+
+/// Returns the canonical text of a release or of its settings.
+///
+/// # Errors
+/// A number would be rounded.
+pub fn exact_text(value: &impl Serialize) -> Result<String, ReleaseError> {
+    let value = serde_json::to_value(value).map_err(ReleaseError::NoRelease)?;
+    if let Some((place, number)) = rounded_number(&value) {
+        return Err(ReleaseError::Number { place, number });
+    }
+    canonical::text(&value).map_err(ReleaseError::NoRelease)
 }
 
 fn check_length(text: &str) -> Result<(), ReleaseError> {

@@ -38,6 +38,19 @@ pub fn parse(text: &str) -> Result<Duration, DurationError> {
     Ok(total)
 }
 
+/// Like [`parse`], but also accepts days as the first unit: `30d`, `1d12h`.
+///
+/// # Errors
+/// [`DurationError`] if the text is malformed or overflows.
+pub fn parse_with_days(text: &str) -> Result<Duration, DurationError> {
+    let Some((days, rest)) = text.split_once('d') else { return parse(text) };
+    let is_number = days.bytes().all(|digit| digit.is_ascii_digit());
+    let days: Option<u64> = days.parse().ok().filter(|_| is_number);
+    let days = days.and_then(|days| days.checked_mul(86_400)).map(Duration::from_secs);
+    let rest = if rest.is_empty() { Duration::ZERO } else { parse(rest)? };
+    days.and_then(|days| days.checked_add(rest)).ok_or(DurationError)
+}
+
 /// Displays a duration in its two largest units: `3m12s`, `41d3h`, `0.2s`.
 pub struct Short(pub Duration);
 

@@ -43,7 +43,9 @@ pub async fn deliver_files(
 pub async fn deliver(context: &DeliveryContext<'_>) -> Result<Ending, Failure> {
     let _lock = context.folder.lock()?;
     context.folder.refuse_superseded(&context.release)?;
-    advance(context, &identity::find_all(context).await?, Inventories::default()).await
+    let sightings = identity::find_all(context).await?;
+    clear_away(context, &sightings).await?;
+    advance(context, &sightings, Inventories::default()).await
 }
 
 async fn advance(
@@ -52,6 +54,7 @@ async fn advance(
     mut inventories: Inventories,
 ) -> Result<Ending, Failure> {
     survey::record_places(context, sightings).await?;
+    // An earlier run may have been killed between a failure and the response to it.
     let (mut failed, mut healths) = (failed_release::decide(context).await?, Healths::new());
     for environment in context.permanent() {
         let Some(sighting) = sightings.get(environment) else { continue };
@@ -59,8 +62,6 @@ async fn advance(
     }
     let stages = loop {
         notify::send_pending(context).await;
-        clear_away(context, sightings).await?;
-        failed.extend(failed_release::decide(context).await?);
         context.folder.fetch_votes().await?;
         let (stages, _) = survey::stages(context, &healths)?;
         let Some(stage) = first_step(&stages) else { break stages };
@@ -77,6 +78,10 @@ async fn advance(
                 name(context, &stage.release),
                 stage.environment
             ));
+            failed.extend(failed_release::decide(context).await?);
+        }
+        if stage.next == Next::Rehearse {
+            clear_away(context, sightings).await?;
         }
         healths.remove(&stage.environment);
     };

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 use std::fs::File;
-use std::io::{self, Read};
+use std::io::{self, BufRead, BufReader, Read};
 use std::path::{Path, PathBuf};
 
 use aws_lc_rs::digest::{Context, SHA256};
@@ -58,6 +58,13 @@ pub(crate) fn changed<'a>(files: &'a Digests, directory: &Path) -> Vec<&'a Strin
     let differs =
         |file: &str, expected| digest(&directory.join(file)).ok().as_ref() != Some(expected);
     files.iter().filter(|(file, expected)| differs(file, expected)).map(|(file, _)| file).collect()
+}
+
+/// Returns whether the first line of a script ends with CRLF, which neither the kernel nor a shell accepts.
+pub(crate) fn has_crlf(script: &Path) -> bool {
+    let mut line = String::new();
+    let read = File::open(script).and_then(|file| BufReader::new(file).read_line(&mut line));
+    read.is_ok() && line.ends_with("\r\n")
 }
 
 /// Fails unless the files that servers run still have these digests.

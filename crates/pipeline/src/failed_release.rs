@@ -39,14 +39,13 @@ pub(crate) fn barred(
     Ok((!class.is_safe()).then_some(class))
 }
 
-/// Returns whether the last decision was a rollback that has not passed its checks yet.
-pub(crate) fn is_under_way(history: &[Entry]) -> bool {
-    let decided = history.iter().rev().find_map(|entry| match entry.event {
-        Event::RolledBack { .. } => Some(true),
-        Event::Accepted { .. } | Event::Promoted { .. } | Event::Verified { .. } => Some(false),
+/// Returns the target of the last decision, if that was a rollback that has not passed its checks yet.
+pub(crate) fn under_way(history: &[Entry]) -> Option<&Digest> {
+    history.iter().rev().find_map(|entry| match &entry.event {
+        Event::RolledBack { to, .. } => Some(Some(to)),
+        Event::Accepted { .. } | Event::Promoted { .. } | Event::Verified { .. } => Some(None),
         _ => None,
-    });
-    decided.unwrap_or_default()
+    })?
 }
 
 /// Rolls back or stops each environment with an unhandled failed release. Returns a message for each.
@@ -62,7 +61,7 @@ pub(crate) async fn decide(context: &DeliveryContext<'_>) -> Result<Vec<String>,
             continue;
         };
         let back = match env_state.last_good.clone() {
-            _ if is_under_way(&history) => Err("the rollback failed too".to_owned()),
+            _ if under_way(&history).is_some() => Err("the rollback failed too".to_owned()),
             None => Err("there is no earlier release to roll back to".to_owned()),
             Some(to) => barred(context, environment, &history, &to)?
                 .map_or(Ok(to), |it| Err(it.to_string())),

@@ -27,39 +27,31 @@ pub enum Data {
 fn rollback_target(
     context: &DeliveryContext<'_>,
     environment: &ClusterName,
-    history: &[Entry],
+    (history, state): (&[Entry], &EnvironmentState),
     named: Option<Digest>,
     may_restore: bool,
 ) -> Result<Digest, Failure> {
-    let env_state = EnvironmentState::after(history);
     // An interrupted rollback is repeated and goes no further back. So is one that failed for lack of a restore.
-    let repeats =
-        failed_release::is_under_way(history) && (env_state.interrupted.is_some() || may_restore);
-    let begun = history.iter().rev().find_map(|entry| match &entry.event {
-        Event::RolledBack { to, .. } if repeats => Some(to.clone()),
-        _ => None,
-    });
-    let to = named.or(begun).or(env_state.last_good);
+    let begun =
+        failed_release::under_way(history).filter(|_| state.interrupted.is_some() || may_restore);
+    let to = named.or_else(|| begun.or(state.last_good.as_ref()).cloned());
     let to = to.ok_or_else(|| bad_input(PipelineError::NothingBefore(environment.clone())))?;
     // What was verified in a cluster that the environment has left does not count.
     let here = history.iter().rev().take_while(|it| !matches!(it.event, Event::Moved(_)));
-    let mut of_it = here.filter(|it| it.release.as_ref() == Some(&to));
-    if !of_it.any(|it| matches!(it.event, Event::Verified { .. })) {
-        let (environment, release) = (environment.clone(), name(context, &to));
-        return Err(refused(PipelineError::NeverVerified { environment, release }));
+    let mut was_left = false;
+    for entry in here.filter(|it| it.release.as_ref() == Some(&to)) {
+        match &entry.event {
+            Event::RolledBack { to: other, .. } => was_left |= *other != to,
+            Event::Verified { .. } if was_left => {
+                let release = name(context, &to);
+                return Err(refused(PipelineError::WasRolledBack(release, environment.clone())));
+            }
+            Event::Verified { .. } => return Ok(to.clone()),
+            _ => {}
+        }
     }
-    let was_left =
-        history.iter().rev().filter(|it| it.release.as_ref() == Some(&to)).find_map(|it| match &it
-            .event
-        {
-            Event::RolledBack { to: other, .. } if *other != to => Some(true),
-            Event::Verified { .. } => Some(false),
-            _ => None,
-        });
-    if was_left == Some(true) {
-        return Err(refused(PipelineError::WasRolledBack(name(context, &to), environment.clone())));
-    }
-    Ok(to)
+    let (environment, release) = (environment.clone(), name(context, &to));
+    Err(refused(PipelineError::NeverVerified { environment, release }))
 }
 
 /// Returns the restore that a rollback needs, and a description of what it loses; `None` if it needs no restore.
@@ -72,7 +64,8 @@ pub async fn plan_restore(
     to: Option<Digest>,
 ) -> Result<Option<(Restore, String)>, Failure> {
     let history = context.folder.history(environment)?;
-    let to = rollback_target(context, environment, &history, to, true)?;
+    let state = EnvironmentState::after(&history);
+    let to = rollback_target(context, environment, (&history, &state), to, true)?;
     let old = context.folder.release(&to)?;
     let version = |release: &Release| declared(release, environment).map(|it| it.servers.version);
     if version(&left(context, &history, &to)?)? == version(&old)? {
@@ -128,7 +121,7 @@ pub async fn roll_back(
         Data::Keep => (false, None),
         Data::Restore(restore) => (true, restore),
     };
-    let to = rollback_target(context, environment, &history, to, may_restore)?;
+    let to = rollback_target(context, environment, (&history, &env_state), to, may_restore)?;
     match failed_release::barred(context, environment, &history, &to)? {
         Some(RollbackClass::Restore { .. }) if may_restore => {}
         Some(class) => {

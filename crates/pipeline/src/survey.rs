@@ -30,6 +30,8 @@ pub struct Ending {
     pub arrived: bool,
     /// The failures that need an operator, and the actions taken in response.
     pub failed: Vec<String>,
+    /// Why environments on Kubernetes could not be observed, in a report that changes nothing.
+    pub unobserved: Vec<String>,
 }
 
 /// The state of one environment.
@@ -100,6 +102,9 @@ async fn observed(
     for EnvironmentReport { stage, problem, .. } in &mut ending.environments {
         let Some(Err(why)) = sightings.get(&stage.environment) else { continue };
         (*problem, ending.arrived) = (Some(why.clone()), false);
+        if context.release.1.images_of(stage.environment.as_str()).is_some() {
+            ending.unobserved.push(format!("cannot plan for {}: {why}", stage.environment));
+        }
         if stage.next == Next::Done {
             stage.next = Next::Wait(Why::Unobserved(why.clone()));
         }
@@ -202,5 +207,6 @@ pub(crate) async fn ending(
             rollback,
         });
     }
-    Ok(Ending { release: name(context, &context.release.0), environments, arrived, failed })
+    let release = name(context, &context.release.0);
+    Ok(Ending { release, environments, arrived, failed, unobserved: Vec::new() })
 }

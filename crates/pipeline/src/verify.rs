@@ -22,6 +22,8 @@ pub(crate) struct Client<'a> {
     environment: &'a ClusterName,
     pub(crate) endpoint: Endpoint,
     verification: Verification,
+    /// The scripts of the checks that have Windows line endings.
+    crlf_scripts: Vec<String>,
 }
 
 impl<'a> Client<'a> {
@@ -51,7 +53,9 @@ impl<'a> Client<'a> {
         };
         let verification = Verification { checks: checks.filter(may_run).collect() };
         let endpoint = cluster.admin.endpoint().await?;
-        Ok(Self { clusters: context.clusters, environment, endpoint, verification })
+        let has_crlf = |it: &&String| executables::has_crlf(&context.folder.checkout.join(it));
+        let crlf_scripts = release.scripts.keys().filter(has_crlf).cloned().collect();
+        Ok(Self { clusters: context.clusters, environment, endpoint, verification, crlf_scripts })
     }
 
     /// Runs the checks, and returns how many passed or a description of the failures.
@@ -61,13 +65,25 @@ impl<'a> Client<'a> {
             .check(&self.endpoint, &self.verification, self.environment)
             .await
             .map_err(|why| why.to_string())?;
-        let failed = outcomes.iter().filter_map(|it| Some((&it.name, it.failed.as_ref()?)));
-        let failed: Vec<_> = failed.map(|(name, why)| format!("{name}: {why}")).collect();
+        let failed = outcomes.iter().zip(&self.verification.checks).filter_map(|(it, check)| {
+            let note = self.line_ending_note(check).unwrap_or_default();
+            Some(format!("{}: {}{note}", it.name, it.failed.as_ref()?))
+        });
+        let failed: Vec<_> = failed.collect();
         if failed.is_empty() {
             Ok(u32::try_from(outcomes.len()).unwrap_or(u32::MAX))
         } else {
             Err(failed.join("; "))
         }
+    }
+
+    /// Names the likely cause of a failure that the system reports as a missing file or a syntax error.
+    fn line_ending_note(&self, check: &Check) -> Option<String> {
+        let Probe::Command(words) = &check.probe else { return None };
+        let script = words.iter().find(|word| self.crlf_scripts.contains(word))?;
+        Some(format!(
+            " ({script} has Windows line endings; convert it to LF, and set eol=lf in .gitattributes)"
+        ))
     }
 
     /// Retains the request checks that currently pass, and extends their timeouts to cover a rollout. Commands are

@@ -116,6 +116,16 @@ fn a_version_change_is_rehearsed_and_approved_and_production_accepts_nothing_els
     assert_eq!(version(production), "2.7.2");
     assert!(outside.was_reached(), "production does have that way");
 
+    // Acceptance is not protected. It ignores a base document in the working directory, unless that is named.
+    let by_hand = format!(
+        "sed 's/replicas: 1/replicas: 3/' cluster.yaml > vaultyard.yaml; name={}
+         vaultyard up -n $name; vaultyard apply -n $name --yes; kubectl -n $name get vaultcluster $name -o json
+         vaultyard plan -n $name -f vaultyard.yaml --detailed-exitcode",
+        acceptance.name()
+    );
+    let by_hand = written.shell(&by_hand);
+    assert!(by_hand.code == Some(3) && by_hand.stdout.contains(r#""replicas": 1"#), "{by_hand:#?}");
+
     let changed = "  servers: {replicas: 1, version: 2.7.2}\n  snapshots: {retain: 3}\n";
     production.declare(changed);
     let rekey = || production.vaultyard(&["keys", "rekey", "--yes", name]);
@@ -179,5 +189,12 @@ fn two_people_and_a_ci_job_deliver_to_two_kubernetes_clusters() {
     assert!(
         elsewhere.code == Some(1) && elsewhere.stderr.contains("another cluster is in"),
         "{elsewhere:#?}"
+    );
+    let typo = shell(
+        "cd ann; sed -i s/second/third/ pipeline.yaml; vaultyard --state ../state deliver --dry-run",
+    );
+    assert!(
+        typo.code == Some(1) && typo.stderr.contains("cannot plan for production"),
+        "{typo:#?}"
     );
 }

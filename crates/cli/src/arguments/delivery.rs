@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
+use vaultyard_model::duration::parse_with_days;
 
 use super::images::{AdvisoryFolder, Registries};
 use super::{Change, Format, Images, Output};
@@ -81,7 +82,7 @@ pub(crate) struct Approve {
     #[command(flatten)]
     pub(crate) signature: Signature,
     /// How long the approval is valid
-    #[arg(long, default_value = "24h", value_name = "DURATION", value_parser = super::duration)]
+    #[arg(long, default_value = "24h", value_name = "DURATION", value_parser = parse_with_days)]
     pub(crate) valid_for: Duration,
     /// Also allow this one change during a freeze or outside the windows
     #[arg(long)]

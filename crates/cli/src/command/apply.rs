@@ -36,7 +36,10 @@ pub(super) async fn run(common: &Common, arguments: &Apply) -> Result<ExitCode, 
             let saved = SavedPlan::read(file, location.target(), &mut images)?;
             (saved.document(location.target())?, Consent::Saved(saved))
         }
-        None => (location.document(arguments.file.as_deref())?, Consent::from_flag(arguments.yes)),
+        None => (
+            location.desired(arguments.file.as_deref(), &mut images).await?,
+            Consent::from_flag(arguments.yes),
+        ),
     };
     let mut request = ApplyRequest::new(document, images, arguments.timeout);
     request.takeover = Takeover::from_flag(arguments.adopt);
@@ -49,7 +52,7 @@ pub(super) async fn upgrade(
     common: &Common,
     Upgrade { to, change }: &Upgrade,
 ) -> Result<ExitCode, Failure> {
-    let (admin, file) = (common.admin(), common.location().file(change.file.as_deref())?);
+    let (admin, file) = (common.admin(), common.location().file(change.file.as_deref()).await?);
     let stored = match file {
         Some(_) => String::new(),
         None => admin.declared().await?.document.text,

@@ -11,9 +11,9 @@ use crate::arguments::{Common, Plan};
 use crate::output;
 
 pub(super) async fn run(common: &Common, arguments: &Plan) -> Result<ExitCode, Failure> {
-    let location = common.location();
-    let document = location.document(arguments.file.as_deref())?;
-    let mut request = ApplyRequest::new(document, arguments.images.options(), Duration::ZERO);
+    let (location, mut images) = (common.location(), arguments.images.options());
+    let document = location.desired(arguments.file.as_deref(), &mut images).await?;
+    let mut request = ApplyRequest::new(document, images, Duration::ZERO);
     request.takeover = Takeover::from_flag(arguments.adopt);
     let plan =
         with_progress(common, async |progress| common.admin().plan(&request, progress).await)

@@ -82,7 +82,7 @@ pub fn enough(
     let is_used =
         |it: &Signed| Statement::read(&it.statement).is_ok_and(|it| Some(it.made) <= used);
     let fresh: Vec<_> = approvals.iter().filter(|it| !is_used(it)).cloned().collect();
-    let judged = judge(release, environment, authors, policy, &fresh, now);
+    let mut judged = judge(release, environment, authors, policy, &fresh, now);
     if let Some(obstacle) = judged.obstacle {
         return Err(obstacle.to_string());
     }
@@ -90,8 +90,16 @@ pub fn enough(
         return Ok(judged.accepted);
     }
     let mut missing = format!("{} of {} missing", judged.missing, policy.required.max(1));
+    judged.refused.dedup();
     for Refused { who, why } in judged.refused {
-        missing += &format!("; the approval by {who} does not count: {why}");
+        missing += &match why {
+            Refusal::SamePerson => {
+                format!(
+                    "; {who} has approved more than once, and counts once: ask another approver"
+                )
+            }
+            why => format!("; the approval by {who} does not count: {why}"),
+        };
     }
     Err(missing)
 }

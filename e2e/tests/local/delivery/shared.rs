@@ -85,7 +85,8 @@ fn an_approval_that_is_killed_and_given_again_counts_once() {
             assert_eq!(died.code, None, "{died:#?}");
             waits_for(missing);
         }
-        assert!(home.shell(&format!("{line} bob")).done().contains("1 of 2 missing"));
+        let again = home.shell(&format!("{line} bob")).done();
+        assert!(again.contains("1 of 2 missing; bob@example.com has approved more than once"));
         assert!(home.shell(&format!("{line} cy")).done().contains("approved for production"));
     }
 }

@@ -42,8 +42,9 @@ fn the_files_that_servers_and_checks_run_are_part_of_the_release() {
     assert!(first != second && second != third);
 
     // The rollback does not fail on the broken script, which is not its own.
-    let broken = home.shell("echo 'exit 3' >> smoke.sh; vaultyard deliver");
-    for message in ["skipping the check", &format!("production is rolled back to {third}")] {
+    let broken = home.shell(r"sed -i '1i set -e\r' smoke.sh; vaultyard deliver");
+    let rolled_back = format!("production is rolled back to {third}");
+    for message in ["smoke.sh has Windows line endings", "skipping the check", &rolled_back] {
         assert!(broken.stderr.contains(message), "{broken:#?}");
     }
     assert!(!broken.stderr.contains("the rollback failed too"), "{broken:#?}");

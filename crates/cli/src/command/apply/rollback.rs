@@ -13,7 +13,7 @@ use crate::output::{self, ask};
 
 /// Applies the previous document, if that is safe.
 pub(crate) async fn run(common: &Common, change: &Change) -> Result<ExitCode, Failure> {
-    let (admin, file) = (common.admin(), common.location().file(change.file.as_deref())?);
+    let (admin, file) = (common.admin(), common.location().file(change.file.as_deref()).await?);
     let request = request(change, admin.declared().await?.rollback(file)?);
     confirm_and_apply(common, &*admin, &request, Consent::from_flag(change.yes)).await
 }
@@ -53,7 +53,7 @@ pub(crate) async fn with_restore(
             return Ok(ExitCode::SUCCESS);
         }
     };
-    let file = common.location().file(change.file.as_deref())?;
+    let file = common.location().file(change.file.as_deref()).await?;
     let request = request(
         change,
         restore.document(file, &declared.document, declared.former.clone(), declared.target)?,

@@ -45,7 +45,7 @@ struct Row {
 }
 
 impl Report {
-    fn new(Ending { release, environments, arrived, failed }: Ending) -> Self {
+    fn new(Ending { release, environments, arrived, failed, .. }: Ending) -> Self {
         let mut hints: Vec<_> =
             environments.iter().filter_map(|it| choices(&release, it)).collect();
         hints.dedup();
@@ -118,14 +118,20 @@ pub(super) fn end(
     Err(if report.hints.is_empty() { failure } else { failure.hint(report.hints.join("\n")) })
 }
 
-/// Prints what `deliver` would do.
+/// Prints what `deliver` would do. Fails if a cluster on Kubernetes could not be observed.
 pub(super) fn dry_run(
     common: &Common,
     ending: Ending,
     format: Format,
 ) -> Result<ExitCode, Failure> {
+    let unobserved = ending.unobserved.join("\n       ");
     let report = Report::new(ending);
     output::print(format, &report, Report::with_plans)?;
+    if !unobserved.is_empty() {
+        return Err(Failure::text(Kind::Failed, unobserved).hint(
+            "the files are valid, and nothing was changed; check the kubeconfig and the environment's kubernetes.context",
+        ));
+    }
     for row in report.environments.iter().filter(|it| it.problem.is_some()) {
         eprintln!("\nWarning: the plan for {} may be incomplete; see its state above.", row.name);
     }

@@ -16,12 +16,13 @@ pub(crate) async fn run(common: &Common, arguments: &Up) -> Result<ExitCode, Fai
         let what = format!("{flag} does not apply to Kubernetes");
         return Err(Failure::text(Kind::BadInput, what).hint("omit it, or omit --target"));
     }
-    let document = common.location().document(arguments.document.file.as_deref())?;
+    let (file, mut images) = (arguments.document.file.as_deref(), arguments.images.options());
+    let document = common.location().desired(file, &mut images).await?;
     output::note(
         common,
         format!("{} in the namespace {}", document.headline(), document.cluster.namespace),
     )?;
-    let mut request = ApplyRequest::new(document, arguments.images.options(), arguments.timeout);
+    let mut request = ApplyRequest::new(document, images, arguments.timeout);
     request.takeover = Takeover::from_flag(arguments.adopt);
     let admin = common.on_kubernetes();
     let applied = with_progress(common, async |progress| {
