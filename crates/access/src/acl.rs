@@ -1,0 +1,145 @@
+//! The decision that a set of policies makes about a request.
+
+use std::fmt;
+
+use crate::tree::{self, PatternTree};
+use crate::{Capability, Pattern, Policy, Rule, TooComplex};
+
+/// Whether a request is permitted.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Verdict<'a> {
+    /// It is, by this rule.
+    Allowed(&'a Rule),
+    /// It is not, because of this rule or because no rule matches.
+    Denied(Option<&'a Rule>),
+    /// The policies alone do not determine it.
+    Unknown(Doubt<'a>),
+}
+
+/// The reason why there is no verdict.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Doubt<'a> {
+    /// This rule may apply, depending on the client's identity.
+    Template(&'a Rule),
+    /// This rule applies only until it expires.
+    Expiration(&'a Rule),
+    /// This rule permits only some requests.
+    Constraint(&'a Rule),
+}
+
+impl fmt::Display for Doubt<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (rule, reason) = match self {
+            Self::Template(rule) => {
+                (rule, "has a template, whose value is not known before a login")
+            }
+            Self::Expiration(rule) => (rule, "expires"),
+            Self::Constraint(rule) => (rule, "constrains the request, for example its parameters"),
+        };
+        write!(f, "the rule for {} {reason}", rule.pattern)
+    }
+}
+
+/// The pooled rules of a token's policies.
+#[derive(Debug, Default)]
+pub struct Acl<'a> {
+    pub(crate) certain: PatternTree<&'a Rule>,
+    /// The rules with a template or an expiration, by the paths that they can reach.
+    uncertain: PatternTree<&'a Rule>,
+}
+
+impl<'a> Acl<'a> {
+    /// Pools the rules of the policies.
+    pub fn new(policies: impl IntoIterator<Item = &'a Policy>) -> Self {
+        let mut acl = Self::default();
+        for rule in policies.into_iter().flat_map(Policy::rules) {
+            match rule.uncertain_reach() {
+                Some(reach) => acl.uncertain.insert(&reach, rule),
+                None => acl.certain.insert(&rule.pattern, rule),
+            }
+        }
+        acl
+    }
+
+    /// Returns request paths that stand for all paths of a pattern: each path has the verdict of one of them.
+    ///
+    /// # Errors
+    /// There are too many.
+    pub fn samples(
+        &self,
+        capability: Capability,
+        scope: &Pattern,
+    ) -> Result<Vec<String>, TooComplex> {
+        let paths = tree::samples(&[&self.certain, &self.uncertain], scope)?;
+        Ok(paths.into_iter().map(|path| request_path(capability, path)).collect())
+    }
+
+    /// Decides one request. The path of a listing ends with a slash.
+    pub fn verdict(&self, capability: Capability, path: &str) -> Verdict<'a> {
+        let rules = self.deciding_rules(capability, path);
+        let verdict = combine(&rules, capability);
+        // Nothing outranks an exact pattern, but an uncertain rule can be united with it.
+        let is_exact = rules
+            .first()
+            .is_some_and(|rule| rule.pattern.is_exact() && rule.pattern.as_str() == path);
+        let is_denied = rules.iter().any(|rule| rule.capabilities.contains(Capability::Deny));
+        let can_overturn = |rule: &Rule| match verdict {
+            Verdict::Allowed(_) if is_exact => {
+                rule.capabilities.contains(Capability::Deny)
+                    || rule.constrained.contains(capability)
+            }
+            Verdict::Allowed(_) => {
+                !rule.capabilities.contains(capability) || rule.constrained.contains(capability)
+            }
+            Verdict::Denied(_) => {
+                rule.capabilities.contains(capability) && !(is_exact && is_denied)
+            }
+            Verdict::Unknown(_) => false,
+        };
+        let mut uncertain =
+            spellings(capability, path).flat_map(|path| self.uncertain.matching(path));
+        match uncertain.find(|rule| can_overturn(rule)) {
+            Some(rule) if rule.expires => Verdict::Unknown(Doubt::Expiration(rule)),
+            Some(rule) => Verdict::Unknown(Doubt::Template(rule)),
+            None => verdict,
+        }
+    }
+
+    /// Returns the certain rules of the one pattern that decides a request.
+    ///
+    /// A listing of `a/` tries the exact `a/`, the exact `a`, wildcards on `a/`, then wildcards on `a`. That is the
+    /// order of OpenBao; HashiCorp Vault 1.21 swaps the last two.
+    pub(crate) fn deciding_rules(&self, capability: Capability, path: &str) -> Vec<&'a Rule> {
+        let best = |path| {
+            let mut rules: Vec<&Rule> = self.certain.matching(path).into_iter().copied().collect();
+            let winner = rules.iter().map(|rule| &rule.pattern).max_by_key(|it| it.priority())?;
+            rules.retain(|rule| rule.pattern == *winner);
+            Some((winner.is_exact(), rules))
+        };
+        let candidates = spellings(capability, path).filter_map(best);
+        candidates.min_by_key(|(is_exact, _)| !is_exact).map(|(_, rules)| rules).unwrap_or_default()
+    }
+}
+
+/// Unites the rules of one pattern.
+pub(crate) fn combine<'a>(rules: &[&'a Rule], capability: Capability) -> Verdict<'a> {
+    let with =
+        |capability| rules.iter().copied().find(|rule| rule.capabilities.contains(capability));
+    let constraint = rules.iter().find(|rule| rule.constrained.contains(capability));
+    match (with(Capability::Deny), with(capability), constraint) {
+        (Some(deny), _, _) => Verdict::Denied(Some(deny)),
+        (None, None, _) => Verdict::Denied(rules.first().copied()),
+        (None, Some(_), Some(rule)) => Verdict::Unknown(Doubt::Constraint(rule)),
+        (None, Some(rule), None) => Verdict::Allowed(rule),
+    }
+}
+
+/// Returns the path as the server sees it.
+pub(crate) fn request_path(capability: Capability, path: String) -> String {
+    if capability.is_listing() && !path.ends_with('/') { path + "/" } else { path }
+}
+
+/// Returns the paths that the server looks up for a request.
+pub(crate) fn spellings(capability: Capability, path: &str) -> impl Iterator<Item = &str> {
+    std::iter::once(path).chain(path.strip_suffix('/').filter(|_| capability.is_listing()))
+}
