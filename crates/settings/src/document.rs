@@ -9,14 +9,16 @@ mod blocks;
 mod expand;
 pub(crate) mod files;
 mod groups;
-mod items;
-mod mounts;
+pub(crate) mod items;
+pub(crate) mod mounts;
 pub(crate) mod node;
 mod overlay;
 mod policies;
 mod removal;
 pub(crate) mod report;
 mod sections;
+#[cfg(test)]
+pub(crate) mod tests;
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -89,9 +91,9 @@ fn compile(
     // Without one of the documents, every reference to its content would be a further error.
     report.check()?;
     let blocks = blocks::expand(specs, files.as_mut(), &mut report);
-    let (settings, external) = sections::compile(&blocks, &mut report);
+    let (settings, exemptions) = sections::compile(&blocks, &mut report);
     if !report.is_aborted() {
-        lint::check(&settings, &external, &mut report);
+        lint::check(&settings, &exemptions, &mut report);
     }
     report.check()?;
     let files = files.map(Files::into_paths).unwrap_or_default();

@@ -9,9 +9,12 @@
 //! The engine is generic: an item is a path and the fields written to it. The server respells what it stores, so an
 //! item is compared with its *receipt*, which records what was sent and what the server returned right afterwards.
 
+pub mod access;
 pub mod api;
+pub mod convert;
 mod diagnostic;
 pub mod document;
+pub mod export;
 mod lint;
 mod model;
 pub mod reference;

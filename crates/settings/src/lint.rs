@@ -2,25 +2,42 @@
 
 mod inventory;
 mod paths;
+mod policies;
 mod references;
 mod secrets;
 
 use std::collections::BTreeSet;
 
 use crate::document::report::Report;
-use crate::{Address, Settings};
+use crate::{Address, Kind, Settings};
 
 pub(crate) use inventory::{EXTERNAL, Inventory, external_address};
-pub(crate) use paths::is_reserved;
+pub(crate) use paths::{is_reserved, refusal};
+pub(crate) use policies::mistakes;
+pub(crate) use references::dangling;
+pub(crate) use secrets::is_literal_secret;
 
-/// Checks the settings. `external` lists the objects that are managed elsewhere.
-pub(crate) fn check(settings: &Settings, external: &BTreeSet<Address>, report: &mut Report) {
-    let inventory = Inventory::new(&settings.items, external);
+/// The exceptions that a document makes.
+#[derive(Default)]
+pub(crate) struct Exemptions {
+    /// The objects that are managed elsewhere.
+    pub(crate) external: BTreeSet<Address>,
+    /// The policies whose mistakes are only warnings.
+    pub(crate) unchecked: BTreeSet<Address>,
+}
+
+pub(crate) fn check(settings: &Settings, exemptions: &Exemptions, report: &mut Report) {
+    let inventory = Inventory::new(&settings.items, &exemptions.external);
     for item in &settings.items {
         if paths::check(item, &inventory, report) {
             references::check(item, &inventory, report);
         }
         secrets::check(item, report);
+    }
+    for policy in settings.items.iter().filter(|item| item.kind == Kind::Policy) {
+        let is_unchecked = exemptions.unchecked.contains(&policy.address);
+        let add = if is_unchecked { Report::warn } else { Report::add };
+        mistakes(policy, &inventory).into_iter().for_each(|mistake| add(report, mistake));
     }
     paths::check_spellings(&settings.items, &inventory, report);
 }

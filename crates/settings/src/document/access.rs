@@ -64,7 +64,7 @@ fn test(
     let pattern = pattern.trim_start().trim_start_matches('/');
     Some(AccessTest {
         namespace: namespace.to_owned(),
-        capability: capability(name, &node.origin, report)?.to_owned(),
+        capability: capability(name, &node.origin, report)?.name().to_owned(),
         pattern: pattern.to_owned(),
         expect,
         origin: node.origin.clone(),

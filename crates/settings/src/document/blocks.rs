@@ -9,17 +9,19 @@ use super::node::{Entry, Map, Node, Value};
 use super::report::Report;
 
 /// The sections that are allowed everywhere.
-const SECTIONS: [&str; 11] = [
+const SECTIONS: [&str; 13] = [
     "values",
     "policies",
     "groups",
     "auth",
     "engines",
     "paths",
+    "once",
     "access",
     "each",
     "namespaces",
     "external",
+    "uncheckedPolicies",
     "remove",
 ];
 /// The size that a block is charged, so that loops with empty bodies also reach the limit.

@@ -90,7 +90,7 @@ pub(super) fn string(node: &Node, report: &mut Report) -> Json {
 }
 
 /// Returns a path without the slashes around it, if it is safe to append to a URL.
-pub(super) fn valid_path(text: &str, origin: &Origin, report: &mut Report) -> Option<String> {
+pub(crate) fn valid_path(text: &str, origin: &Origin, report: &mut Report) -> Option<String> {
     let text = constant(text, origin, report)?;
     let path = text.strip_prefix('/').unwrap_or(&text);
     let path = path.strip_suffix('/').unwrap_or(path);

@@ -8,9 +8,9 @@ use super::report::Report;
 use crate::{Item, Kind};
 
 /// The keys of a mount that are its own string fields.
-const STRINGS: [&str; 4] = ["type", "description", "plugin_name", "plugin_version"];
+pub(crate) const STRINGS: [&str; 4] = ["type", "description", "plugin_name", "plugin_version"];
 /// The keys of a mount that are its own boolean fields.
-const FLAGS: [&str; 3] = ["local", "seal_wrap", "external_entropy_access"];
+pub(crate) const FLAGS: [&str; 3] = ["local", "seal_wrap", "external_entropy_access"];
 /// The keys of a mount that declare other items.
 const CHILDREN: [&str; 3] = ["paths", "issuers", "once"];
 

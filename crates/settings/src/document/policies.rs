@@ -1,29 +1,15 @@
 //! The section `policies`: HCL text, or a map of rules from which HCL is generated.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use serde_json::Value as Json;
+use vaultyard_access::{Capabilities, Capability};
 
 use super::items::{Items, by_path};
 use super::node::{Entry, Map, Node, Value};
 use super::report::Report;
 use crate::lint::Inventory;
 use crate::{Diagnostic, Kind, Origin};
-
-/// The capabilities, in the order in which generated policies list them.
-pub(crate) const CAPABILITIES: [&str; 11] = [
-    "create",
-    "read",
-    "update",
-    "patch",
-    "delete",
-    "list",
-    "scan",
-    "subscribe",
-    "recover",
-    "sudo",
-    "deny",
-];
 
 /// A word that stands for the rules of a KV path.
 struct Word {
@@ -101,7 +87,7 @@ pub(super) fn declare(
 struct Rules<'a> {
     namespace: &'a str,
     mounts: &'a Inventory<'a>,
-    rules: BTreeMap<String, (BTreeSet<&'a str>, &'a Origin)>,
+    rules: BTreeMap<String, (Capabilities, &'a Origin)>,
 }
 
 impl<'a> Rules<'a> {
@@ -114,15 +100,16 @@ impl<'a> Rules<'a> {
                     let names = nodes
                         .iter()
                         .filter_map(|node| capability(node.text(report)?, &node.origin, report));
-                    self.add(pattern.to_owned(), names, origin);
+                    self.add(pattern.to_owned(), names.collect(), origin);
                 }
                 _ => _ = node.mismatch::<()>("at least one capability, or a word for KV", report),
             }
         }
     }
 
-    fn add(&mut self, pattern: String, names: impl Iterator<Item = &'a str>, origin: &'a Origin) {
-        self.rules.entry(pattern).or_insert((BTreeSet::new(), origin)).0.extend(names);
+    fn add(&mut self, pattern: String, more: Capabilities, origin: &'a Origin) {
+        let (capabilities, _) = self.rules.entry(pattern).or_insert((more, origin));
+        *capabilities = *capabilities | more;
     }
 
     fn add_word(&mut self, pattern: &str, word: &str, origin: &'a Origin, report: &mut Report) {
@@ -135,7 +122,7 @@ impl<'a> Rules<'a> {
             return report.not_one_of(origin, "word for KV", word, &WORDS.map(|it| it.name));
         };
         if version == 1 {
-            return self.add(pattern.to_owned(), word.version_1.split(' '), origin);
+            return self.add(pattern.to_owned(), capabilities(word.version_1), origin);
         }
         let (mount, secret) = (mount.path, mount.rest.unwrap_or_default());
         if secret.starts_with("data/") || secret.starts_with("metadata/") {
@@ -144,15 +131,14 @@ impl<'a> Rules<'a> {
         }
         for (endpoints, names) in word.version_2 {
             for endpoint in endpoints.split(' ') {
-                self.add(format!("{mount}/{endpoint}/{secret}"), names.split(' '), origin);
+                self.add(format!("{mount}/{endpoint}/{secret}"), capabilities(names), origin);
             }
         }
     }
 
     fn hcl(&self) -> String {
-        let rule = |(pattern, (names, _)): (&String, &(BTreeSet<&str>, _))| {
-            let names = CAPABILITIES.iter().filter(|name| names.contains(*name));
-            let names: Vec<String> = names.map(|name| format!("{name:?}")).collect();
+        let rule = |(pattern, (names, _)): (&String, &(Capabilities, _))| {
+            let names: Vec<String> = names.iter().map(|name| format!("\"{name}\"")).collect();
             let pattern = Json::from(pattern.as_str());
             format!("path {pattern} {{\n  capabilities = [{}]\n}}\n", names.join(", "))
         };
@@ -160,11 +146,17 @@ impl<'a> Rules<'a> {
     }
 }
 
-/// Validates the name of a capability.
-pub(super) fn capability(name: &str, origin: &Origin, report: &mut Report) -> Option<&'static str> {
-    let known = CAPABILITIES.into_iter().find(|known| *known == name);
-    if known.is_none() {
-        report.not_one_of(origin, "capability", name, &CAPABILITIES);
+/// Parses the name of a capability.
+pub(super) fn capability(name: &str, origin: &Origin, report: &mut Report) -> Option<Capability> {
+    let capability = name.parse().ok();
+    if capability.is_none() {
+        let all = Capability::GRANTS.into_iter().chain([Capability::Deny]).map(Capability::name);
+        report.not_one_of(origin, "capability", name, &all.collect::<Vec<_>>());
     }
-    known
+    capability
+}
+
+/// Parses the capabilities of a [`Word`].
+fn capabilities(names: &str) -> Capabilities {
+    names.split(' ').filter_map(|name| name.parse().ok()).collect()
 }

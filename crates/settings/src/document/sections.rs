@@ -7,13 +7,13 @@ use super::items::{Items, by_path, string, valid_path};
 use super::node::Node;
 use super::report::Report;
 use super::{access, groups, mounts, policies, removal};
-use crate::lint::{EXTERNAL, Inventory, external_address};
+use crate::lint::{EXTERNAL, Exemptions, Inventory, external_address};
 use crate::{Address, DriftMode, Kind, Origin, Settings};
 
-/// Returns the settings, and the addresses that the section `external` lists.
-pub(super) fn compile(blocks: &[Block], report: &mut Report) -> (Settings, BTreeSet<Address>) {
+/// Returns the settings, and the exceptions from the lints.
+pub(super) fn compile(blocks: &[Block], report: &mut Report) -> (Settings, Exemptions) {
     let (mut settings, mut items) = (Settings::default(), Items::default());
-    let (mut external, mut removals) = (BTreeSet::new(), BTreeMap::new());
+    let (mut exemptions, mut removals) = (Exemptions::default(), BTreeMap::new());
     let mut drift_origin: Option<&Origin> = None;
     for Block { namespace, section, node } in blocks {
         if report.is_aborted() {
@@ -23,10 +23,14 @@ pub(super) fn compile(blocks: &[Block], report: &mut Report) -> (Settings, BTree
             "auth" => mounts::declare(Kind::AuthMethod, node, namespace, &mut items, report),
             "engines" => mounts::declare(Kind::Engine, node, namespace, &mut items, report),
             "paths" => mounts::paths(Kind::Path, node, (namespace, ""), &mut items, report),
+            "once" => mounts::paths(Kind::Once, node, (namespace, ""), &mut items, report),
             "groups" => groups::declare(node, namespace, &mut items, report),
             "namespaces" => namespaces(node, namespace, &mut items, report),
             "access" => access::declare(node, namespace, &mut settings.tests, report),
-            "external" => externals(node, namespace, &mut external, report),
+            "external" => externals(node, namespace, &mut exemptions.external, report),
+            "uncheckedPolicies" => {
+                exemptions.unchecked.extend(addresses("policies", node, namespace, report))
+            }
             "remove" => removal::declare(node, namespace, &mut removals, report),
             "drift" => {
                 settings.drift = drift(node, report);
@@ -43,7 +47,7 @@ pub(super) fn compile(blocks: &[Block], report: &mut Report) -> (Settings, BTree
 
     // A policy's KV rules depend on the version of the mount.
     let mounts: Vec<_> = items.0.values().filter(|it| it.kind == Kind::Engine).cloned().collect();
-    let inventory = Inventory::new(&mounts, &external);
+    let inventory = Inventory::new(&mounts, &exemptions.external);
     for Block { namespace, node, .. } in blocks.iter().filter(|it| it.section == "policies") {
         policies::declare(node, namespace, &inventory, &mut items, report);
     }
@@ -53,7 +57,7 @@ pub(super) fn compile(blocks: &[Block], report: &mut Report) -> (Settings, BTree
         value.sort_all_objects();
     });
     settings.remove = removals.into_keys().collect();
-    (settings, external)
+    (settings, exemptions)
 }
 
 fn drift(node: &Node, report: &mut Report) -> DriftMode {
@@ -78,9 +82,15 @@ fn externals(node: &Node, namespace: &str, all: &mut BTreeSet<Address>, report: 
     let lists = node.entries(report);
     report.unknown_keys(lists, &EXTERNAL.map(|(list, _)| list));
     for (list, entry) in lists {
-        for node in entry.node.list(report) {
-            let name = node.text(report).and_then(|name| valid_path(name, &node.origin, report));
-            all.extend(name.and_then(|name| external_address(namespace, list, &name)));
-        }
+        all.extend(addresses(list, &entry.node, namespace, report));
     }
+}
+
+/// Returns the addresses of the names in a list such as `policies`.
+fn addresses(list: &str, node: &Node, namespace: &str, report: &mut Report) -> Vec<Address> {
+    let nodes = node.list(report);
+    let address = |node: &Node| {
+        external_address(namespace, list, &valid_path(node.text(report)?, &node.origin, report)?)
+    };
+    nodes.iter().filter_map(address).collect()
 }

@@ -39,7 +39,10 @@ pub(super) fn check(item: &Item, inventory: &Inventory<'_>, report: &mut Report)
         let error = Diagnostic::new(item.origin_of(field), message).hint(hint);
         report.unknown(error, name, inventory.names(address.sibling(prefix)));
     }
-    if item.kind == Kind::Issuer && has_signing_cycle(item, inventory) {
+    if item.kind == Kind::Issuer && item.fields.contains_key("signedBy") && signer(item).is_none() {
+        let message = format!("the `signedBy` of {} must be MOUNT/ISSUER", item.address);
+        report.error(item.origin_of("signedBy"), message);
+    } else if has_signing_cycle(item, inventory) {
         let message = format!("{} has a cycle in its chain of signers", item.address);
         report.hinted(item.origin_of("signedBy"), message, "a root has no `signedBy`");
     }
@@ -94,13 +97,12 @@ pub(crate) fn dangling<'a>(item: &'a Item, inventory: &Inventory<'_>) -> Vec<Dan
 fn names(value: &Value) -> impl Iterator<Item = &str> {
     let values = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
     let names = values.iter().filter_map(Value::as_str).flat_map(|text| text.split(','));
-    names.map(str::trim).filter(|name| !name.is_empty())
+    names.map(str::trim).filter(|name| !name.is_empty() && !name.contains("$("))
 }
 
-/// Returns the mount and name of the issuer that signs this one. A value without a mount resolves to nothing.
+/// Returns the mount and name of the issuer that signs this one.
 fn signer(item: &Item) -> Option<(&str, &str)> {
-    let signer = item.text("signedBy").filter(|_| item.kind == Kind::Issuer)?;
-    Some(signer.rsplit_once('/').unwrap_or(("MOUNT", signer)))
+    item.text("signedBy").filter(|_| item.kind == Kind::Issuer)?.rsplit_once('/')
 }
 
 fn has_signing_cycle(item: &Item, inventory: &Inventory<'_>) -> bool {

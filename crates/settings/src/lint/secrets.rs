@@ -12,14 +12,18 @@ const SECRET_FIELDS: &str = "password password_hash bindpass oidc_client_secret 
     client_tls_key tls_certificate_key credentials service_account_json api_token api_key token \
     secret secret_id integration_key keytab";
 
+/// Returns whether a field is known to hold a secret.
+pub(crate) fn is_secret_field(field: &str) -> bool {
+    SECRET_FIELDS.split_whitespace().any(|known| known == field)
+}
+
 /// Returns whether a field holds a secret itself, instead of a reference to one.
 pub(crate) fn is_literal_secret(field: &str, value: &Value) -> bool {
-    let is_secret_field = || SECRET_FIELDS.split_whitespace().any(|known| known == field);
     match value {
         Value::String(text) if !text.is_empty() && !has_secret(value) => {
-            is_secret_field() || text.contains("PRIVATE KEY-----") || has_url_password(text)
+            is_secret_field(field) || text.contains("PRIVATE KEY-----") || has_url_password(text)
         }
-        Value::Number(_) => is_secret_field(),
+        Value::Number(_) => is_secret_field(field),
         _ => false,
     }
 }

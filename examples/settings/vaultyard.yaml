@@ -1,0 +1,9 @@
+# A cluster with settings. The two secrets are files that you create; do not commit them.
+apiVersion: vaultyard.dev/v1alpha1
+kind: VaultCluster
+metadata: {name: vault}
+spec:
+  settings: [settings.yaml]
+  settingsSecrets:
+    oidc-client: {file: secrets/oidc-client}
+    postgres-first: {file: secrets/postgres-first}
