@@ -22,7 +22,7 @@ use crate::{Address, Diagnostic, Diagnostics, Fields, Item, Kind, Origin, Settin
 const SECTIONS: [&str; 5] = ["policies", "auth", "secrets", "groups", "group-aliases"];
 /// The sections that are not, and what to use instead.
 const UNSUPPORTED: [(&str, &str); 4] = [
-    ("audit", "declare audit devices in the server configuration"),
+    ("audit", "Vaultyard configures an audit file on every server"),
     ("plugins", "list plugins in spec.plugins of the VaultCluster"),
     ("startupSecrets", "write secrets with `bao kv put`"),
     ("purgeUnmanagedConfig", "Vaultyard deletes only the items that it has applied"),
