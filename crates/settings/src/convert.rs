@@ -23,7 +23,7 @@ const SECTIONS: [&str; 5] = ["policies", "auth", "secrets", "groups", "group-ali
 /// The sections that are not, and what to use instead.
 const UNSUPPORTED: [(&str, &str); 4] = [
     ("audit", "Vaultyard configures an audit file on every server"),
-    ("plugins", "list plugins in spec.plugins of the VaultCluster"),
+    ("plugins", "list plugins in spec.servers.plugins"),
     ("startupSecrets", "write secrets with `bao kv put`"),
     ("purgeUnmanagedConfig", "Vaultyard deletes only the items that it has applied"),
 ];
