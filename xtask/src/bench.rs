@@ -12,6 +12,8 @@ const OF_VAULT_THERE: &str = "kubernetes-versions-of-vault";
 const OF_NAMES: &str = "kubernetes-names";
 /// The benchmark that compares against grype.
 const OF_SCANS: &str = "image-scan";
+/// The benchmark that compares against OpenTofu.
+const OF_SETTINGS: &str = "settings";
 
 /// Runs the named benchmarks, or by default all that need no Kubernetes. `--quick` is passed through.
 pub(crate) fn run(options: &[&str]) -> Result<(), String> {
@@ -36,6 +38,8 @@ fn on_this_machine(options: &[&str]) -> Result<(), String> {
     if is_all || options.contains(&OF_VAULT) {
         parts::vault::build()?;
     }
+    let needs_opentofu = is_all || options.contains(&OF_SETTINGS);
+    let opentofu = needs_opentofu.then(parts::opentofu::fetch).transpose()?;
     let vaultyard = built(&["--package", "vaultyard-cli", "--bin", "vaultyard"])?;
     let proxy = built(&["--package", "vaultyard-proxy", "--example", "standalone"])?;
     let acme = built(&["--package", "vaultyard-runtime", "--example", "acme"])?;
@@ -43,6 +47,7 @@ fn on_this_machine(options: &[&str]) -> Result<(), String> {
     bench.current_dir(shell::root()).env("VAULTYARD_BENCH_ACME", acme);
     bench.env("VAULTYARD_BIN", vaultyard).env("VAULTYARD_BENCH_PROXY", proxy);
     bench.env("VAULTYARD_BENCH_SYFT", syft);
+    bench.envs(opentofu.map(|prefix| ("VAULTYARD_BENCH_OPENTOFU", prefix)));
     shell::run(bench.args(options))
 }
 

@@ -11,6 +11,7 @@ mod definitions;
 pub(crate) mod external_dns;
 pub(crate) mod helm;
 mod nginx;
+pub(crate) mod opentofu;
 pub(crate) mod plugins;
 pub(crate) mod scanners;
 pub(crate) mod tools;

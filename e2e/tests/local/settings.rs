@@ -1,5 +1,7 @@
 //! Settings that only the server can validate: `spec.servers.configuration`.
 
+mod access;
+
 use std::time::Duration;
 
 use vaultyard_e2e::{Cluster, Home};

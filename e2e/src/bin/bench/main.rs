@@ -32,6 +32,7 @@ mod report;
 mod restart;
 mod rollout;
 mod samples;
+mod settings;
 mod snapshots;
 mod versions;
 
@@ -67,7 +68,7 @@ struct Bench {
     run: fn(Effort) -> Report,
 }
 
-const BENCHES: [Bench; 27] = [
+const BENCHES: [Bench; 28] = [
     Bench { name: "cold-up", run: cold_up::run },
     Bench { name: "restart", run: restart::run },
     Bench { name: "proxy", run: proxy::run },
@@ -78,6 +79,7 @@ const BENCHES: [Bench; 27] = [
     Bench { name: "versions-of-five", run: versions::five_servers },
     Bench { name: "versions-of-vault", run: versions::vault_servers },
     Bench { name: "delivery", run: delivery::run },
+    Bench { name: "settings", run: settings::run },
     Bench { name: "snapshots", run: snapshots::run },
     Bench { name: "planner", run: planner::run },
     Bench { name: "memory", run: memory::run },

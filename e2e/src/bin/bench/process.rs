@@ -11,12 +11,22 @@ const TICKS_PER_SECOND: f64 = 100.0;
 
 /// Returns the CPU time of a process, including all threads.
 pub(crate) fn cpu(id: u32) -> Duration {
+    times(id, 11)
+}
+
+/// Returns the CPU time of all descendants of this process that have exited and were waited for.
+pub(crate) fn cpu_of_children() -> Duration {
+    times(std::process::id(), 13)
+}
+
+/// Adds the user time in a field of `stat`, counted after the command name, to the system time that follows it.
+fn times(id: u32, user: usize) -> Duration {
     let stat = fs::read_to_string(format!("/proc/{id}/stat")).unwrap();
     // The command name, in parentheses, may contain spaces.
     let (_, fields) = stat.rsplit_once(')').unwrap();
     let field =
         |number: usize| -> f64 { fields.split_whitespace().nth(number).unwrap().parse().unwrap() };
-    Duration::from_secs_f64((field(11) + field(12)) / TICKS_PER_SECOND)
+    Duration::from_secs_f64((field(user) + field(user + 1)) / TICKS_PER_SECOND)
 }
 
 /// The resident memory of a process, in MiB.
