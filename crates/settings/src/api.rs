@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use async_trait::async_trait;
+use futures_util::StreamExt;
 use serde_json::Value;
 use vaultyard_model::port::server::CallError;
 
@@ -11,6 +12,9 @@ use crate::Address;
 /// The delays before a request is repeated. They add up to more than a leader election takes.
 const BACKOFF_MILLISECONDS: [u64; 12] =
     [100, 200, 400, 800, 1_000, 2_000, 2_000, 4_000, 4_000, 8_000, 8_000, 16_000];
+
+/// The number of requests in flight.
+const CONCURRENCY: usize = 8;
 
 /// What a request does. It has no `Debug`, because a body may contain secrets.
 #[derive(Clone, Copy)]
@@ -100,13 +104,21 @@ impl dyn Api + '_ {
 
 /// Returns whether the error is caused by the cluster's state rather than by the request.
 pub(crate) fn is_transient(error: &CallError) -> bool {
-    const LEADER_CHANGE: [&str; 5] =
-        ["context canceled", "leadership", "not the leader", "active cluster node", "is sealed"];
+    // A new KV version 2 engine is "upgrading" for a moment.
+    const CAUSES: [&str; 7] = [
+        "context canceled",
+        "leadership",
+        "not the leader",
+        "active cluster node",
+        "is sealed",
+        "Upgrading from",
+        "primary to upgrade",
+    ];
     match error {
         CallError::Unreachable(_) | CallError::NoAnswer(_) => true,
         CallError::Refused { status: 307 | 412 | 429 | 502..=504, .. } => true,
         CallError::Refused { errors, .. } => {
-            errors.iter().any(|error| LEADER_CHANGE.iter().any(|cause| error.contains(cause)))
+            errors.iter().any(|error| CAUSES.iter().any(|cause| error.contains(cause)))
         }
         CallError::Malformed(_) => false,
     }
@@ -120,4 +132,14 @@ pub(crate) fn was_not_executed(error: &CallError) -> bool {
         CallError::Refused { .. } => !is_transient(error),
         CallError::NoAnswer(_) | CallError::Malformed(_) => false,
     }
+}
+
+/// Returns whether a mount was refused because its path is taken.
+pub(crate) fn is_path_in_use(error: &CallError) -> bool {
+    matches!(error, CallError::Refused { errors, .. } if errors.iter().any(|it| it.contains("already in use")))
+}
+
+/// Runs independent requests, a few at a time, and returns their results in order.
+pub(crate) async fn concurrently<F: Future>(requests: Vec<F>) -> Vec<F::Output> {
+    futures_util::stream::iter(requests).buffered(CONCURRENCY).collect().await
 }

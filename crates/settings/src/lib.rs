@@ -11,13 +11,32 @@
 
 pub mod access;
 pub mod api;
+mod class;
+mod compare;
 pub mod convert;
 mod diagnostic;
 pub mod document;
+pub mod drift;
+mod error;
+mod execute;
 pub mod export;
+mod inventory;
 mod lint;
 mod model;
+mod mounts;
+mod observe;
+mod plan;
+mod receipt;
 pub mod reference;
+mod schema;
+mod secrets;
+mod summary;
 
 pub use diagnostic::{Diagnostic, Diagnostics, Origin};
+pub use error::{Incomplete, SettingsError};
+pub use execute::{Outcome, apply};
+pub use inventory::{Inventory, inventory};
 pub use model::{AccessTest, Address, DriftMode, Expectation, Fields, Item, Kind, Settings};
+pub use plan::{Options, Plan, check, plan, preview};
+pub use secrets::Secrets;
+pub use summary::{Action, Change, FieldChange, Summary};

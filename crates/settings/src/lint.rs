@@ -1,10 +1,10 @@
 //! Finds the mistakes that a server would accept silently, and the declarations that would bypass a protection.
 
 mod inventory;
-mod paths;
+pub(crate) mod paths;
 mod policies;
 mod references;
-mod secrets;
+pub(crate) mod secrets;
 
 use std::collections::BTreeSet;
 

@@ -1,0 +1,112 @@
+//! What the generic engine must know about an item: whether it holds data, what is fixed, and when it is written.
+
+use crate::mounts::Mounts;
+use crate::{Item, Kind};
+
+/// The behaviour of a path that its schema does not describe.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Class {
+    /// Writing it again is harmless, and deleting it loses only what the document declares.
+    Plain,
+    /// The configuration of a mount, or an object that others refer to. It is written first.
+    Configuration,
+    /// It refers to plain items, so it is written after them.
+    Dependent,
+    /// Every write generates a new key: an SSH CA or a TOTP key.
+    Generated,
+    /// A transit key, which is created at one path and changed at another.
+    TransitKey,
+    /// A key or client of the OIDC provider, whose credentials the server generates.
+    Credential,
+    /// A database connection. After `rotate-root`, only the server knows its password.
+    Connection,
+    /// Writing it changes an account in another system.
+    ExternalAccount,
+    /// A secret in a KV engine.
+    Data,
+    /// A quota, which can throttle the apply itself.
+    Quota,
+}
+
+impl Class {
+    pub(crate) fn of(item: &Item, mounts: &Mounts) -> Self {
+        let found = mounts.find(&item.address).filter(|_| item.kind == Kind::Path);
+        let Some((_, mount, rest)) = found else { return Self::Plain };
+        let segments: Vec<_> = rest.split('/').collect();
+        match (mount.backend.as_str(), segments.as_slice()) {
+            ("engine/kv", _) | ("engine/kv-v2", ["data" | "metadata", ..]) => Self::Data,
+            ("engine/transit", ["keys", _]) => Self::TransitKey,
+            ("engine/ssh", ["config", "ca"]) | ("engine/totp", ["keys", _]) => Self::Generated,
+            ("engine/identity", ["oidc", "key" | "client", _]) => Self::Credential,
+            ("engine/database", ["config", _]) => Self::Connection,
+            ("engine/system", ["quotas", ..]) => Self::Quota,
+            (_, ["static-role" | "static-roles" | "static-account" | "roleset" | "library", _]) => {
+                Self::ExternalAccount
+            }
+            ("engine/pki", ["config", "acme" | "issuers" | "keys"])
+            | ("engine/ssh", ["config", "zeroaddress"])
+            | ("engine/identity", ["oidc", "provider", _])
+            | (_, ["role" | "keys" | "users", _, _, ..]) => Self::Dependent,
+            ("engine/identity", ["entity", ..] | ["oidc", "scope" | "assignment", _])
+            | ("engine/system", ["policies", "password", _])
+            | (_, ["config", ..]) => Self::Configuration,
+            _ => Self::Plain,
+        }
+    }
+
+    /// Returns whether deleting the item loses something that applying the document again cannot restore.
+    pub(crate) fn holds_data(self, kind: Kind) -> bool {
+        use Class::{Connection, Credential, Data, Generated, TransitKey};
+        matches!(kind, Kind::Namespace | Kind::AuthMethod | Kind::Engine | Kind::Issuer)
+            || matches!(self, Generated | TransitKey | Credential | Connection | Data)
+    }
+
+    /// Returns whether the server refuses or ignores a change of this field.
+    pub(crate) fn is_immutable(self, kind: Kind, field: &str) -> bool {
+        let fields: &[&str] = match (kind, self) {
+            (Kind::Issuer, _) => return field != "default",
+            (_, Self::Generated) => return true,
+            (Kind::AuthMethod | Kind::Engine, _) => {
+                &["type", "local", "seal_wrap", "external_entropy_access", "config.force_no_cache"]
+            }
+            (Kind::Group, _) => &["type"],
+            (_, Self::TransitKey) => &["type", "derived", "convergent_encryption", "key_size"],
+            (_, Self::Credential) => &["key", "client_type"],
+            (_, Self::ExternalAccount) => &["username"],
+            (_, Self::Data) => &[],
+            _ => &["local_secret_ids"],
+        };
+        fields.contains(&field)
+    }
+
+    /// Returns when an item is written. Items of one stage do not depend on each other, except through references.
+    pub(crate) fn stage(self, item: &Item) -> Stage {
+        match (item.kind, self) {
+            (Kind::Namespace, _) => Stage::Namespaces,
+            (Kind::AuthMethod | Kind::Engine, _) => Stage::Mounts,
+            (Kind::Policy, _) => Stage::Policies,
+            (Kind::Group | Kind::GroupAlias, _) => Stage::Groups,
+            (Kind::Issuer, _) => Stage::Issuers,
+            (Kind::Once, _) => Stage::Actions,
+            (_, Self::Configuration | Self::Connection) => Stage::Configuration,
+            (_, Self::Dependent) => Stage::Dependents,
+            (_, Self::Quota) => Stage::Quotas,
+            _ => Stage::Items,
+        }
+    }
+}
+
+/// The order of an apply.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Stage {
+    Namespaces,
+    Mounts,
+    Policies,
+    Configuration,
+    Groups,
+    Issuers,
+    Items,
+    Dependents,
+    Actions,
+    Quotas,
+}

@@ -1,0 +1,122 @@
+//! Compares values as the server treats them.
+
+use serde_json::Value;
+
+/// Returns whether two responses have the same meaning. The order of a list and the spelling of "empty" can differ.
+pub(crate) fn same(left: &Value, right: &Value) -> bool {
+    match (left, right) {
+        _ if left == right => true,
+        (Value::Array(left), Value::Array(right)) => {
+            sorted(left.iter().map(Value::to_string)) == sorted(right.iter().map(Value::to_string))
+        }
+        _ => is_empty(left) && is_empty(right),
+    }
+}
+
+/// Returns whether the server could have returned `live` after `declared` was written.
+///
+/// The server respells values in more ways than this knows. It is therefore used only where there is no receipt, and
+/// where a wrong `false` costs one write or one warning.
+pub(crate) fn satisfies(declared: &Value, live: &Value) -> bool {
+    match (declared, live) {
+        _ if same(declared, live) => true,
+        (Value::Object(declared), Value::Object(live)) => {
+            declared.len() == live.len()
+                && declared
+                    .iter()
+                    .all(|(name, it)| live.get(name).is_some_and(|l| satisfies(it, l)))
+        }
+        (_, Value::Array(live)) => {
+            let declared = match declared {
+                Value::Array(items) => sorted(items.iter().map(text)),
+                other => sorted(text(other).split(',').map(|it| it.trim().to_owned())),
+            };
+            declared == sorted(live.iter().map(text))
+        }
+        _ => match (seconds(declared), seconds(live)) {
+            (Some(declared), Some(live)) => declared == live,
+            _ => text(declared).trim_end_matches('/') == text(live).trim_end_matches('/'),
+        },
+    }
+}
+
+/// Returns whether a value is null, or an empty string, list or map.
+pub(crate) fn is_empty(value: &Value) -> bool {
+    match value {
+        Value::Null => true,
+        Value::String(text) => text.is_empty(),
+        Value::Array(items) => items.is_empty(),
+        Value::Object(fields) => fields.is_empty(),
+        Value::Bool(_) | Value::Number(_) => false,
+    }
+}
+
+/// Parses a duration such as `90d` or `1h30m`, or a number of seconds.
+pub(crate) fn seconds(value: &Value) -> Option<u64> {
+    let text = text(value);
+    if text.is_empty() {
+        return None;
+    }
+    let part = |part: &str| {
+        let digits = part.trim_end_matches(char::is_alphabetic);
+        let unit = match &part[digits.len()..] {
+            "" | "s" => 1,
+            "m" => 60,
+            "h" => 3_600,
+            "d" => 86_400,
+            _ => return None,
+        };
+        digits.parse::<u64>().ok()?.checked_mul(unit)
+    };
+    text.split_inclusive(char::is_alphabetic).try_fold(0_u64, |sum, it| sum.checked_add(part(it)?))
+}
+
+/// Returns a scalar without quotes or surrounding whitespace.
+pub(crate) fn text(value: &Value) -> String {
+    match value {
+        Value::String(text) => text.trim().to_owned(),
+        Value::Number(number) => number.as_f64().unwrap_or_default().to_string(),
+        other => other.to_string(),
+    }
+}
+
+fn sorted(items: impl Iterator<Item = String>) -> Vec<String> {
+    let mut items: Vec<_> = items.collect();
+    items.sort();
+    items
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_respelled_value_satisfies_the_declared_one() {
+        for (declared, live) in [
+            (json!("1h30m"), json!(5400)),
+            (json!("90d"), json!("2160h0m0s")),
+            (json!("b, a"), json!(["a", "b"])),
+            (json!("auth/approle"), json!("auth/approle/")),
+            (json!(50), json!(50.0)),
+            (json!("true"), json!(true)),
+            (json!([]), json!(null)),
+        ] {
+            assert!(satisfies(&declared, &live), "{declared} {live}");
+        }
+    }
+
+    #[test]
+    fn another_value_does_not() {
+        for (declared, live) in [
+            (json!("1h"), json!(60)),
+            (json!(["a"]), json!(["a", "b"])),
+            (json!(false), json!(null)),
+            (json!("Admin"), json!("admin")),
+            (json!({"a": 1}), json!({"a": 1, "b": 2})),
+        ] {
+            assert!(!satisfies(&declared, &live), "{declared} {live}");
+        }
+    }
+}

@@ -1,0 +1,199 @@
+//! Finds and reverts changes made outside Vaultyard. The receipts suffice for both; no document is needed.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use jiff::{SignedDuration, Timestamp};
+use serde_json::{Value, json};
+use vaultyard_model::Secret;
+use vaultyard_model::access::OWN_MOUNT;
+use vaultyard_model::port::server::CallError;
+
+use crate::api::Api;
+use crate::class::Class;
+use crate::mounts::Mounts;
+use crate::observe::{Live, issuer_parts, referents};
+use crate::plan::{StepKind, plan_with};
+use crate::receipt::{MOUNT, Receipt, Store};
+use crate::{Address, DriftMode, Kind, Options, Outcome, Secrets, Settings, SettingsError, apply};
+
+/// The path of the [`Marker`] in Vaultyard's own KV mount.
+pub const MARKER_PATH: &str = "settings";
+/// The policy that can read the managed items and nothing else.
+const READER: &str = "vaultyard-settings-reader";
+const READER_TTL: Duration = Duration::from_secs(24 * 3_600);
+/// The time after which an apply that has not finished counts as interrupted.
+const APPLY_TIMEOUT: SignedDuration = SignedDuration::from_mins(15);
+
+/// Tells the reconciler that a cluster has settings, without a login that can read them.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Marker {
+    /// What to do about drift.
+    pub mode: DriftMode,
+    /// The start of the last apply. It changes with every apply.
+    pub revision: String,
+    /// The same, until that apply has finished.
+    pub applying_since: Option<Timestamp>,
+}
+
+impl Marker {
+    pub(crate) fn new(mode: DriftMode, started: Timestamp, is_applying: bool) -> Self {
+        Self { mode, revision: started.to_string(), applying_since: is_applying.then_some(started) }
+    }
+
+    /// Reads the stored fields.
+    pub fn parse(fields: &BTreeMap<String, String>) -> Self {
+        let field = |name: &str| fields.get(name).map_or("", String::as_str);
+        let mode = if field("drift") == "enforce" { DriftMode::Enforce } else { DriftMode::Report };
+        Self {
+            mode,
+            revision: field("revision").to_owned(),
+            applying_since: field("applyingSince").parse().ok(),
+        }
+    }
+
+    /// Returns whether an apply is in progress, whose writes would look like drift.
+    pub fn is_applying(&self, now: Timestamp) -> bool {
+        self.applying_since.is_some_and(|since| now.duration_since(since).abs() < APPLY_TIMEOUT)
+    }
+
+    fn address() -> Address {
+        Address::new("", format!("{OWN_MOUNT}/data/{MARKER_PATH}"))
+    }
+
+    pub(crate) async fn read(api: &dyn Api) -> Result<Option<Self>, SettingsError> {
+        let data =
+            api.read(&Self::address()).await.map_err(SettingsError::reading(&Self::address()))?;
+        Ok(data
+            .and_then(|it| serde_json::from_value(it["data"].clone()).ok())
+            .map(|it| Self::parse(&it)))
+    }
+
+    pub(crate) async fn write(&self, api: &dyn Api) -> Result<(), SettingsError> {
+        let since = self.applying_since.map(|it| it.to_string()).unwrap_or_default();
+        let body = json!({"data": {"drift": self.mode, "revision": self.revision, "applyingSince": since}});
+        api.write(&Self::address(), &body)
+            .await
+            .map(drop)
+            .map_err(SettingsError::writing(&Self::address()))
+    }
+}
+
+/// Creates a token that can only read the managed items, and returns it with its TTL. It outlives the login of `admin`.
+///
+/// # Errors
+/// The server refuses.
+pub async fn reader_token(admin: &dyn Api) -> Result<(Secret, Duration), SettingsError> {
+    let address = Address::new("", "auth/token/create-orphan");
+    let body = json!({"policies": [READER], "no_default_policy": true, "ttl": READER_TTL.as_secs().to_string(), "display_name": READER});
+    let token = |response: Value| match (
+        response["auth"]["client_token"].as_str(),
+        response["auth"]["lease_duration"].as_u64(),
+    ) {
+        (Some(token), Some(ttl)) => Ok((token.to_owned().into(), Duration::from_secs(ttl))),
+        _ => Err(CallError::Malformed("no token".to_owned())),
+    };
+    admin
+        .write_once(&address, &body)
+        .await
+        .and_then(token)
+        .map_err(SettingsError::writing(&address))
+}
+
+/// Lets the reader read the items that have receipts.
+pub(crate) async fn update_reader_policy(
+    api: &dyn Api,
+    store: &Store,
+    mounts: &Mounts,
+) -> Result<(), SettingsError> {
+    let mut paths = BTreeSet::from([format!("{MOUNT}/*"), "auth/token/lookup-self".to_owned()]);
+    for Receipt { item, .. } in store.receipts.values().filter(|it| it.item.kind != Kind::Once) {
+        let Address { path, .. } = &item.address;
+        let rest = mounts.find(&item.address).map_or("", |(.., rest)| rest);
+        let own = match (item.kind, rest.rsplit_once('/')) {
+            (Kind::Issuer, _) => format!("{}/issuers", issuer_parts(path).0),
+            // One rule for all items of a kind keeps the policy small. Secrets and credentials are named one by one.
+            (kind, Some((_, name)))
+                if kind != Kind::Path
+                    || !Class::of(item, mounts).holds_data(kind) && !name.ends_with("-id") =>
+            {
+                format!("{}+", &path[..path.len() - name.len()])
+            }
+            _ => path.clone(),
+        };
+        let common =
+            ["sys/auth", "sys/mounts", "sys/policies/detailed/acl", "identity/group/name/+"];
+        let own = common.into_iter().chain([own.as_str()]).map(|it| item.address.sibling(it));
+        paths.extend(own.chain(referents(item)).map(|it| it.to_string()));
+    }
+    let rule = |path: String| (path, json!({"capabilities": ["read", "list", "sudo"]}));
+    let policy = json!({"path": paths.into_iter().map(rule).collect::<Value>()}).to_string();
+    let address = Address::new("", format!("{}{READER}", Kind::Policy.prefix()));
+    let current = api.read(&address).await.map_err(SettingsError::reading(&address))?;
+    if current.is_none_or(|it| it["policy"] != policy) {
+        api.write(&address, &json!({"policy": policy}))
+            .await
+            .map_err(SettingsError::writing(&address))?;
+    }
+    Ok(())
+}
+
+/// Returns the managed items that were changed or deleted outside Vaultyard. It only reads.
+///
+/// # Errors
+/// The cluster cannot be read.
+pub async fn find(reader: &dyn Api) -> Result<Vec<Address>, SettingsError> {
+    let store = Store::load(reader).await?;
+    let receipts = || store.receipts.values().filter(|it| it.observed.is_some());
+    let items: Vec<_> = receipts().map(|receipt| &receipt.item).collect();
+    let mut live = Live::new(&items);
+    live.read_mounts(reader, &items).await?;
+    live.read(reader, &items).await?;
+    let has_drifted = |receipt: &&Receipt| {
+        live.items
+            .get(&receipt.item.address)
+            .is_none_or(|it| !receipt.drifted(it, &store.key).is_empty())
+    };
+    Ok(receipts().filter(has_drifted).map(|receipt| receipt.item.address.clone()).collect())
+}
+
+/// Restores the items that have drifted. It does not recreate one that held data: an empty engine or a new key in its
+/// place would hide the loss.
+///
+/// # Errors
+/// As for [`apply`].
+pub async fn revert(
+    admin: &dyn Api,
+    secrets: &Secrets,
+    now: Timestamp,
+) -> Result<Outcome, SettingsError> {
+    let store = Store::load(admin).await?;
+    let receipts = store.receipts.values().filter(|it| it.observed.is_some());
+    let items = receipts.map(|receipt| receipt.item.clone()).collect();
+    let settings = Settings { drift: DriftMode::Enforce, items, ..Settings::default() };
+    let mut plan = plan_with(
+        admin,
+        store,
+        &settings,
+        secrets,
+        Options { rollback: true, ..Options::default() },
+    )
+    .await?;
+    let mounts = &plan.live.mounts;
+    plan.steps.retain(|step| match step.operation {
+        StepKind::Update => !step.drifted.is_empty(),
+        StepKind::Create => {
+            !step.class.holds_data(step.item.kind)
+                && mounts.accessor_of(&step.item.address).is_some()
+        }
+        _ => false,
+    });
+    // An apply may have started since the caller looked. Its writes are not drift.
+    let marker = Marker::read(admin).await?;
+    let is_enforced =
+        marker.as_ref().is_some_and(|it| it.mode == DriftMode::Enforce && !it.is_applying(now));
+    if plan.steps.is_empty() || !is_enforced || marker != plan.marker {
+        return Ok(Outcome::default());
+    }
+    apply(admin, plan, secrets, now).await
+}

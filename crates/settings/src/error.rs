@@ -1,0 +1,72 @@
+//! The errors of planning and applying settings.
+
+use std::fmt;
+
+use vaultyard_model::port::server::CallError;
+
+use crate::{Address, Diagnostics};
+
+/// How many failed items are printed; the rest are counted.
+const MAX_PRINTED: usize = 20;
+
+/// Why settings cannot be planned or applied.
+#[derive(Debug, thiserror::Error)]
+pub enum SettingsError {
+    /// The settings cannot be applied to this cluster. Nothing was written.
+    #[error(transparent)]
+    Invalid(#[from] Diagnostics),
+    /// A request that the whole operation depends on has failed.
+    #[error("cannot {action} {address}: the server {error}")]
+    Request {
+        /// `read` or `write`.
+        action: &'static str,
+        /// The path.
+        address: Address,
+        /// The server's response.
+        error: CallError,
+    },
+    /// The receipts were edited, or written by a later version.
+    #[error(
+        "cannot read the receipts at {0}: unknown format; use the version of Vaultyard that last applied the settings"
+    )]
+    Receipts(Address),
+    /// The settings were applied, but the server does not grant access as the tests require.
+    #[error("the settings were applied, but the server contradicts the access tests: {0}")]
+    Contradicted(Diagnostics),
+    /// Some items have failed. The others were applied.
+    #[error(transparent)]
+    Incomplete(Incomplete),
+}
+
+impl SettingsError {
+    pub(crate) fn reading(address: &Address) -> impl FnOnce(CallError) -> Self {
+        |error| Self::Request { action: "read", address: address.clone(), error }
+    }
+
+    pub(crate) fn writing(address: &Address) -> impl FnOnce(CallError) -> Self {
+        |error| Self::Request { action: "write", address: address.clone(), error }
+    }
+}
+
+/// The result of an apply in which some items have failed.
+#[derive(Debug)]
+pub struct Incomplete {
+    /// The number of changes that were made.
+    pub changed: usize,
+    /// The failed items, each with its path and the reason.
+    pub failures: Vec<String>,
+}
+
+impl fmt::Display for Incomplete {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (failed, changed) = (self.failures.len(), self.changed);
+        write!(f, "cannot apply all settings: {failed} of {} changes failed", failed + changed)?;
+        self.failures.iter().take(MAX_PRINTED).try_for_each(|it| write!(f, "\n  {it}"))?;
+        match failed.saturating_sub(MAX_PRINTED) {
+            0 => Ok(()),
+            more => write!(f, "\n  and {more} more"),
+        }
+    }
+}
+
+impl std::error::Error for Incomplete {}

@@ -1,0 +1,176 @@
+//! Reads all settings of a cluster, whether Vaultyard manages them or not.
+
+use serde_json::{Value, json};
+use vaultyard_model::port::server::CallError;
+
+use crate::api::{Api, concurrently};
+use crate::class::Class;
+use crate::compare::{is_empty, satisfies};
+use crate::lint::paths::is_reserved;
+use crate::mounts::{Mount, nest};
+use crate::observe::Live;
+use crate::receipt::is_sensitive;
+use crate::schema::Schemas;
+use crate::{Address, Fields, Item, Kind, Settings, SettingsError};
+
+/// The paths of the system and identity backends that hold settings.
+const CORE: &str = "config/cors policies/password/{} quotas/config quotas/rate-limit/{} entity/name/{} oidc/assignment/{} \
+    oidc/client/{} oidc/config oidc/key/{} oidc/provider/{} oidc/role/{} oidc/scope/{}";
+/// The paths of other backends that can be read and written, but hold keys or state.
+const NOT_SETTINGS: &str = "issuer/{} key/{} code/{} data/{} metadata/{} {} config/issuers config/keys config/ca crls/{} \
+    creds/{} sts/{} token/{} map/{}/{}";
+
+/// The settings of a cluster, without secrets.
+pub struct Inventory {
+    /// The items, with the fields that differ from their defaults.
+    pub settings: Settings,
+    /// What was left out.
+    pub warnings: Vec<String>,
+}
+
+/// Reads every policy, group and mount, and the paths below them that the server's schemas describe as settings.
+///
+/// # Errors
+/// The cluster cannot be read.
+pub async fn inventory(api: &dyn Api) -> Result<Inventory, SettingsError> {
+    let (mut live, mut schemas, mut items) = (Live::default(), Schemas::default(), Vec::new());
+    let mut namespaces = vec![String::new()];
+    while let Some(namespace) = namespaces.pop() {
+        let found = discover(api, &namespace, &mut live, &mut schemas).await?;
+        let children = found.iter().filter(|it| it.kind == Kind::Namespace);
+        namespaces.extend(children.map(|it| it.address.sibling(it.name()).to_string()));
+        items.extend(found.into_iter().filter(|it| !is_reserved(&it.address)));
+    }
+    let all: Vec<_> = items.iter().collect();
+    schemas.fetch(api, &live.mounts, &all).await?;
+    live.read(api, &all).await?;
+    let mut warnings = Vec::new();
+    items.retain_mut(|item| {
+        let fields = declarable(item, &live, &schemas, &mut warnings);
+        fields.map(|fields| item.fields = fields).is_some()
+    });
+    for (path, _) in live
+        .mounts
+        .0
+        .iter()
+        .filter(|(_, it)| ["engine/pki", "engine/ssh", "engine/totp"].contains(&&*it.backend))
+    {
+        warnings
+            .push(format!("the CAs and keys of {path} are not exported; they stay as they are"));
+    }
+    items.sort_by(|a, b| a.address.cmp(&b.address));
+    Ok(Inventory { settings: Settings { items, ..Settings::default() }, warnings })
+}
+
+/// Returns the items of one namespace that may exist, without their fields.
+async fn discover(
+    api: &dyn Api,
+    namespace: &str,
+    live: &mut Live,
+    schemas: &mut Schemas,
+) -> Result<Vec<Item>, SettingsError> {
+    let item = |kind: Kind, name: &str| {
+        Item::new(Address::new(namespace, format!("{}{name}", kind.prefix())), kind, Fields::new())
+    };
+    live.read_mounts(api, &[&item(Kind::Path, "sys")]).await?;
+    let mounts = || {
+        live.mounts.0.iter().filter(|(path, _)| path.namespace == namespace && !is_reserved(path))
+    };
+    let below: Vec<_> =
+        mounts().map(|(path, _)| item(Kind::Path, &format!("{}/config", path.path))).collect();
+    schemas.fetch(api, &live.mounts, &below.iter().collect::<Vec<_>>()).await?;
+
+    let mut items = Vec::new();
+    let mut lists: Vec<_> =
+        [Kind::Namespace, Kind::Policy, Kind::Group].map(|kind| item(kind, "")).into();
+    for (path, mount) in mounts() {
+        items.push(
+            path.path
+                .strip_prefix("auth/")
+                .map_or_else(|| item(Kind::Engine, &path.path), |it| item(Kind::AuthMethod, it)),
+        );
+        let endpoints = schemas.get(&mount.backend).into_iter().flat_map(|schema| &schema.0);
+        for (template, _) in
+            endpoints.filter(|(template, it)| it.is_readable && is_setting(mount, template))
+        {
+            match template.strip_suffix("{}") {
+                Some(parent) => lists.push(item(Kind::Path, &format!("{}/{parent}", path.path))),
+                None => items.push(item(Kind::Path, &format!("{}/{template}", path.path))),
+            }
+        }
+    }
+    let keys = concurrently(lists.iter().map(|it| api.list(&it.address)).collect()).await;
+    for (list, keys) in lists.iter().zip(keys) {
+        let keys = match keys {
+            Err(CallError::Refused { status: 400 | 405, .. }) => continue,
+            keys => keys.map_err(SettingsError::reading(&list.address))?,
+        };
+        for key in keys.iter().map(|key| key.trim_end_matches('/')) {
+            items.push(item(list.kind, &format!("{}{key}", list.name())));
+            items.extend((list.kind == Kind::Group).then(|| item(Kind::GroupAlias, key)));
+        }
+    }
+    Ok(items)
+}
+
+fn is_setting(mount: &Mount, template: &str) -> bool {
+    let is_in = |list: &str| list.split_whitespace().any(|it| it == template);
+    let is_collection = template.strip_suffix("/{}").is_some_and(|parent| !parent.contains("{}"));
+    match mount.backend.as_str() {
+        "engine/system" | "engine/identity" => is_in(CORE),
+        "engine/totp" => false,
+        _ => {
+            !is_in(NOT_SETTINGS)
+                && (is_collection || (template.starts_with("config") && !template.contains("{}")))
+        }
+    }
+}
+
+/// Returns the fields that recreate an item, or `None` if it does not exist or needs no declaration.
+fn declarable(
+    item: &Item,
+    live: &Live,
+    schemas: &Schemas,
+    warnings: &mut Vec<String>,
+) -> Option<Fields> {
+    let (address, class) = (&item.address, Class::of(item, &live.mounts));
+    let (current, schema) = (live.items.get(address)?, schemas.fields(item, &live.mounts));
+    let deprecated = schemas.deprecated(item, &live.mounts);
+    let is_external = current.get("type") == Some(&json!("external"));
+    let mut fields = Fields::new();
+    for (name, value) in current {
+        let is_declarable = match (item.kind, name.as_str()) {
+            (Kind::Policy, name) => name == "policy",
+            (Kind::GroupAlias, name) => name == "name" || name == "mount_accessor",
+            (Kind::Group, "member_entity_ids") => !is_external,
+            (Kind::AuthMethod | Kind::Engine, name) if name.starts_with("options.") => true,
+            (_, "id" | "name") => false,
+            (_, name) => {
+                (schema.contains_key(name) || class == Class::Connection)
+                    && !deprecated.iter().any(|it| it == name)
+            }
+        };
+        let default = schema.get(name).unwrap_or(&Value::Null);
+        let is_unset = is_empty(value) && (is_empty(default) || item.mount_path().is_some())
+            || (*value == json!(0) && default == "system");
+        if !is_declarable || is_unset || (satisfies(default, value) && name != "type") {
+            continue;
+        }
+        if is_sensitive(item, class, name, value) {
+            warnings.push(format!("{name} of {address} is a secret; declare it as $(secret NAME)"));
+        } else {
+            fields.insert(name.clone(), live.unresolve(&address.namespace, value));
+        }
+    }
+    let name = address.path.rsplit('/').next().unwrap_or_default();
+    // The server creates these itself. A login creates an entity, which matters only if it has policies.
+    let is_stock = (address.path.starts_with("identity/oidc/")
+        && ["default", "allow_all"].contains(&name))
+        || (address.path.starts_with("identity/entity/")
+            && name.starts_with("entity_")
+            && !fields.contains_key("policies"))
+        || (item.kind == Kind::Path
+            && fields.is_empty()
+            && (class == Class::Configuration || address.path.contains("/config")));
+    (!is_stock).then(|| if item.mount_path().is_some() { nest(fields) } else { fields })
+}

@@ -1,0 +1,159 @@
+//! Compares settings with a cluster, using reads only.
+
+mod decide;
+mod describe;
+mod refuse;
+
+use std::collections::BTreeSet;
+
+use crate::api::Api;
+use crate::class::Class;
+use crate::drift::Marker;
+use crate::mounts::Mounts;
+use crate::observe::Live;
+use crate::receipt::Store;
+use crate::schema::Schemas;
+use crate::{Diagnostics, DriftMode, Item, Secrets, Settings, SettingsError, Summary, access};
+
+pub(crate) use decide::parents;
+pub use describe::preview;
+
+/// How settings are applied.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Options {
+    /// Whether the cluster is a rehearsal copy, which must not contact other systems.
+    pub rehearsal: bool,
+    /// Whether earlier settings are being restored. What cannot be changed back is then left as it is.
+    pub rollback: bool,
+}
+
+/// What applying settings would do, and the state from which that was derived.
+pub struct Plan {
+    /// The description for people and for `--output json`.
+    pub summary: Summary,
+    pub(crate) steps: Vec<Step>,
+    /// The settings, if they have access tests that the server should confirm.
+    pub(crate) tested: Option<Settings>,
+    pub(crate) drift: DriftMode,
+    pub(crate) options: Options,
+    pub(crate) marker: Option<Marker>,
+    pub(crate) store: Store,
+    pub(crate) live: Live,
+    pub(crate) schemas: Schemas,
+}
+
+impl Plan {
+    /// Returns whether an item would change.
+    pub fn has_changes(&self) -> bool {
+        !self.summary.changes.is_empty()
+    }
+
+    /// Returns whether applying would write nothing at all, not even a receipt.
+    pub fn is_empty(&self) -> bool {
+        let is_current =
+            |marker: &Marker| marker.mode == self.drift && marker.applying_since.is_none();
+        self.steps.is_empty()
+            && self.marker.as_ref().map_or(self.store.receipts.is_empty(), is_current)
+    }
+}
+
+/// Creates a plan that only describes changes, for a cluster that cannot be read yet. Applying it does nothing.
+impl From<Summary> for Plan {
+    fn from(summary: Summary) -> Self {
+        let (steps, tested, drift, options, marker, live, schemas) = Default::default();
+        Self {
+            summary,
+            steps,
+            tested,
+            drift,
+            options,
+            marker,
+            store: Store::new(String::new(), false),
+            live,
+            schemas,
+        }
+    }
+}
+
+/// The work for one item.
+#[derive(Debug, Clone)]
+pub(crate) struct Step {
+    /// The item as it is declared or, if it is not, as it was.
+    pub(crate) item: Item,
+    pub(crate) class: Class,
+    pub(crate) operation: StepKind,
+    /// The fields that the document sets to another value, or no longer sets.
+    pub(crate) changed: BTreeSet<String>,
+    /// The fields that were changed outside Vaultyard.
+    pub(crate) drifted: BTreeSet<String>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum StepKind {
+    Create,
+    Update,
+    Delete,
+    /// Only writes a receipt, for an item that is as declared.
+    Record,
+    /// Only deletes the receipt.
+    Forget,
+}
+
+/// Checks what needs no server: paths and field names of built-in backends, and the access tests.
+///
+/// # Errors
+/// All errors.
+pub fn check(settings: &Settings) -> Result<(), Diagnostics> {
+    let (schemas, mounts) = (Schemas::default(), Mounts::declared(&settings.items));
+    let errors = settings.items.iter().flat_map(|item| schemas.validate(item, &mounts));
+    Diagnostics::check(errors.chain(access::test(settings)).collect())
+}
+
+/// Returns what applying the settings would do.
+///
+/// # Errors
+/// The cluster cannot be read, an access test fails, or the server would refuse or ignore a change.
+pub async fn plan(
+    api: &dyn Api,
+    settings: &Settings,
+    secrets: &Secrets,
+    options: Options,
+) -> Result<Plan, SettingsError> {
+    plan_with(api, Store::load(api).await?, settings, secrets, options).await
+}
+
+pub(crate) async fn plan_with(
+    api: &dyn Api,
+    store: Store,
+    settings: &Settings,
+    secrets: &Secrets,
+    options: Options,
+) -> Result<Plan, SettingsError> {
+    let marker = Marker::read(api).await?;
+    let declared: BTreeSet<_> = settings.items.iter().map(|item| &item.address).collect();
+    let former =
+        store.receipts.values().map(|it| &it.item).filter(|it| !declared.contains(&it.address));
+    let items: Vec<_> = former.chain(&settings.items).collect();
+    let mut live = Live::new(&items);
+    live.read_mounts(api, &items).await?;
+
+    // Validation comes before the reads, because reading a path such as `database/creds/NAME` has effects.
+    let is_new = |item: &&Item| {
+        store.receipts.get(&item.address).is_none_or(|it| it.pending || it.item != **item)
+    };
+    let new: Vec<_> = settings.items.iter().filter(is_new).collect();
+    let mut schemas = Schemas::default();
+    schemas.fetch(api, &live.mounts, &new).await?;
+    let errors = new.iter().flat_map(|item| schemas.validate(item, &live.mounts));
+    Diagnostics::check(errors.chain(access::test(settings)).collect())?;
+    live.read(api, &items).await?;
+
+    let state = decide::State { settings, store: &store, live: &live, secrets, options };
+    let mut decisions = state.decide();
+    Diagnostics::check(refuse::impossible(&state, &mut decisions))?;
+    let summary = describe::summary(&state, &decisions);
+    let tested =
+        (!settings.tests.is_empty() && !summary.changes.is_empty()).then(|| settings.clone());
+    let (steps, drift) = (decisions.steps, settings.drift);
+    Ok(Plan { summary, steps, tested, drift, options, marker, store, live, schemas })
+}

@@ -1,0 +1,216 @@
+//! Decides what to do for each item, from three states: declared, recorded in its receipt, and live.
+
+use std::collections::BTreeSet;
+
+use serde_json::Value;
+
+use super::{Options, Step, StepKind};
+use crate::class::Class;
+use crate::compare::satisfies;
+use crate::mounts::flatten;
+use crate::observe::Live;
+use crate::receipt::{Receipt, Store};
+use crate::reference::has_secret;
+use crate::{Address, Fields, Item, Kind, Secrets, Settings};
+
+/// The inputs of a plan.
+pub(super) struct State<'a> {
+    pub(super) settings: &'a Settings,
+    pub(super) store: &'a Store,
+    pub(super) live: &'a Live,
+    pub(super) secrets: &'a Secrets,
+    pub(super) options: Options,
+}
+
+#[derive(Default)]
+pub(super) struct Decisions {
+    pub(super) steps: Vec<Step>,
+    /// The undeclared items that stay, because they hold data.
+    pub(super) kept: Vec<Address>,
+    pub(super) warnings: Vec<String>,
+}
+
+impl State<'_> {
+    pub(super) fn decide(&self) -> Decisions {
+        let mut decisions = Decisions::default();
+        for item in &self.settings.items {
+            decisions.steps.extend(self.declared(item, &mut decisions.warnings));
+        }
+        let declared: BTreeSet<_> = self.settings.items.iter().map(|it| &it.address).collect();
+        let former = self.store.receipts.values().filter(|it| !declared.contains(&it.item.address));
+        for Receipt { item, .. } in former {
+            let class = Class::of(item, &self.live.mounts);
+            match self.undeclared(item, class, &declared) {
+                Some(operation) => decisions.steps.push(step(item, class, operation)),
+                None if class.holds_data(item.kind) => decisions.kept.push(item.address.clone()),
+                None => {}
+            }
+        }
+        for address in
+            self.settings.remove.iter().filter(|it| !self.store.receipts.contains_key(it))
+        {
+            let name = address.removal_name();
+            decisions.warnings.push(format!(
+                "`remove` names {name}, which is already deleted or was never declared; delete that entry"
+            ));
+        }
+        decisions
+    }
+
+    /// Returns an item's receipt, unless its mount has been replaced since.
+    pub(super) fn receipt(&self, item: &Item) -> Option<&Receipt> {
+        let receipt = self.store.receipts.get(&item.address)?;
+        let mount = self.live.mounts.accessor_of(&item.address);
+        (receipt.item.kind == item.kind
+            && receipt.mount.as_deref().is_none_or(|it| Some(it) == mount))
+        .then_some(receipt)
+    }
+
+    fn declared(&self, item: &Item, warnings: &mut Vec<String>) -> Option<Step> {
+        let (address, class) = (&item.address, Class::of(item, &self.live.mounts));
+        let step = |operation| step(item, class, operation);
+        let (receipt, live) = (self.receipt(item), self.live.items.get(address));
+        if item.kind == Kind::Once {
+            if receipt.is_some_and(|it| it.pending) {
+                warnings.push(format!(
+                    "{address} was interrupted, and is not repeated because it may have run; if it did not, run `bao write -f {address}`"
+                ));
+                return Some(step(StepKind::Record));
+            }
+            return receipt.is_none().then(|| step(StepKind::Create));
+        }
+        let step = match (receipt.filter(|it| !it.pending), live) {
+            (Some(receipt), live) if live.is_some() || receipt.observed.is_none() => {
+                let drifted =
+                    live.map(|live| receipt.drifted(live, &self.store.key)).unwrap_or_default();
+                let changed = self.changed(item, receipt);
+                let ignored = receipt.ignored.difference(&changed);
+                warnings.extend(ignored.map(|field| {
+                    format!("the server ignored the last write of {field} in {address}")
+                }));
+                if changed.is_empty() && drifted.is_empty() {
+                    return None;
+                }
+                Step { changed, drifted, ..step(StepKind::Update) }
+            }
+            (_, None) => step(StepKind::Create),
+            (_, Some(live)) => {
+                let changed = self.unsatisfied(item, class, live);
+                let operation =
+                    if changed.is_empty() { StepKind::Record } else { StepKind::Update };
+                Step { changed, ..step(operation) }
+            }
+        };
+        Some(step)
+    }
+
+    /// Returns the fields that would be sent with another value than last time, or no longer.
+    fn changed(&self, item: &Item, receipt: &Receipt) -> BTreeSet<String> {
+        let mut changed = BTreeSet::new();
+        if *item != receipt.item {
+            changed = differing(
+                &flatten(item.kind, &receipt.item.fields),
+                &flatten(item.kind, &item.fields),
+            );
+        }
+        for (name, hash) in &receipt.sent {
+            let value =
+                item.fields.get(name).and_then(|it| self.live.resolve(item, it, self.secrets).ok());
+            if value.is_none_or(|it| self.store.key.hash(&item.address, name, &it) != *hash) {
+                changed.insert(name.clone());
+            }
+        }
+        changed
+    }
+
+    /// Returns the declared fields that an existing item without a receipt does not seem to have.
+    fn unsatisfied(&self, item: &Item, class: Class, live: &Fields) -> BTreeSet<String> {
+        let is_satisfied = |name: &str, value: &Value| match live.get(name) {
+            Some(live) => {
+                self.live.resolve(item, value, self.secrets).is_ok_and(|it| satisfies(&it, live))
+            }
+            // The field is not returned. Writing it would replace a key, or a password that may have been rotated.
+            None => {
+                class.is_immutable(item.kind, name)
+                    || (class == Class::Connection && has_secret(value))
+            }
+        };
+        let fields = flatten(item.kind, &item.fields).into_iter();
+        fields.filter(|(name, value)| !is_satisfied(name, value)).map(|(name, _)| name).collect()
+    }
+
+    /// Decides about an item that is ours but no longer declared. `None` leaves it as it is.
+    fn undeclared(
+        &self,
+        item: &Item,
+        class: Class,
+        declared: &BTreeSet<&Address>,
+    ) -> Option<StepKind> {
+        let is_removed = |address: &Address| {
+            !self.options.rollback
+                && self.settings.remove.contains(address)
+                && self.store.receipts.contains_key(address)
+        };
+        let parents = parents(item, self.live);
+        let is_unreadable =
+            self.receipt(item).is_some_and(|it| !it.pending && it.observed.is_none());
+        let exists = self.live.items.contains_key(&item.address) || is_unreadable;
+        let is_kept = |parent: &Address| {
+            self.store.receipts.contains_key(parent) && !declared.contains(parent)
+        };
+        let is_stock = item.kind == Kind::Policy && item.name() == "default";
+        if item.kind == Kind::Once {
+            // The receipt stays, so that declaring the action again does not repeat it.
+            return (is_removed(&item.address) || self.receipt(item).is_none())
+                .then_some(StepKind::Forget);
+        }
+        if !exists || is_stock {
+            Some(StepKind::Forget)
+        } else if parents.iter().any(is_removed) {
+            // It is deleted with its parent, and the receipt is dropped once that has succeeded.
+            None
+        } else if class.holds_data(item.kind) {
+            is_removed(&item.address).then_some(StepKind::Delete)
+        } else {
+            // The configuration of a mount that stays may decide how long its data is kept.
+            (class != Class::Configuration || !parents.iter().any(is_kept))
+                .then_some(StepKind::Delete)
+        }
+    }
+}
+
+fn step(item: &Item, class: Class, operation: StepKind) -> Step {
+    Step {
+        item: item.clone(),
+        class,
+        operation,
+        changed: BTreeSet::new(),
+        drifted: BTreeSet::new(),
+    }
+}
+
+/// Returns the names of the fields that differ.
+pub(super) fn differing(before: &Fields, after: &Fields) -> BTreeSet<String> {
+    before
+        .keys()
+        .chain(after.keys())
+        .filter(|name| before.get(*name) != after.get(*name))
+        .cloned()
+        .collect()
+}
+
+/// Returns the addresses of the mount and the namespaces that contain an item.
+pub(crate) fn parents(item: &Item, live: &Live) -> Vec<Address> {
+    let mount =
+        live.mounts.find(&item.address).map(|(path, ..)| match path.path.strip_prefix("auth/") {
+            Some(name) => path.sibling(format!("{}{name}", Kind::AuthMethod.prefix())),
+            None => path.sibling(format!("{}{}", Kind::Engine.prefix(), path.path)),
+        });
+    let (mut parents, mut namespace) = (Vec::from_iter(mount), item.address.namespace.as_str());
+    while !namespace.is_empty() {
+        let (parent, name) = namespace.rsplit_once('/').unwrap_or(("", namespace));
+        parents.push(Address::new(parent, format!("{}{name}", Kind::Namespace.prefix())));
+        namespace = parent;
+    }
+    parents
+}

@@ -1,0 +1,187 @@
+//! The paths and fields that a backend accepts, from the server's OpenAPI description.
+
+mod catalog;
+mod validate;
+
+use std::collections::BTreeMap;
+
+use serde_json::{Value, json};
+
+use crate::api::{Api, Operation};
+use crate::class::Class;
+use crate::mounts::Mounts;
+use crate::{Address, Fields, Item, Kind, SettingsError};
+
+/// Some schemas give the default of a field in seconds as nanoseconds, which the server then refuses.
+const NANOSECONDS: u64 = 1_000_000_000;
+
+/// The writable paths of a backend, by templates such as `role/{}`.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Schema(pub(crate) BTreeMap<String, Endpoint>);
+
+/// A writable path.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Endpoint {
+    /// Whether it can be read too.
+    pub(crate) is_readable: bool,
+    /// The fields, each with the value that resets it.
+    pub(crate) fields: Fields,
+    /// The fields that should no longer be used.
+    pub(crate) deprecated: Vec<String>,
+}
+
+impl Schema {
+    pub(crate) fn from_openapi(document: &Value) -> Self {
+        let paths = document["paths"].as_object().into_iter().flatten();
+        let endpoint = |(path, methods): (&String, &Value)| {
+            let body =
+                &methods.get("post")?["requestBody"]["content"]["application/json"]["schema"];
+            let name = body["$ref"].as_str().and_then(|it| it.rsplit('/').next());
+            let body = name.map_or(body, |name| &document["components"]["schemas"][name]);
+            let fields = || body["properties"].as_object().into_iter().flatten();
+            let deprecated = fields().filter(|(_, field)| field["deprecated"] == true);
+            let endpoint = Endpoint {
+                is_readable: methods.get("get").is_some(),
+                fields: fields().map(|(name, field)| (name.clone(), reset_value(field))).collect(),
+                deprecated: deprecated.map(|(name, _)| name.clone()).collect(),
+            };
+            let segments = path.trim_matches('/').split('/');
+            let template: Vec<_> =
+                segments.map(|it| if it.contains('{') { "{}" } else { it }).collect();
+            Some((template.join("/"), endpoint))
+        };
+        Self(paths.filter_map(endpoint).collect())
+    }
+
+    /// Returns the endpoint that serves a path: the one with the most literal segments. A final parameter may
+    /// contain slashes.
+    fn find(&self, path: &str) -> Option<&Endpoint> {
+        let score = |template: &str| {
+            let (mut segments, mut literals) = (path.split('/'), 0);
+            for expected in template.split('/') {
+                let segment = segments.next()?;
+                literals += usize::from(expected == segment);
+                (expected == segment || expected == "{}").then_some(())?;
+            }
+            let is_exact = segments.next().is_none();
+            (is_exact || template.ends_with("{}")).then_some((literals, is_exact))
+        };
+        let matches = self.0.iter().filter_map(|(template, it)| Some((score(template)?, it)));
+        matches.max_by_key(|(score, _)| *score).map(|(_, endpoint)| endpoint)
+    }
+
+    /// Returns the fields that an item accepts, or `None` if the backend has no such path.
+    fn fields(&self, item: &Item, class: Class, path: &str) -> Option<Fields> {
+        let (path, second) = match (item.kind, class) {
+            (Kind::GroupAlias, _) => ("group-alias", None),
+            (Kind::Issuer, _) if item.fields.contains_key("signedBy") => {
+                ("intermediate/generate/internal", Some("issuer/a/sign-intermediate".to_owned()))
+            }
+            (Kind::Issuer, _) => ("root/generate/internal", None),
+            (_, Class::TransitKey) => (path, Some(format!("{path}/config"))),
+            _ => (path, None),
+        };
+        let mut fields = second.and_then(|it| self.find(&it)).cloned().unwrap_or_default().fields;
+        fields.extend(self.find(path)?.fields.clone());
+        match item.kind {
+            Kind::Issuer => {
+                fields.extend([("default".into(), json!(false)), ("signedBy".into(), json!(""))])
+            }
+            Kind::AuthMethod | Kind::Engine => {
+                // A mount's name may contain slashes, which would hide the template `mounts/{}/tune`.
+                let tuning = &self.find("mounts/a/tune")?.fields;
+                fields.extend(
+                    tuning.keys().map(|name| (format!("config.{name}"), reset_tuning(name))),
+                );
+                fields.insert("config.force_no_cache".to_owned(), json!(false));
+                fields.retain(|name, _| name != "config" && name != "options");
+            }
+            _ => {}
+        }
+        Some(fields)
+    }
+}
+
+/// Returns the schema's default, or else the zero value of the type. Null would leave most fields unchanged.
+fn reset_value(field: &Value) -> Value {
+    let is_duration = matches!(field["format"].as_str(), Some("seconds" | "duration"));
+    match (&field["default"], field["type"].as_str()) {
+        (default, _) if is_duration && default.as_u64().is_none_or(|it| it >= NANOSECONDS) => {
+            if default.is_string() {
+                default.clone()
+            } else {
+                json!(0)
+            }
+        }
+        (Value::Null, Some("array")) => json!([]),
+        (Value::Null, Some("object")) => json!({}),
+        (Value::Null, Some("boolean")) => json!(false),
+        (Value::Null, Some("integer" | "number")) => json!(0),
+        (Value::Null, _) => json!(""),
+        (default, _) => default.clone(),
+    }
+}
+
+/// Returns the value that resets a tuning field. The server ignores most empty ones.
+fn reset_tuning(name: &str) -> Value {
+    match name {
+        "default_lease_ttl" | "max_lease_ttl" => json!("system"),
+        "listing_visibility" => json!("hidden"),
+        "token_type" => json!("default-service"),
+        "user_lockout_config" | "options" => json!({}),
+        "description" | "plugin_version" => json!(""),
+        _ => json!([""]),
+    }
+}
+
+/// The schemas of the backends in use: the server's own where a mount exists, and built-in ones elsewhere.
+#[derive(Default)]
+pub(crate) struct Schemas {
+    live: BTreeMap<String, Schema>,
+}
+
+impl Schemas {
+    /// Reads the schemas of these items' mounts, once for each backend.
+    pub(crate) async fn fetch(
+        &mut self,
+        api: &dyn Api,
+        mounts: &Mounts,
+        items: &[&Item],
+    ) -> Result<(), SettingsError> {
+        for item in items {
+            let Some((path, mount, _)) = mounts.find(&item.address) else { continue };
+            if mount.accessor.is_some() && !self.live.contains_key(&mount.backend) {
+                self.live.insert(mount.backend.clone(), read(api, path).await?);
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the schema of a backend, if it is known.
+    pub(crate) fn get(&self, backend: &str) -> Option<&Schema> {
+        self.live.get(backend).or_else(|| catalog::get(backend)).filter(|it| !it.0.is_empty())
+    }
+
+    /// Returns the fields that an item accepts, each with the value that resets it; nothing if they are unknown.
+    pub(crate) fn fields(&self, item: &Item, mounts: &Mounts) -> Fields {
+        let found = mounts.find(&item.address).and_then(|(_, mount, rest)| {
+            self.get(&mount.backend)?.fields(item, Class::of(item, mounts), rest)
+        });
+        found.unwrap_or_default()
+    }
+
+    /// Returns the fields of an item that should no longer be used.
+    pub(crate) fn deprecated(&self, item: &Item, mounts: &Mounts) -> &[String] {
+        let found = mounts
+            .find(&item.address)
+            .and_then(|(_, mount, rest)| self.get(&mount.backend)?.find(rest));
+        found.map_or(&[], |endpoint| &endpoint.deprecated)
+    }
+}
+
+/// Reads the schema of a mount.
+pub(crate) async fn read(api: &dyn Api, mount: &Address) -> Result<Schema, SettingsError> {
+    let root = mount.sibling(format!("{}/", mount.path));
+    let help = api.retry(Operation::Help, &root, true).await;
+    Ok(Schema::from_openapi(&help.map_err(SettingsError::reading(mount))?["openapi"]))
+}

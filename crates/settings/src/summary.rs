@@ -1,0 +1,175 @@
+//! The description of a plan, as text and as JSON. Changes to the JSON must be additive.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use similar::TextDiff;
+
+use crate::access::AccessChange;
+
+/// What applying settings would do.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Summary {
+    /// The items that change.
+    pub changes: Vec<Change>,
+    /// Who gains and loses access.
+    pub access: Vec<AccessChange>,
+    /// The number of items that exist as declared, and are managed from now on.
+    pub adopted: usize,
+    /// The undeclared items that stay because they hold data, by their names in `remove`.
+    pub kept: Vec<String>,
+    /// Anything else that needs attention.
+    pub warnings: Vec<String>,
+}
+
+/// The change of one item.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Change {
+    /// The API path, prefixed with the namespace.
+    pub path: String,
+    /// What happens to it.
+    pub action: Action,
+    /// The fields that change.
+    pub fields: Vec<FieldChange>,
+    /// Whether the item was changed or deleted outside Vaultyard.
+    pub drift: bool,
+    /// A remark for the reviewer.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub note: Option<String>,
+    /// The effect that a rollback cannot undo.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub irreversible: Option<String>,
+}
+
+/// What happens to an item.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub enum Action {
+    /// It is created.
+    Create,
+    /// It is changed in place.
+    Update,
+    /// It is deleted.
+    Delete,
+    /// A one-time action runs.
+    Run,
+}
+
+/// The change of one field. A secret appears as its reference, or as `(sensitive)`.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct FieldChange {
+    /// The server's name of the field.
+    pub name: String,
+    /// The current value, if it is set.
+    pub before: Option<Value>,
+    /// The new value; `None` if the field is reset.
+    pub after: Option<Value>,
+}
+
+impl fmt::Display for Summary {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let irreversible =
+            |it: &Change| Some(format!("{}: {}", it.path, it.irreversible.as_ref()?));
+        section(f, "Settings", &self.changes)?;
+        section(f, "Access", &self.access)?;
+        section(
+            f,
+            "Cannot be undone",
+            &self.changes.iter().filter_map(irreversible).collect::<Vec<_>>(),
+        )?;
+        section(f, "No longer declared, but kept until `remove` names them", &self.kept)?;
+        section(f, "Warnings", &self.warnings)?;
+        let count = |action| self.changes.iter().filter(|it| it.action == action).count();
+        if self.changes.is_empty() {
+            f.write_str("No changes to the settings.")?;
+        } else {
+            let [create, update, delete] =
+                [Action::Create, Action::Update, Action::Delete].map(count);
+            write!(f, "Settings plan: {create} to create, {update} to update, {delete} to delete")?;
+            match count(Action::Run) {
+                0 => f.write_str(".")?,
+                run => write!(f, ", {run} to run.")?,
+            }
+        }
+        match self.adopted {
+            0 => Ok(()),
+            1 => f.write_str(" 1 existing item is adopted as it is."),
+            count => write!(f, " {count} existing items are adopted as they are."),
+        }
+    }
+}
+
+/// Writes a list under a heading, unless it is empty. Control characters from the server do not reach the terminal.
+fn section(
+    f: &mut fmt::Formatter<'_>,
+    heading: &str,
+    entries: &[impl fmt::Display],
+) -> fmt::Result {
+    if entries.is_empty() {
+        return Ok(());
+    }
+    writeln!(f, "{heading}:")?;
+    for entry in entries {
+        for line in entry.to_string().lines() {
+            writeln!(f, "  {}", line.replace(|c: char| c.is_control() && c != '\t', "\u{fffd}"))?;
+        }
+    }
+    writeln!(f)
+}
+
+impl fmt::Display for Change {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (sign, drift) = match self.action {
+            Action::Create => ('+', "deleted outside Vaultyard"),
+            Action::Update => ('~', "changed outside Vaultyard"),
+            Action::Delete => ('-', ""),
+            Action::Run => ('!', ""),
+        };
+        let remarks: Vec<_> =
+            self.drift.then_some(drift).into_iter().chain(self.note.as_deref()).collect();
+        write!(f, "{sign} {}", self.path)?;
+        if !remarks.is_empty() {
+            write!(f, " ({})", remarks.join("; "))?;
+        }
+        for field in &self.fields {
+            field.to_string().lines().try_for_each(|line| write!(f, "\n    {line}"))?;
+        }
+        Ok(())
+    }
+}
+
+impl fmt::Display for FieldChange {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let name = self.name.replacen(crate::mounts::TUNE, "tune.", 1);
+        let [old, new] = [&self.before, &self.after]
+            .map(|it| it.as_ref().and_then(Value::as_str).unwrap_or_default());
+        match (&self.before, &self.after) {
+            (before, after) if before == after => write!(
+                f,
+                "{name}: the value of {} has changed",
+                self.after.as_ref().unwrap_or(&Value::Null)
+            ),
+            _ if old.contains('\n') || new.contains('\n') => {
+                writeln!(f, "{name}:")?;
+                let diff = TextDiff::configure()
+                    .timeout(std::time::Duration::from_secs(1))
+                    .diff_lines(old, new);
+                let lines = diff
+                    .grouped_ops(2)
+                    .into_iter()
+                    .flatten()
+                    .flat_map(|op| diff.iter_changes(&op).collect::<Vec<_>>());
+                lines.into_iter().try_for_each(|line| {
+                    writeln!(f, "  {} {}", line.tag(), line.value().trim_end())
+                })
+            }
+            (None, Some(after)) => write!(f, "{name}: {after}"),
+            (Some(before), Some(after)) => write!(f, "{name}: {before} -> {after}"),
+            (before, None) => {
+                write!(f, "{name}: {} -> (default)", before.as_ref().unwrap_or(&Value::Null))
+            }
+        }
+    }
+}
