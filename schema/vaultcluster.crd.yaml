@@ -2223,12 +2223,53 @@ spec:
                                 maximum: 65535
               settings:
                 description: >-
-                  Files with `VaultSettings` documents (policies, auth methods, secrets engines),
-                  relative to this file.
+                  Files or directories with `VaultSettings` documents (policies, auth methods,
+                  secrets engines), relative to this file. `up`, `plan` and `apply` include them.
                 type: array
-                maxItems: 0
                 items:
                   type: string
+                  pattern: ^[^~]
+              settingsOverlay:
+                description: |-
+                  A file with a JSON merge patch for the settings, relative to this file. An environment's overlay usually sets it, and the path is then still relative to the base file.
+
+                  Default: none.
+                type: string
+                pattern: ^[^~]
+              settingsSecrets:
+                description: |-
+                  The only secrets that settings can refer to, by the name used in `$(secret NAME)`.
+
+                  Default: none.
+                type: object
+                additionalProperties:
+                  description: Where the value of a secret is stored.
+                  type: object
+                  minProperties: 1
+                  maxProperties: 1
+                  properties:
+                    file:
+                      description: >-
+                        A file on the machine that runs the command. On Kubernetes, the cluster cannot
+                        read it to revert drift or to apply a `VaultSettings` object.
+                      type: string
+                      pattern: ^/
+                    secretKeyRef:
+                      description: An entry of a Secret in the cluster's namespace.
+                      type: object
+                      required:
+                      - name
+                      - key
+                      properties:
+                        name:
+                          description: The name of the Secret.
+                          type: string
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                          maxLength: 253
+                        key:
+                          description: The key of the entry.
+                          type: string
+                          maxLength: 255
               images:
                 description: Where images come from, and which checks they must pass.
                 type: object

@@ -2,6 +2,7 @@
 
 mod apply;
 mod build_status;
+mod nodes;
 mod observe;
 mod operations;
 mod other_controller;

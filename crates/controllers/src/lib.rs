@@ -41,6 +41,7 @@ pub mod restore_tests;
 pub mod reviewer;
 pub mod rollback;
 pub mod rollout;
+mod settings;
 pub mod sites;
 pub mod snapshots;
 pub mod standing;

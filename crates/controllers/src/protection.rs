@@ -4,10 +4,12 @@
 use std::path::Path;
 
 use jiff::Timestamp;
+use serde::Serialize;
 use serde_json::Value;
 use vaultyard_api::object::VaultCluster;
 pub use vaultyard_api::object::annotation::PERMIT;
 use vaultyard_delivery::protection::{Permit, Permitted, Protection};
+use vaultyard_delivery::release::settings_digest;
 use vaultyard_durable as durable;
 use vaultyard_manifest::Target;
 use vaultyard_model::Cluster;
@@ -97,6 +99,15 @@ impl Allowed {
         }
     }
 
+    /// Refuses compiled settings that differ from the release's.
+    pub fn settings(&self, wanted: &impl Serialize) -> Result<(), Failure> {
+        match self.release.as_ref().map(|it| it.settings.as_ref()) {
+            Ok(Some(it)) if settings_digest(wanted).is_ok_and(|wanted| wanted == *it) => Ok(()),
+            Ok(_) => self.refuse("the settings do not match its release"),
+            Err(why) => self.refuse(why),
+        }
+    }
+
     /// Refuses images whose digests differ from the release's. They may come from a mirror.
     pub fn images(&self, wanted: &Release) -> Result<(), Failure> {
         let same = |one: &str, other: &str| one.rsplit('@').next() == other.rsplit('@').next();
@@ -118,5 +129,45 @@ impl Allowed {
                 Err(refused(NotApproved { environment, pipeline, why: why.to_owned() }))
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+    use vaultyard_delivery::release::{self, Content, FORMAT, Policy};
+
+    use super::*;
+
+    /// Returns a `VaultCluster` with the permit for a protected environment with these settings, without approvals.
+    fn with_release(settings: Option<&Value>) -> Value {
+        let content = Content {
+            settings: settings.map(|it| settings_digest(it).unwrap()),
+            policy: Some(Policy { required: 1, valid_for_seconds: 60, approvers: String::new() }),
+            ..Content::default()
+        };
+        let release =
+            json!({"format": FORMAT, "pipeline": "vault", "environments": {"production": content}});
+        let release: release::Release = serde_json::from_value(release).unwrap();
+        let permit = json!({"environment": "production", "release": release.text().unwrap(),
+            "approvals": [], "maintenance": []});
+        json!({"metadata": {"annotations": {PERMIT: permit.to_string()}}})
+    }
+
+    #[test]
+    fn a_protected_cluster_accepts_only_the_settings_of_its_approved_release() {
+        let (approved, other) = (json!({"items": ["approved"]}), json!({"items": ["other"]}));
+        let now = Timestamp::UNIX_EPOCH;
+        let allows = |first: &Value, cluster: &Value, settings: &Value| {
+            let protection = Allowed::new(None, first, now).protection;
+            Allowed::new(protection, cluster, now).settings(settings).is_ok()
+        };
+        let (first, unprotected) = (with_release(Some(&approved)), json!({}));
+        assert!(allows(&first, &first, &approved));
+        assert!(!allows(&first, &first, &other));
+        assert!(!allows(&first, &unprotected, &approved), "the permit was removed");
+        assert!(!allows(&first, &with_release(Some(&other)), &other), "it is not approved");
+        assert!(!allows(&with_release(None), &with_release(None), &approved));
+        assert!(allows(&unprotected, &unprotected, &other));
     }
 }

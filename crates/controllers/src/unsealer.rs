@@ -62,6 +62,7 @@ use super::pod::ServerPod;
 use super::prepare::{self, prepared};
 use super::restore_tests::RestoreTests;
 use super::reviewer::Reviewer;
+use super::settings::{self, PodApplier, PodSecrets, SettingsReconciler};
 use super::snapshots::SnapshotReconciler;
 use super::standing::{self, Part, Role};
 use super::throw_away::{self, ThrowAwayServer};
@@ -317,6 +318,7 @@ impl PodPorts {
                 leader_access: leader_access.clone(),
                 declared: declared.clone(),
             }),
+            secret_reader: Arc::new(PodSecrets(api.clone())),
             snapshots,
             taking: leader_access.clone(),
             restoring: restore_tests.clone(),
@@ -338,6 +340,17 @@ impl PodPorts {
         start_per_server(&ports, &server_ports, running);
         start_per_cluster(&ports, running);
         let server = Some(&pod.server);
+        let (object_in, object) = watch::channel(Value::Null);
+        loops.spawn(settings::follow(api.clone(), settings::object(&pod.names), object_in));
+        let applier = Arc::new(PodApplier {
+            api: api.clone(),
+            object: settings::object(&pod.names),
+            leader_access: leader_access.clone(),
+            administrator: administrator.clone(),
+            access: running.report(&reconcilers::ACCESS),
+        });
+        let settings = SettingsReconciler::new(applier, object.clone(), declared.clone());
+        running.start(&reconcilers::SETTINGS_OBJECT, server, settings, object);
         let reviewer = Reviewer::new(
             api.clone(),
             pod.names.clone(),

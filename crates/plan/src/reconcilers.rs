@@ -180,7 +180,7 @@ macro_rules! reconciler_table {
                 waits: ["Unknown", "Drifted"],
             }),
             ..row("drift", ReportScope::OfLeader)
-        };
+        }, per_cluster: drift::build;
         /// Takes the snapshot before a version change, on Kubernetes.
         ASKED_SNAPSHOTS = Row { reported_as: "snapshots", ..row("asked-snapshots", ReportScope::Within) };
         /// Maintains the accounts that an unsealer uses to test logins, on Kubernetes.

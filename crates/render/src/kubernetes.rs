@@ -32,6 +32,7 @@ pub mod stateful_set;
 mod tests;
 mod user_roles;
 mod vault_cluster;
+mod vault_settings;
 
 use serde_json::Value as Json;
 use vaultyard_model::Cluster;
@@ -52,9 +53,11 @@ pub fn at_rest(mut workload: Vec<Object>) -> Vec<Object> {
     workload
 }
 
-/// Returns the objects that all clusters share: the CRD (`definition`) and the users' ClusterRoles for it.
+/// Returns the objects that all clusters share: the CRDs of `VaultCluster` (`definition`) and `VaultSettings`, and the
+/// users' ClusterRoles for them.
 pub fn shared(definition: &Json) -> Vec<Object> {
-    [Object::from_json(definition.clone())].into_iter().chain(user_roles::roles()).collect()
+    let definitions = [Object::from_json(definition.clone()), vault_settings::definition()];
+    definitions.into_iter().chain(user_roles::roles()).collect()
 }
 
 /// Returns the objects that `up` installs, in apply order. `definition` is the CRD, and `document` is the user's

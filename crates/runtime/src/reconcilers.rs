@@ -4,9 +4,11 @@
 //! that wakes it. Then add an entry to [`vaultyard_plan::reconciler_table`].
 
 pub mod access;
+pub mod drift;
 pub mod existing_certificate;
 pub mod image_policy;
 mod key_check;
+mod long_task;
 pub mod names;
 mod ownership;
 pub mod plugins;
@@ -23,6 +25,7 @@ use vaultyard_engine::reconcile_loop::Running;
 use vaultyard_model::port::reconciler::{Report, Waiting};
 use vaultyard_plan::reconcilers;
 
+pub use self::long_task::LongTask;
 pub use self::ports::{Ports, ServerPorts};
 
 macro_rules! declare_starts {

@@ -58,6 +58,9 @@ pub const CLUSTER_ROLE_BINDING: Kind =
 /// The `VaultCluster` kind, which holds the document.
 pub const VAULT_CLUSTER: Kind =
     namespaced("vaultyard.dev/v1alpha1", "VaultCluster", "vaultclusters");
+/// The `VaultSettings` kind, which holds a cluster's settings.
+pub const VAULT_SETTINGS: Kind =
+    namespaced("vaultyard.dev/v1alpha1", "VaultSettings", "vaultsettings");
 
 const ADMISSION: &str = "admissionregistration.k8s.io/v1";
 const RBAC: &str = "rbac.authorization.k8s.io/v1";
@@ -75,6 +78,7 @@ const KINDS: &[Kind] = &[
     SECRET,
     SERVICE_ACCOUNT,
     VAULT_CLUSTER,
+    VAULT_SETTINGS,
     NODE,
     VOLUME,
     VOLUME_CLAIM,

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::{Map, Value, json};
+use vaultyard_model::Secret;
 use vaultyard_model::port::clock::Random;
 use zeroize::{Zeroize, Zeroizing};
 
@@ -62,6 +63,19 @@ impl Api {
     ) -> Result<Option<BTreeSet<String>>, ApiError> {
         let secret = self.get(object).await?;
         Ok(secret.map(|mut secret| take_data(&mut secret).into_keys().collect()))
+    }
+
+    /// Returns the value of an entry of a Secret, or `None` if either does not exist.
+    ///
+    /// # Errors
+    /// [`ApiError`].
+    pub async fn secret_value(
+        &self,
+        object: &Reference,
+        key: &str,
+    ) -> Result<Option<Secret>, ApiError> {
+        let secret = self.get(object).await?;
+        Ok(secret.and_then(|mut secret| take_data(&mut secret).remove(key)).map(Secret::from))
     }
 
     /// Returns the PEM certificates in a Secret by entry name, without private keys, or `None` if it does not exist.

@@ -25,4 +25,5 @@ mod pods;
 mod public_certificate;
 mod questions;
 mod safety;
+mod settings;
 mod soak;

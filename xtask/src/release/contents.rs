@@ -19,7 +19,7 @@ const COMPLETIONS: [(&str, &str, &str); 3] = [
 pub(super) struct Contents {
     /// The compression level.
     pub(super) packing: Packing,
-    /// The `VaultCluster` CRD.
+    /// The CRDs.
     pub(super) definition: Vec<u8>,
     /// The systemd unit for any cluster.
     pub(super) unit: Vec<u8>,

@@ -8,7 +8,7 @@ use std::time::Duration;
 use futures_util::stream::{SelectAll, Stream, StreamExt};
 use jiff::SignedDuration;
 use serde_json::Value;
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout};
 use vaultyard_api::report::Report;
 use vaultyard_model::layout::Site;
 use vaultyard_model::observed::{Observed, Probe, ProcessSeen, ServerSeen};
@@ -25,6 +25,7 @@ use vaultyard_target_kubernetes::kind::{Kind, LEASE, POD, STATEFUL_SET};
 use vaultyard_target_kubernetes::pods::{self, Waits};
 use vaultyard_target_kubernetes::{Api, ApiError, Reference};
 
+use super::nodes::Nodes;
 use super::other_controller::OtherController;
 use super::reports::ServerReports;
 use super::revisions::{self, Pod};
@@ -34,6 +35,8 @@ use crate::sites;
 
 /// Kubelet and the unsealer record the same exit at most this far apart.
 const SAME_EXIT: SignedDuration = SignedDuration::from_secs(3);
+/// How long reading a node may delay the status.
+const NODE_TIMEOUT: Duration = Duration::from_millis(800);
 
 /// A watched object.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -83,6 +86,8 @@ pub(super) struct Scene<'a> {
     pub(super) certificates: OtherController,
     pub(super) image_watch: OtherController,
     pods: BTreeMap<ServerName, Value>,
+    /// The nodes whose zones have yet to be read, by server.
+    unlocated: BTreeMap<ServerName, String>,
     /// The StatefulSet.
     servers: Option<Value>,
     /// The image of each server.
@@ -101,6 +106,7 @@ impl<'a> Scene<'a> {
             certificates: other(&CERTIFICATES),
             image_watch: other(&IMAGES),
             pods: BTreeMap::new(),
+            unlocated: BTreeMap::new(),
             servers: None,
             images: BTreeMap::new(),
             ready_proxies: 0,
@@ -146,12 +152,28 @@ impl<'a> Scene<'a> {
         let zone = pod["metadata"]["labels"][ZONE].as_str();
         let zone = zone.and_then(|zone| Zone::new(zone).ok());
         if let Some(site) = self.sites.iter_mut().find(|site| site.name == server) {
+            let node = |pod: &Value| pod["spec"]["nodeName"].as_str().map(str::to_owned);
+            let is_known =
+                site.zone.is_some() && self.pods.get(&server).and_then(node) == node(&pod);
+            if let Some(node) = node(&pod).filter(|_| zone.is_none() && !is_known) {
+                self.unlocated.insert(server.clone(), node);
+            }
             site.zone = zone.or(site.zone.take());
         }
         if let Some(image) = server_image(&pod) {
             self.images.insert(server.clone(), image.to_owned());
         }
         self.pods.insert(server, pod);
+    }
+
+    /// Reads the zones of pods from their nodes. Kubernetes copies that label to a pod only from version 1.35 on.
+    pub(super) async fn locate(&mut self, nodes: &Nodes) {
+        for site in &mut self.sites {
+            let Some(node) = self.unlocated.get(&site.name) else { continue };
+            let Ok(zone) = timeout(NODE_TIMEOUT, nodes.zone(node)).await else { return };
+            site.zone = zone.or(site.zone.take());
+            self.unlocated.remove(&site.name);
+        }
     }
 
     /// Returns the IP address of each server's pod, if it has one.

@@ -1,7 +1,6 @@
 //! Replaces server pods one at a time by evicting them, so that the StatefulSet recreates them from its template.
 //! Before the leader's pod stops, its unsealer hands over leadership while the proxies hold requests.
 
-mod cordoned;
 pub mod points;
 mod port;
 
@@ -9,7 +8,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::future::Future;
 use std::sync::{Arc, Mutex};
 
-use cordoned::Nodes;
 use points::Pointed;
 use port::PodRollout;
 use serde_json::Value;
@@ -26,6 +24,7 @@ use vaultyard_runtime::faults;
 use vaultyard_runtime::system::SystemClock;
 use vaultyard_target_kubernetes::cluster::ClusterObject;
 
+use super::nodes::Nodes;
 use super::reports::ServerReports;
 use super::revisions::Pod;
 use super::{MANAGER, Membership, status};

@@ -25,6 +25,7 @@ use vaultyard_target_kubernetes::cluster::ClusterObject;
 use vaultyard_target_kubernetes::event::Recorder;
 
 use super::build_status::{self, Sources};
+use super::nodes::Nodes;
 use super::observe::{self, Scene};
 use super::operations::Operations;
 use super::rolling::{self, Rolling};
@@ -115,6 +116,7 @@ async fn look(
 ) -> Result<Infallible, Failure> {
     let began = Instant::now();
     let mut scene = Scene::new(context, cluster)?;
+    let nodes = Nodes::new(context.api.clone(), context.names.clone());
     let phase = VaultCluster::new(declared).status().phase();
     let in_service = matches!(phase, Some(Phase::Ready | Phase::Degraded | Phase::Upgrading));
     let mut history = History { in_service, ..History::default() };
@@ -124,6 +126,7 @@ async fn look(
     timeout(STARTUP_TIMEOUT, scene.look_once(&mut workloads)).await.ok();
     let until = Instant::now() + STARTUP_TIMEOUT;
     loop {
+        scene.locate(&nodes).await;
         let reported = reports::all(scene.addresses()).await;
         operations.write(object, &reported).await;
         let seen = scene.observed(&reported, began.elapsed());

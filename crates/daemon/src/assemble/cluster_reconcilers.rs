@@ -245,6 +245,7 @@ fn ports(
             observed: channels.observed.subscribe(),
             server_clients,
         }),
+        secret_reader: Arc::new(channels.cluster.subscribe()),
         // Schedule changes take effect after `down` and `up`.
         snapshots: watch::channel(cluster.snapshots.clone()).1,
         taking: scheduled.clone(),

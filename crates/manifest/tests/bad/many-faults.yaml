@@ -20,4 +20,4 @@ spec:
     host: vault.example.com
   ingress:
     proxy: {maxInFlight: 600, proxyProtocol: true}
-  settings: [settings.yaml]
+  settings: [~/settings.yaml]

@@ -3,4 +3,8 @@ kind: VaultCluster
 metadata:
   name: vault
 spec:
-  settings: [settings.yaml]
+  settings: [~/settings.yaml]
+  settingsSecrets:
+    empty: {}
+    relative: {file: password.txt}
+    elsewhere: {secretKeyRef: {name: postgres, key: password}}

@@ -2,9 +2,9 @@
 
 use serde_json::json;
 use vaultyard_manifest::{
-    Encoding, Overlaid, Target, overlaid, parse, with_namespace, with_version,
+    BUILT_IN, Encoding, Overlaid, Target, overlaid, parse, with_namespace, with_version,
 };
-use vaultyard_model::cluster::Encryption;
+use vaultyard_model::cluster::{Encryption, SecretSource};
 use vaultyard_model::{Namespace, Version};
 
 use crate::check_refusals;
@@ -31,6 +31,17 @@ fn without_an_overlay_the_base_is_what_it_is() {
     assert_eq!(base, with("{}"));
     assert_eq!(base.document["spec"]["servers"]["replicas"], 3);
     assert_eq!(base.document["spec"]["dns"], json!(null), "what was not written is not there");
+}
+
+#[test]
+fn the_source_of_a_secret_replaces_that_of_the_base() {
+    let base = format!("{BUILT_IN}spec: {{settingsSecrets: {{a: {{file: /a}}, b: {{file: /b}}}}}}");
+    let overlay = b"spec: {settingsSecrets: {a: {secretKeyRef: {name: pg, key: password}}}}";
+    let merged =
+        overlaid(("base", base.as_bytes()), Some(("overlay", overlay)), Target::Kubernetes);
+    let entry = SecretSource::Kubernetes { name: "pg".into(), key: "password".into() };
+    let sources: Vec<_> = merged.unwrap().cluster.settings.secrets.into_values().collect();
+    assert_eq!(sources, [entry, SecretSource::File("/b".into())]);
 }
 
 #[test]

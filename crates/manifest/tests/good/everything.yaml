@@ -52,5 +52,8 @@ spec:
       trustedProxies: [10.0.0.0/8, "::1"]
       proxyProtocol: true
       open: [metrics, step-down]
-  settings: []
+  settings: [settings.yaml, teams]
+  settingsOverlay: production.yaml
+  settingsSecrets:
+    oidc-client: {file: /run/secrets/oidc}
   images: {}

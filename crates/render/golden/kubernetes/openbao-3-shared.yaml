@@ -34,6 +34,65 @@ kind: CustomResourceDefinition
 metadata:
   name: vaultclusters.vaultyard.dev
 ---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: vaultsettings.vaultyard.dev
+  labels:
+    app.kubernetes.io/managed-by: vaultyard
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+spec:
+  group: vaultyard.dev
+  scope: Namespaced
+  names:
+    kind: VaultSettings
+    listKind: VaultSettingsList
+    plural: vaultsettings
+    singular: vaultsettings
+  versions:
+  - name: v1alpha1
+    served: true
+    storage: true
+    subresources:
+      status: {}
+    additionalPrinterColumns:
+    - name: Ready
+      type: string
+      jsonPath: .status.conditions[?(@.type=="Ready")].status
+    - name: Reason
+      type: string
+      jsonPath: .status.conditions[?(@.type=="Ready")].reason
+    - name: Age
+      type: date
+      jsonPath: .metadata.creationTimestamp
+    - name: Message
+      type: string
+      jsonPath: .status.conditions[?(@.type=="Ready")].message
+      priority: 1
+    schema:
+      openAPIV3Schema:
+        description: >-
+          The policies, auth methods and secrets engines of the VaultCluster with the
+          same name and namespace. Write access to this object is administrator access to that
+          cluster.
+        type: object
+        required:
+        - spec
+        properties:
+          spec:
+            description: The settings, as in a settings file.
+            type: object
+            x-kubernetes-preserve-unknown-fields: true
+          status:
+            description: "The result of applying the spec: `observedGeneration` and `conditions`."
+            type: object
+            x-kubernetes-preserve-unknown-fields: true
+            default:
+              observedGeneration: -1
+---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -46,6 +105,7 @@ rules:
   - vaultyard.dev
   resources:
   - vaultclusters
+  - vaultsettings
   verbs:
   - get
   - list
@@ -54,6 +114,7 @@ rules:
   - vaultyard.dev
   resources:
   - vaultclusters/status
+  - vaultsettings/status
   verbs:
   - get
 ---
@@ -69,6 +130,7 @@ rules:
   - vaultyard.dev
   resources:
   - vaultclusters
+  - vaultsettings
   verbs:
   - create
   - delete
@@ -88,6 +150,7 @@ rules:
   - vaultyard.dev
   resources:
   - vaultclusters/status
+  - vaultsettings/status
   verbs:
   - patch
   - update
@@ -651,6 +714,23 @@ rules:
   verbs:
   - list
   - watch
+- apiGroups:
+  - vaultyard.dev
+  resourceNames:
+  - vault
+  resources:
+  - vaultsettings
+  verbs:
+  - list
+  - watch
+- apiGroups:
+  - vaultyard.dev
+  resourceNames:
+  - vault
+  resources:
+  - vaultsettings/status
+  verbs:
+  - patch
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -42,7 +42,7 @@ pub(super) fn roles(cluster: &Cluster, names: &Names) -> Vec<Object> {
     let mut all: Vec<Object> = [
         review_of_tokens(names),
         looks_at_nodes(names),
-        unsealer.role(names, application, names.unsealer(), unsealer_rules(names)),
+        unsealer.role(names, application, names.unsealer(), unsealer_rules(cluster, names)),
         unsealer.role(names, operations, names.token_reviewer(), reviewer),
     ]
     .into_iter()
@@ -69,15 +69,24 @@ pub(super) fn tokens_of(account: String) -> PolicyRule {
 }
 
 /// Unsealers may create and read keys. The Secrets are immutable, and only the probe may be deleted.
-fn unsealer_rules(names: &Names) -> Vec<PolicyRule> {
-    vec![
+fn unsealer_rules(cluster: &Cluster, names: &Names) -> Vec<PolicyRule> {
+    let own = || [names.cluster().to_owned()];
+    let mut rules = vec![
         rule("", "secrets", names.key_secrets(), CREATE),
         rule("", "secrets", [names.keys_probe()], ["delete"]),
         // To check whether its own pod is being deleted.
         rule("", "pods", names.every_server(), READ),
         // To see requests for snapshots and other operations.
-        rule("vaultyard.dev", "vaultclusters", [names.cluster().to_owned()], FOLLOW),
-    ]
+        rule("vaultyard.dev", "vaultclusters", own(), FOLLOW),
+        rule("vaultyard.dev", "vaultsettings", own(), FOLLOW),
+        rule("vaultyard.dev", "vaultsettings/status", own(), ["patch"]),
+    ];
+    // A rule without names would cover every Secret.
+    let secrets = cluster.settings.kubernetes_secrets();
+    if !secrets.is_empty() {
+        rules.push(rule("", "secrets", secrets.into_iter().map(str::to_owned), READ));
+    }
+    rules
 }
 
 /// A token review has no name to restrict the rule to, and reveals only the owner of a token that the caller already

@@ -3,7 +3,9 @@
 use std::collections::BTreeSet;
 
 use serde_json::{Value as Json, json};
-use vaultyard_model::cluster::{Encryption, EnginePath, GoogleKey, TRANSIT_TOKEN, TransitLogin};
+use vaultyard_model::cluster::{
+    Encryption, EnginePath, GoogleKey, SecretSource, TRANSIT_TOKEN, TransitLogin,
+};
 use vaultyard_model::{Cluster, Version};
 use vaultyard_testkit::matrix::{self, transit, zoned};
 
@@ -193,6 +195,21 @@ fn every_rule_of_every_role_names_its_objects() {
             assert!(!rule.to_string().contains('*'), "{rule}");
         }
     }
+}
+
+#[test]
+fn settings_change_no_pod_and_allow_reading_only_their_secrets() {
+    let (before, mut after) = (everything(&sample::cluster(3)), sample::cluster(3));
+    let entry = |key: &str| SecretSource::Kubernetes { name: "pg".into(), key: key.into() };
+    let secrets = [("a", entry("a")), ("b", entry("b")), ("c", SecretSource::File("/c".into()))];
+    after.settings.secrets = secrets.map(|(name, source)| (name.to_owned(), source)).into();
+    after.settings.files.push("settings.yaml".into());
+    let after = everything(&after);
+    let changed: Vec<_> = before.iter().zip(&after).filter(|(a, b)| a.body != b.body).collect();
+    let [(before, after)] = changed[..] else { panic!("{} objects changed", changed.len()) };
+    let mut rules = before.body["rules"].as_array().unwrap().clone();
+    rules.push(json!({"apiGroups": [""], "resources": ["secrets"], "resourceNames": ["pg"], "verbs": ["get"]}));
+    assert_eq!((after.name.as_str(), &after.body["rules"]), ("vault-unsealer", &json!(rules)));
 }
 
 /// The permissions are to review tokens, and to read nodes and volumes.

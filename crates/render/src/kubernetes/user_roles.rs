@@ -1,4 +1,4 @@
-//! The users' permissions on clusters, which Kubernetes aggregates into its `view`, `edit` and `admin` roles
+//! The users' permissions on clusters and settings, which Kubernetes aggregates into its `view`, `edit` and `admin` roles
 //! (<https://kubernetes.io/docs/reference/access-authn-authz/rbac/#aggregated-clusterroles>).
 
 use k8s_openapi::api::rbac::v1::{ClusterRole, PolicyRule};
@@ -7,24 +7,24 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use super::labels::{MANAGED_BY, VAULTYARD};
 use super::object::Object;
 
-const CLUSTERS: &str = "vaultclusters";
-const STATUS: &str = "vaultclusters/status";
+const OBJECTS: &[&str] = &["vaultclusters", "vaultsettings"];
+const STATUS: &[&str] = &["vaultclusters/status", "vaultsettings/status"];
 const WRITE: [&str; 5] = ["create", "delete", "deletecollection", "patch", "update"];
 
 /// Returns the roles to read, to edit, and to grant what our accounts need: users can grant only permissions they hold.
 pub(super) fn roles() -> [Object; 3] {
     [
-        role("view", &[(CLUSTERS, &["get", "list", "watch"]), (STATUS, &["get"])]),
-        role("edit", &[(CLUSTERS, &WRITE)]),
+        role("view", &[(OBJECTS, &["get", "list", "watch"]), (STATUS, &["get"])]),
+        role("edit", &[(OBJECTS, &WRITE)]),
         role("admin", &[(STATUS, &["patch", "update"])]),
     ]
 }
 
-fn role(user_role: &str, rules: &[(&str, &[&str])]) -> Object {
+fn role(user_role: &str, rules: &[(&[&str], &[&str])]) -> Object {
     let texts = |texts: &[&str]| texts.iter().map(|text| (*text).to_owned()).collect::<Vec<_>>();
-    let rules = rules.iter().map(|(resource, verbs)| PolicyRule {
+    let rules = rules.iter().map(|(resources, verbs)| PolicyRule {
         api_groups: Some(texts(&["vaultyard.dev"])),
-        resources: Some(texts(&[resource])),
+        resources: Some(texts(resources)),
         verbs: texts(verbs),
         ..Default::default()
     });

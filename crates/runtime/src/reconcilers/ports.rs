@@ -16,7 +16,7 @@ use vaultyard_model::{Cluster, ServerName};
 use vaultyard_plan::reconcilers::Row;
 use vaultyard_vault::{Client, Session};
 
-use super::{access, plugins, reload, restore_schedule, snapshot_schedule};
+use super::{access, drift, plugins, reload, restore_schedule, snapshot_schedule};
 use crate::ownership::Stores;
 
 /// The ports of a cluster.
@@ -48,6 +48,8 @@ pub struct Ports {
     pub root_token: watch::Sender<Option<String>>,
     /// The target's plugins.
     pub plugins: Arc<dyn plugins::Site>,
+    /// Reads the secrets that settings refer to.
+    pub secret_reader: Arc<dyn drift::SecretReader>,
     /// The snapshot settings in the document.
     pub snapshots: watch::Receiver<Snapshots>,
     /// Takes and stores snapshots.

@@ -41,7 +41,9 @@ impl Rule {
     /// Creates a rule with no verbs if `taken` matches it, and with all its verbs otherwise.
     fn without(whole: Value, taken: fn(&Self) -> bool) -> Self {
         let mut rule = Self { whole, given: BTreeSet::new() };
-        if !taken(&rule) {
+        // A missing permission on VaultSettings is not logged. The settings test needs each of them.
+        let of_settings = texts(&rule.whole["resources"]).any(|it| it.starts_with("vaultsettings"));
+        if !taken(&rule) || of_settings {
             rule.given = rule.verbs();
         } else if texts(&rule.whole["resources"]).any(|it| it == "persistentvolumeclaims") {
             // A claim is read only if its node is cordoned, which would disturb the tests that share the nodes.

@@ -183,6 +183,7 @@ fn applies_nothing_else(cluster: &Kube, who: &str, account: &Account) {
             format!("{name}-unsealer"),
         ),
         ("vaultyard.dev/v1alpha1", "VaultCluster", "vaultclusters", name, name.to_owned()),
+        ("vaultyard.dev/v1alpha1", "VaultSettings", "vaultsettings", name, name.to_owned()),
     ];
     for (api_version, kind, plural, namespace, object) in objects {
         let body = serde_json::json!({

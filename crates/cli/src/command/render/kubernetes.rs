@@ -12,7 +12,7 @@ use vaultyard_runtime::failure::{Failure, failed};
 use crate::arguments::{Common, Images, Tool};
 
 /// Renders all objects in the order for `kubectl apply`. They are exactly what `up` installs and the cluster controller
-/// reconciles, so applying them again changes nothing. The CRD is excluded because all clusters share it.
+/// reconciles, so applying them again changes nothing. The CRDs are excluded because all clusters share them.
 pub(crate) fn objects(
     common: &Common,
     file: Option<&Path>,
@@ -27,7 +27,7 @@ pub(crate) fn objects(
     Ok(yaml(&all))
 }
 
-/// Renders the objects that all clusters share: the CRD and the user roles for it.
+/// Renders the objects that all clusters share: the CRDs and the user roles for them.
 pub(crate) fn definition() -> Result<String, Failure> {
     let definition: Value = serde_saphyr::from_str(&vaultyard_manifest::crd()).map_err(failed)?;
     Ok(yaml(&shared(&definition)))

@@ -24,8 +24,8 @@ use vaultyard_target_kubernetes::kind::POD;
 use vaultyard_target_kubernetes::watch::watch as watch_object;
 use vaultyard_target_kubernetes::{Api, ApiError, Reason, Reference};
 
-use super::cordoned::Nodes;
 use super::{MANAGER, Pods};
+use crate::cluster::nodes::Nodes;
 use crate::snapshots::{bound_in, question};
 use crate::{standing, version_change};
 

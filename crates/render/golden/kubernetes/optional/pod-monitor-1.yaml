@@ -693,6 +693,19 @@ spec:
           The document cannot be applied, or an updated server did not become healthy. No
           other server will be changed. Run `vaultyard why` for details, then `vaultyard
           apply` to resume, or `vaultyard rollback` to roll back if that is safe.
+    - alert: VaultyardSettingsDrifted
+      expr: >-
+        max(vaultyard_condition{type="SettingsInSync",status="False",namespace="vault-operations",pod=~"vault-cluster-controller-.+"}) == 1
+      for: 5m
+      labels:
+        severity: warning
+        namespace: vault
+      annotations:
+        summary: The settings of vault/vault were changed outside Vaultyard, or cannot be checked
+        description: >-
+          Run `vaultyard status` for the paths, `vaultyard settings plan` for the
+          differences, and `vaultyard settings apply` to revert them. The audit log shows who made
+          the change.
 ---
 apiVersion: v1
 kind: ConfigMap

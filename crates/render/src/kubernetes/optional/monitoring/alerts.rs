@@ -49,7 +49,7 @@ pub(super) fn application_alerts(cluster: &Cluster, names: &Names) -> Json {
 /// namespace.
 pub(super) fn operations_alerts(cluster: &Cluster, names: &Names) -> Json {
     let mut all = controller_alerts(cluster, names);
-    all.extend([drift(names), frozen(names)]);
+    all.extend([drift(names), frozen(names), settings(names)]);
     all.extend(cluster.snapshots.restore_test.map(|_| not_restored(names)));
     all.extend(cluster.images.watch.iter().flat_map(|_| images(names)));
     group(names, names.operations(), &all)
@@ -195,6 +195,24 @@ fn frozen(names: &Names) -> Alert {
         description: "The document cannot be applied, or an updated server did not become healthy. No other server \
             will be changed. Run `vaultyard why` for details, then `vaultyard apply` to resume, or \
             `vaultyard rollback` to roll back if that is safe.",
+    }
+}
+
+fn settings(names: &Names) -> Alert {
+    let labels = controller_selector(names, &names.cluster_controller());
+    let condition = format!("type=\"SettingsInSync\",status=\"False\",{labels}");
+    Alert {
+        name: "VaultyardSettingsDrifted",
+        expression: format!("max(vaultyard_condition{{{condition}}}) == 1"),
+        lasting: "5m",
+        severity: "warning",
+        summary: format!(
+            "The settings of {}/{} were changed outside Vaultyard, or cannot be checked",
+            names.namespace(),
+            names.cluster()
+        ),
+        description: "Run `vaultyard status` for the paths, `vaultyard settings plan` for the differences, and \
+            `vaultyard settings apply` to revert them. The audit log shows who made the change.",
     }
 }
 

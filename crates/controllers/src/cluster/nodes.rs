@@ -1,13 +1,14 @@
-//! Prevents replacing a server whose volume is on a cordoned node, because its pod could not be rescheduled.
+//! Reads the nodes of servers: their zones, and whether a cordon would prevent a pod from being rescheduled.
 //!
 //! Nodes and PersistentVolumes are cluster-scoped. They are read with a dedicated service account that no pod runs as.
 
 use serde_json::Value;
 use tokio::sync::Mutex;
 use tracing::{debug, warn};
-use vaultyard_model::ServerName;
 use vaultyard_model::port::clock::Clock;
+use vaultyard_model::{ServerName, Zone};
 use vaultyard_render::kubernetes::Names;
+use vaultyard_render::kubernetes::pod::ZONE;
 use vaultyard_render::kubernetes::server_pod::DATA;
 use vaultyard_runtime::failure::{Failure, failed};
 use vaultyard_runtime::system::SystemClock;
@@ -27,6 +28,13 @@ pub(super) struct Nodes {
 impl Nodes {
     pub(super) fn new(api: Api, names: Names) -> Self {
         Self { api, names, reader: Mutex::default() }
+    }
+
+    /// Returns the zone of a node, or `None` if it has none or cannot be read.
+    pub(super) async fn zone(&self, node: &str) -> Option<Zone> {
+        let node = self.reader().await.ok()?.get(&Reference::within(NODE, "", node)).await;
+        let node = node.inspect_err(|error| debug!("{error}")).ok()??;
+        Zone::new(node["metadata"]["labels"][ZONE].as_str()?).ok()
     }
 
     /// Returns why this server's pod could not be rescheduled on `node`. Returns `None` if it could, or if that is
@@ -70,7 +78,7 @@ impl Nodes {
         }
         let (operations, account) = (self.names.operations(), self.names.node_reader());
         let token = self.api.request_token(operations, &account, None, LIFETIME).await;
-        let token = token.inspect_err(|error| warn!("cannot check for cordoned nodes: {error}"));
+        let token = token.inspect_err(|error| warn!("cannot read nodes: {error}"));
         let token = token.map_err(failed)?;
         let api = Api::in_cluster_as(&token.token).map_err(failed)?;
         *reader = Some((api.clone(), Span { since: now, until: token.until }));
