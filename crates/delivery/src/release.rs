@@ -166,6 +166,12 @@ impl Release {
         self.images.as_ref().filter(|_| !is_local)
     }
 
+    /// Returns the digest of an environment's settings, if it has any.
+    #[must_use]
+    pub fn settings_of(&self, environment: &str) -> Option<&Digest> {
+        self.environments.get(environment)?.settings.as_ref()
+    }
+
     /// Returns the canonical text, from which the digest is computed.
     ///
     /// # Errors

@@ -132,10 +132,16 @@ fn log_entry_name(environment: &ClusterName, number: usize) -> String {
 }
 
 async fn read(bucket: &dyn SnapshotStore, name: &str) -> Result<Vec<u8>, Failure> {
-    let found = bucket.read(name, 0, PIECE).await.map_err(failed)?;
-    found
-        .ok_or(io::Error::from(io::ErrorKind::NotFound))
-        .map_err(cannot("read", format!("{name} in {}", bucket.describe())))
+    let mut bytes = Vec::new();
+    loop {
+        let piece = bucket.read(name, bytes.len() as u64, PIECE).await.map_err(failed)?;
+        let piece = piece.ok_or(io::Error::from(io::ErrorKind::NotFound));
+        let piece = piece.map_err(cannot("read", format!("{name} in {}", bucket.describe())))?;
+        bytes.extend_from_slice(&piece);
+        if piece.len() < PIECE {
+            return Ok(bytes);
+        }
+    }
 }
 
 async fn create(bucket: &dyn SnapshotStore, name: &str, bytes: &[u8]) -> Result<bool, Failure> {

@@ -31,6 +31,7 @@ pub(crate) struct Cluster<'a> {
     pub(crate) request: ApplyRequest,
     /// Reports under the environment's name.
     pub(crate) progress: Progress,
+    pub(crate) release: Release,
     /// The files that its servers run.
     files: BTreeMap<String, Digest>,
 }
@@ -73,6 +74,7 @@ impl DeliveryContext<'_> {
             location,
             request,
             progress,
+            release: release.clone(),
             files: files.unwrap_or_default(),
         })
     }

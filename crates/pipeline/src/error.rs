@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use vaultyard_delivery::approval::{Obstacle, Refused};
 use vaultyard_delivery::log::{LogError, Untrusted};
 use vaultyard_model::ClusterName;
+use vaultyard_settings::Diagnostics;
 
 /// An error in a pipeline operation.
 #[derive(Debug, thiserror::Error)]
@@ -63,6 +64,14 @@ pub enum PipelineError {
         /// The unknown environment.
         environment: ClusterName,
     },
+    /// An environment's settings have an unknown field or a failing access test.
+    #[error("cannot create a release for {0}: {1}")]
+    Settings(ClusterName, Diagnostics),
+    /// An environment's settings refer to a secret that its document does not list.
+    #[error(
+        "cannot create a release for {0}: its settings use the secret {1}; add it to spec.settingsSecrets"
+    )]
+    UnlistedSecret(ClusterName, String),
     /// There is no such release.
     #[error("there is no release {0}")]
     NoRelease(String),

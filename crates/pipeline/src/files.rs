@@ -1,16 +1,21 @@
 //! Reads a pipeline from its files, and builds the release that they describe.
 
+mod settings;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use vaultyard_delivery::approvers::Approvers;
+use vaultyard_delivery::canonical::Digest;
 use vaultyard_delivery::release::{Content, FORMAT, Images, Policy, Release};
 use vaultyard_manifest::{Encoding, Findings, Target, Verification};
 use vaultyard_model::ClusterName;
 use vaultyard_model::pipeline::{Approvals, Environment, Pipeline, Rehearsal};
 use vaultyard_runtime::error::RuntimeError;
 use vaultyard_runtime::failure::{Failure, bad_input};
+use vaultyard_settings::Diagnostic;
 
+use self::settings::SettingsFiles;
 use crate::documents::declared;
 use crate::{PipelineError, executables, isolation};
 
@@ -20,6 +25,10 @@ pub struct PipelineFiles {
     pub pipeline: Pipeline,
     /// The release, still without verdicts.
     pub release: Release,
+    /// The canonical text of the settings that the release refers to, by digest.
+    pub settings: BTreeMap<Digest, String>,
+    /// The warnings about the settings.
+    pub warnings: BTreeSet<Diagnostic>,
     /// The files that the release was built from, except those with approvers.
     pub documents: Vec<PathBuf>,
     /// The files with approvers.
@@ -75,11 +84,11 @@ impl PipelineFiles {
             false => Some(Images { vaultyard: image(own, 0)?, server: image(server, 1)? }),
         };
         let permanent = || pipeline.environments.iter().filter(|it| it.rehearsal.is_none());
-        let mut environments = BTreeMap::new();
+        let (mut environments, mut settings) = (BTreeMap::new(), SettingsFiles::default());
         for environment in permanent() {
             let is_local = !on_kubernetes.contains(&environment.name);
             let target = if is_local { Target::Local } else { Target::Kubernetes };
-            let content = content(file, &pipeline, environment, target)?;
+            let content = content(file, &pipeline, environment, target, &mut settings)?;
             let content = Content { local: is_local && images.is_some(), ..content };
             environments.insert(environment.name.to_string(), content);
         }
@@ -97,7 +106,9 @@ impl PipelineFiles {
         let named = [pipeline.base.as_path()].into_iter().chain(overlays);
         let named =
             named.chain(pipeline.verification.as_deref()).chain(scripts.keys().map(Path::new));
-        let documents = named.map(|it| beside(file, it)).chain([file.to_owned()]).collect();
+        let SettingsFiles { texts: settings, warnings, paths } = settings;
+        let documents =
+            named.map(|it| beside(file, it)).chain([file.to_owned()]).chain(paths).collect();
         let approvers = permanent().filter_map(|it| it.approvals.as_ref());
         let approvers = approvers.map(|it| beside(file, &it.approvers)).collect();
         let release = Release {
@@ -112,7 +123,7 @@ impl PipelineFiles {
         };
         can_be_copied(&pipeline, &release)?;
         isolation::check(&pipeline, &release)?;
-        Ok(Self { pipeline, release, documents, approvers })
+        Ok(Self { pipeline, release, settings, warnings, documents, approvers })
     }
 }
 
@@ -122,6 +133,7 @@ fn content(
     pipeline: &Pipeline,
     environment: &Environment,
     target: Target,
+    settings: &mut SettingsFiles,
 ) -> Result<Content, Failure> {
     let base = beside(file, &pipeline.base);
     let bytes = read(&base)?;
@@ -136,14 +148,20 @@ fn content(
         document["metadata"]["namespace"] = namespace.as_str().into();
     }
     let cluster =
-        vaultyard_manifest::parse(environment.name.as_str(), document.to_string(), target);
+        vaultyard_manifest::parse(environment.name.as_str(), document.to_string(), target)
+            .map_err(wrong)?;
     let files = match target {
-        Target::Local => executables::of_servers(&cluster.map_err(wrong)?),
+        Target::Local => executables::of_servers(&cluster),
         Target::Kubernetes => BTreeMap::new(),
     };
     let approvals = environment.approvals.as_ref();
     Ok(Content {
         document,
+        settings: settings.add(
+            &environment.name,
+            &cluster.settings,
+            &beside(&base, Path::new("")),
+        )?,
         policy: approvals.map(|it| policy(it, &beside(file, &it.approvers))).transpose()?,
         files,
         renamed_from: environment.renamed_from.as_ref().map(ToString::to_string),

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `lock`, `*.lock` | nothing; one command at a time changes the pipeline or the logs |
 //! | `releases/DIGEST.json` | a release |
+//! | `releases/settings-DIGEST.json` | the compiled settings that releases refer to |
 //! | `approvals/DIGEST-ENVIRONMENT-ID.json` | an approval, exception or rejection |
 //! | `notified.json` | how many entries of each log were sent to the webhook |
 //! | `metrics.prom` | the state of each environment, for the textfile collector of Prometheus' node exporter |
@@ -21,6 +22,7 @@ use std::sync::Arc;
 
 use vaultyard_daemon::document::pipeline_directory;
 use vaultyard_delivery::approvers::Approvers;
+use vaultyard_delivery::canonical::Digest;
 use vaultyard_durable as durable;
 use vaultyard_model::ClusterName;
 use vaultyard_model::pipeline::{Pipeline, Signing};
@@ -37,10 +39,14 @@ pub(crate) const RELEASES: &str = "releases";
 pub(crate) const APPROVALS: &str = "approvals";
 
 /// The state directory of a pipeline.
+#[derive(Default)]
 pub struct Folder {
     root: PathBuf,
     /// The directory of the pipeline file, in which the commands of checks run.
     pub checkout: PathBuf,
+    /// The settings in the checkout, as [`PipelineFiles::settings`](crate::PipelineFiles::settings). They are stored
+    /// with their release.
+    pub checkout_settings: BTreeMap<Digest, String>,
     /// The file with the key that signs the logs, and the trusted signers.
     pub(crate) signing: Option<(PathBuf, Approvers)>,
     /// Where releases, approvals and logs are written first.
@@ -83,8 +89,7 @@ impl Folder {
         let signing = pipeline.signing.as_ref().map(signing).transpose()?;
         let bucket = pipeline.store.as_ref().and_then(key_store::for_snapshots);
         let checkout = std::path::absolute(file).map_err(cannot("find", file))?.with_file_name("");
-        let (renames, preview) = Default::default();
-        let mut folder = Self { root, checkout, signing, bucket, renames, preview };
+        let mut folder = Self { root, checkout, signing, bucket, ..Self::default() };
         folder.synchronise().await?;
         folder.renames = folder.read_renames(pipeline)?;
         Ok(folder)
@@ -180,8 +185,7 @@ fn refuse_renamed(root: &Path, file: &Path) -> Result<(), Failure> {
         return Ok(());
     };
     for other in std::fs::read_dir(all).into_iter().flatten().flatten() {
-        let (checkout, signing, bucket, renames, preview) = Default::default();
-        let other = Folder { root: other.path(), checkout, signing, bucket, renames, preview };
+        let other = Folder { root: other.path(), ..Folder::default() };
         if other
             .last_proposal()
             .ok()

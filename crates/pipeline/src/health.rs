@@ -5,6 +5,7 @@ use std::time::Duration;
 use serde_json::Value;
 use tokio::time::{Instant, sleep};
 use vaultyard_admin::{Activity, Observation};
+use vaultyard_delivery::canonical::Digest;
 use vaultyard_delivery::course::Health;
 use vaultyard_delivery::difference::differences;
 use vaultyard_delivery::log::{EnvironmentState, Event, Step};
@@ -15,13 +16,15 @@ use crate::cluster::Cluster;
 use crate::context::{DeliveryContext, name};
 use crate::identity::Sighting;
 use crate::manual::{is_in_maintenance, protect};
+use crate::settings;
 use crate::verify::Client;
 
 /// How long a cluster may take to become ready without help, for example after a leader change.
 const GRACE: Duration = Duration::from_secs(20);
+const UNCOMPARED: &str = "cannot compare its settings with the release";
 
 /// Returns the health of an environment, without changing anything.
-pub(crate) fn assess(
+fn assess(
     context: &DeliveryContext<'_>,
     environment: &ClusterName,
     sighting: &Result<Sighting, String>,
@@ -86,47 +89,66 @@ fn drift(
     (!fields.is_empty()).then(|| format!("drift in {}", fields.join(", ")))
 }
 
+/// Like [`assess`], and also compares the settings if the caller may read them and their secrets.
+pub(crate) async fn inspect(
+    context: &DeliveryContext<'_>,
+    environment: &ClusterName,
+    sighting: &Result<Sighting, String>,
+) -> Result<Health, Failure> {
+    let (health, state) =
+        (assess(context, environment, sighting)?, context.folder.state(environment)?);
+    let stays = sighting.as_ref().is_ok_and(|it| !it.moves);
+    let Some(running) = state.running.as_ref().filter(|_| stays && has_settled(&state, &health))
+    else {
+        return Ok(health);
+    };
+    let cluster = context.cluster(environment, &context.folder.release(running)?)?;
+    let drift = cluster.settings_drift().await.unwrap_or_else(|failure| {
+        cluster.progress.warn(format!("Warning: {UNCOMPARED}: {}", failure.message()));
+        None
+    });
+    Ok(drift.map_or(health, Health::Degraded))
+}
+
+/// Returns whether a healthy cluster is expected to have all settings of its release.
+fn has_settled(state: &EnvironmentState, health: &Health) -> bool {
+    state.verified_since.is_some() && state.interrupted.is_none() && health.problem().is_none()
+}
+
 /// Starts a stopped environment and undoes drift, except during a maintenance. Returns its health afterwards.
 pub(crate) async fn restore(
     context: &DeliveryContext<'_>,
     environment: &ClusterName,
     sighting: &Result<Sighting, String>,
 ) -> Result<Health, Failure> {
-    let (history, mut health) =
-        (context.folder.history(environment)?, assess(context, environment, sighting)?);
-    let state = EnvironmentState::after(&history);
+    let (state, mut health) =
+        (context.folder.state(environment)?, assess(context, environment, sighting)?);
     let (Some(running), Ok(Sighting { observation, moves: false })) = (&state.running, sighting)
     else {
         return Ok(health);
     };
     let cluster = context.cluster(environment, &context.folder.release(running)?)?;
-    let needs_repair = matches!(observation.activity, Activity::Stopped)
-        || drift(&cluster, &state, observation).is_some();
-    if let Some(problem) = health.problem().map(str::to_owned) {
-        note_unhealthy(context, environment, &problem).await?;
-        if is_in_maintenance(&history, context.clock.now()) {
-            let why = format!("{problem}; nothing is restored during the maintenance");
+    if let Some(problem) = health.problem() {
+        let needs_repair = matches!(observation.activity, Activity::Stopped)
+            || drift(&cluster, &state, observation).is_some();
+        let action = needs_repair.then(|| cluster.apply());
+        if let Some(why) = repair(&cluster, running, problem, action).await? {
             return Ok(with_reason(&health, why));
         }
-        if needs_repair {
-            context
-                .progress
-                .done(format!("{environment}: {problem}; restoring {}", name(context, running)));
-            protect(context, environment, running).await?;
-            match cluster.apply().await {
-                Ok(()) => protect(context, environment, running).await?,
-                Err(failure) if failure.kind() == Kind::Interrupted => return Err(failure),
-                Err(failure) => {
-                    let why = format!(
-                        "{problem}, and cannot be restored: {}",
-                        context.report(environment, &failure)
-                    );
-                    return Ok(with_reason(&health, why));
-                }
-            }
-            context.note(environment, running, Event::Restored).await?;
-        }
         health = settled(&cluster, &state).await;
+    }
+    if has_settled(&state, &health) {
+        let remaining = match cluster.settings_drift().await {
+            Ok(Some(drift)) => {
+                let action = cluster.apply_settings(settings::RETURN);
+                repair(&cluster, running, &drift, Some(action)).await?
+            }
+            Ok(None) => None,
+            Err(failure) => {
+                Some(format!("{UNCOMPARED}: {}", context.report(environment, &failure)))
+            }
+        };
+        health = remaining.map_or(health, Health::Degraded);
     }
     let state = context.folder.state(environment)?;
     if health.problem().is_none() && state.unhealthy.is_some() && state.interrupted.is_none() {
@@ -136,6 +158,33 @@ pub(crate) async fn restore(
         }
     }
     Ok(health)
+}
+
+/// Logs a problem, and runs the action that restores the release if there is one. Returns why that was not possible.
+async fn repair(
+    &Cluster { context, environment, .. }: &Cluster<'_>,
+    running: &Digest,
+    problem: &str,
+    action: Option<impl Future<Output = Result<(), Failure>>>,
+) -> Result<Option<String>, Failure> {
+    note_unhealthy(context, environment, problem).await?;
+    if is_in_maintenance(&context.folder.history(environment)?, context.clock.now()) {
+        return Ok(Some(format!("{problem}; nothing is restored during the maintenance")));
+    }
+    let Some(action) = action else { return Ok(None) };
+    context
+        .progress
+        .done(format!("{environment}: {problem}; restoring {}", name(context, running)));
+    protect(context, environment, running).await?;
+    match action.await {
+        Ok(()) => protect(context, environment, running).await?,
+        Err(failure) if failure.kind() == Kind::Interrupted => return Err(failure),
+        Err(failure) => {
+            let why = context.report(environment, &failure);
+            return Ok(Some(format!("{problem}, and cannot be restored: {why}")));
+        }
+    }
+    context.note(environment, running, Event::Restored).await.map(|()| None)
 }
 
 fn with_reason(health: &Health, why: String) -> Health {
@@ -165,11 +214,10 @@ pub(crate) async fn recheck(
     context
         .progress
         .waiting(format!("verifying {} in {environment} again", name(context, &digest)));
-    let checked =
-        match Client::for_release(&context.cluster(environment, &release)?, &release).await {
-            Ok(client) => client.verify().await,
-            Err(failure) => Err(failure.message().to_owned()),
-        };
+    let checked = match Client::new(&context.cluster(environment, &release)?).await {
+        Ok(client) => client.verify().await,
+        Err(failure) => Err(failure.message().to_owned()),
+    };
     match checked {
         Ok(checks) => {
             context.note(environment, &digest, Event::Verified { checks }).await?;

@@ -32,6 +32,7 @@ mod proposal;
 mod rehearsal;
 mod releases;
 mod rollback;
+mod settings;
 mod steps;
 mod survey;
 #[cfg(test)]

@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use futures_util::FutureExt;
 use tokio::time::{Instant, sleep};
-use vaultyard_delivery::release::Release;
 use vaultyard_runtime::failure::{Failure, failed};
 use vaultyard_vault::verification::Reason;
 use vaultyard_vault::verification::replay::{Replay, Replayed};
@@ -21,9 +20,8 @@ const PAUSE: Duration = Duration::from_millis(20);
 pub(crate) async fn apply(
     copy: &Cluster<'_>,
     original: &Cluster<'_>,
-    release: &Release,
 ) -> Result<Result<(), String>, Failure> {
-    let mut client = Client::for_release(copy, release).await?;
+    let mut client = Client::new(copy).await?;
     client.keep_what_passes().await?;
     let target = client.endpoint.target()?;
     let mut replay = Replay::new(&target, SERVED, copy.context.clock.now()).map_err(failed)?;

@@ -13,6 +13,7 @@ use vaultyard_durable as durable;
 use vaultyard_model::ClusterName;
 use vaultyard_runtime::failure::{Failure, cannot, failed};
 use vaultyard_runtime::images::gate::Inventories;
+use vaultyard_settings::{Settings, Summary, preview};
 
 use self::review::Review;
 use crate::{DeliveryContext, Folder, Vulnerabilities, failed_release, vulnerabilities};
@@ -20,12 +21,14 @@ use crate::{DeliveryContext, Folder, Vulnerabilities, failed_release, vulnerabil
 /// How long the results from the cluster and the images are cached.
 const FRESH: SignedDuration = SignedDuration::from_mins(15);
 
-/// The plan of a release. For an environment without a release, it has only the verdicts and the review.
+/// The plan of a release. For an environment without a release, it has only the settings, the verdicts and the review.
 #[derive(Default, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Plan {
     /// The differences from the running release: document, pipeline, approvers, checks and images.
     pub changes: Vec<Difference>,
+    /// The changed settings, who gains and loses access, and what a rollback cannot undo; `None` if they are the same.
+    pub settings: Option<Summary>,
     /// What a rollback would require: `reload`, `restart`, `restore` or `none`.
     pub rollback_class: Option<&'static str>,
     /// A description of the rollback.
@@ -114,8 +117,13 @@ impl Folder {
         let verdicts = content.map(|it| it.verdicts.clone()).unwrap_or_default();
         let plan =
             Plan { verdicts, review: self.review(wanted, environment, now)?, ..Plan::default() };
-        let (Some(running), Some(_)) = (state.running, content) else { return Ok(plan) };
-        let before = self.release(&running)?;
+        let Some(content) = content else { return Ok(plan) };
+        let before = state.running.as_ref().map(|running| self.release(running)).transpose()?;
+        let applied =
+            before.as_ref().filter(|_| !moves).and_then(|it| it.settings_of(environment.as_str()));
+        let plan =
+            Plan { settings: self.settings_changes(applied, content.settings.as_ref())?, ..plan };
+        let Some((running, before)) = state.running.zip(before) else { return Ok(plan) };
         let changes = differences(&shown(&before, environment), &shown(release, environment));
         if moves {
             return Ok(Plan { changes, ..plan });
@@ -128,6 +136,19 @@ impl Folder {
             ..plan
         };
         Ok(plan.with(self.found(environment, &[running, digest.clone()])))
+    }
+
+    fn settings_changes(
+        &self,
+        before: Option<&Digest>,
+        after: Option<&Digest>,
+    ) -> Result<Option<Summary>, Failure> {
+        if before == after {
+            return Ok(None);
+        }
+        let read =
+            |digest: Option<_>| digest.map_or(Ok(Settings::default()), |it| self.settings(it));
+        Ok(Some(preview(&read(before)?, &read(after)?)))
     }
 
     /// Returns the release that this one would replace in the environment's present cluster.

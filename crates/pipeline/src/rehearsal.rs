@@ -11,7 +11,7 @@ use crate::context::{DeliveryContext, name};
 use crate::documents::rehearsal_of;
 use crate::identity::Sightings;
 use crate::verify::Client;
-use crate::{PipelineError, load};
+use crate::{PipelineError, load, settings};
 
 /// Runs a rehearsal. `Ok(Err)` means that the release failed, which is logged. The next step destroys the copy.
 pub(crate) async fn rehearse(
@@ -52,14 +52,16 @@ async fn attempt(
     let (copy, original) =
         (context.cluster(environment, &release)?, context.cluster(of, &release)?);
     if copy.copy_from(&original).await? {
-        if let Err(why) = load::apply(&copy, &original, &release).await? {
+        if let Err(why) = load::apply(&copy, &original).await? {
             return Ok(Err(why));
         }
     } else {
         // The original does not exist yet, so the release will create a new cluster.
         copy.apply().await?;
     }
-    Ok(Client::for_release(&copy, &release).await?.verify().await.map(drop))
+    // Not under load: settings may take access away on purpose.
+    copy.apply_settings(settings::REHEARSAL).await?;
+    Ok(Client::new(&copy).await?.verify().await.map(drop))
 }
 
 /// Destroys the copies of finished or abandoned rehearsals.

@@ -1,4 +1,4 @@
-//! Stores and looks up releases by digest.
+//! Stores and looks up releases and their settings by digest.
 
 use std::path::PathBuf;
 
@@ -7,21 +7,36 @@ use vaultyard_delivery::release::Release;
 use vaultyard_durable as durable;
 use vaultyard_model::ClusterName;
 use vaultyard_runtime::failure::{Failure, bad_input, cannot, failed};
+use vaultyard_settings::Settings;
 
 use crate::folder::RELEASES;
 use crate::{Folder, PipelineError};
 
+/// Distinguishes the files with settings from the releases next to them.
+const SETTINGS_PREFIX: &str = "settings-";
+
+fn settings_name(digest: &Digest) -> String {
+    format!("{SETTINGS_PREFIX}{}.json", digest.short())
+}
+
 impl Folder {
+    fn release_names(&self) -> Result<impl Iterator<Item = String>, Failure> {
+        Ok(self.names(RELEASES)?.into_iter().filter(|name| !name.starts_with(SETTINGS_PREFIX)))
+    }
+
     fn release_file(&self, digest: &Digest) -> PathBuf {
         self.root().join(RELEASES).join(format!("{}.json", digest.short()))
     }
 
-    /// Stores a release, unless it already exists.
+    /// Stores a release of the checkout and its settings, unless they already exist.
     pub(crate) async fn keep(&self, (digest, release): &(Digest, Release)) -> Result<(), Failure> {
         let text = release.text().map_err(bad_input)?;
         if let Some(preview) = self.preview.borrow_mut().as_mut() {
             preview.release = Some((digest.clone(), release.clone()));
             return Ok(());
+        }
+        for (digest, text) in &self.checkout_settings {
+            self.create(RELEASES, &settings_name(digest), text.as_bytes()).await?;
         }
         self.create(RELEASES, &format!("{}.json", digest.short()), text.as_bytes()).await
     }
@@ -69,9 +84,23 @@ impl Folder {
         Ok(release)
     }
 
+    /// Reads the settings that a release refers to.
+    pub(crate) fn settings(&self, digest: &Digest) -> Result<Settings, Failure> {
+        let file = self.root().join(RELEASES).join(settings_name(digest));
+        let text = match self.checkout_settings.get(digest) {
+            Some(text) => text.clone(),
+            None => std::fs::read_to_string(&file).map_err(cannot("read", &file))?,
+        };
+        if Digest::compute(text.as_bytes()) != *digest {
+            let why = "these are not the settings of the release; restore the file".to_owned();
+            return Err(failed(PipelineError::Unreadable { file, why }));
+        }
+        serde_json::from_str(&text).map_err(cannot("read", &file))
+    }
+
     /// Returns all stored releases. A corrupt one is skipped here, and refused where it is used.
     pub(crate) fn releases(&self) -> Result<impl Iterator<Item = (Digest, Release)>, Failure> {
-        Ok(self.names(RELEASES)?.into_iter().filter_map(|name| self.release_in(&name).ok()))
+        Ok(self.release_names()?.filter_map(|name| self.release_in(&name).ok()))
     }
 
     /// Finds a release by its name, its digest, or a prefix of its digest.
@@ -82,7 +111,7 @@ impl Folder {
         let digits = text.strip_prefix("sha256:").unwrap_or(text);
         let given = digits.rsplit('-').next().unwrap_or_default();
         let digits = given.get(..12).unwrap_or(given);
-        let names = self.names(RELEASES)?.into_iter();
+        let names = self.release_names()?;
         let mut meant = names.filter(|name| !digits.is_empty() && name.starts_with(digits));
         let none = || bad_input(PipelineError::NoRelease(text.to_owned()));
         let name = meant.next().ok_or_else(none)?;

@@ -2,16 +2,17 @@
 
 use vaultyard_delivery::canonical::Digest;
 use vaultyard_delivery::course::{Next, Stage};
-use vaultyard_delivery::log::{Approved, Event};
+use vaultyard_delivery::log::{Approved, EnvironmentState, Event};
 use vaultyard_model::ClusterName;
 use vaultyard_runtime::failure::{Failure, Kind, refused};
 use vaultyard_runtime::faults;
+use vaultyard_settings::Options;
 
 use crate::context::{DeliveryContext, name};
 use crate::manual::protect;
 use crate::rehearsal::rehearse;
 use crate::verify::Client;
-use crate::{PipelineError, identity};
+use crate::{PipelineError, failed_release, identity};
 
 /// Runs one step. `Ok(Err)` means that the release failed, which is logged.
 pub(crate) async fn take(
@@ -121,18 +122,25 @@ pub(crate) async fn apply(
     let cluster = context.cluster(environment, &release)?;
     context.note(environment, digest, Event::Began).await?;
     protect(context, environment, digest).await?;
-    if let Some(running) = context.folder.state(environment)?.running {
-        cluster.stop_if_replaced(&context.folder.release(&running)?).await?;
+    let history = context.folder.history(environment)?;
+    let state = EnvironmentState::after(&history);
+    if let Some(running) = &state.running {
+        cluster.stop_if_replaced(&context.folder.release(running)?).await?;
     }
-    let applied = cluster.apply().await;
+    let mut applied = cluster.apply().await;
     // If this fails, the next delivery records the cluster.
     if let Ok(observation) = cluster.observe().await {
         identity::record(context, environment, &observation.identity).await?;
     }
+    if applied.is_ok() {
+        // The cluster may not have existed before.
+        protect(context, environment, digest).await?;
+        let rollback = state.accepted.as_ref() != Some(digest)
+            || failed_release::under_way(&history).is_some();
+        applied = cluster.apply_settings(Options { rollback, rehearsal: false }).await;
+    }
     match applied {
         Ok(()) => {
-            // The cluster may not have existed before.
-            protect(context, environment, digest).await?;
             context.note(environment, digest, Event::Applied).await?;
             context.progress.done(format!("{environment} runs {}", name(context, digest)));
             Ok(Ok(()))
@@ -156,11 +164,7 @@ pub(crate) async fn check(
     digest: &Digest,
 ) -> Result<Result<(), String>, Failure> {
     let release = context.folder.release(digest)?;
-    match Client::for_release(&context.cluster(environment, &release)?, &release)
-        .await?
-        .verify()
-        .await
-    {
+    match Client::new(&context.cluster(environment, &release)?).await?.verify().await {
         Ok(checks) => {
             context.note(environment, digest, Event::Verified { checks }).await?;
             let name = name(context, digest);

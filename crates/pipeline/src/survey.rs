@@ -95,7 +95,7 @@ async fn observed(
 ) -> Result<Ending, Failure> {
     let mut healths = Healths::new();
     for (name, sighting) in sightings.iter().filter(|(_, sighting)| sighting.is_ok()) {
-        healths.insert(name.clone(), health::assess(context, name, sighting)?);
+        healths.insert(name.clone(), health::inspect(context, name, sighting).await?);
     }
     let plan = async |stage: &Stage| plan(stage, healths.contains_key(&stage.environment)).await;
     let mut ending = ending(context, &healths, Vec::new(), plan).await?;

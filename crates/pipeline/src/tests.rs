@@ -5,6 +5,7 @@ mod environments;
 mod fake;
 mod fixture;
 mod sequences;
+mod settings;
 
 use std::path::Path;
 

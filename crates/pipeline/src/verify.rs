@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use vaultyard_admin::Endpoint;
-use vaultyard_delivery::release::Release;
 use vaultyard_model::ClusterName;
 use vaultyard_model::verification::{Check, ExpectedAnswer, Probe, Verification};
 use vaultyard_runtime::failure::Failure;
@@ -27,10 +26,8 @@ pub(crate) struct Client<'a> {
 }
 
 impl<'a> Client<'a> {
-    pub(crate) async fn for_release(
-        cluster: &Cluster<'a>,
-        release: &Release,
-    ) -> Result<Self, Failure> {
+    pub(crate) async fn new(cluster: &Cluster<'a>) -> Result<Self, Failure> {
+        let release = &cluster.release;
         let declared = release.verification.as_deref().map(|text| checks("verification", text));
         let (context, environment) = (cluster.context, cluster.environment);
         let original = rehearsal_of(context.pipeline, environment).map(|it| &it.of);

@@ -96,23 +96,33 @@ fn a_version_change_is_rehearsed_and_approved_and_production_accepts_nothing_els
            bao auth enable jwt; echo 'path "auth/jwt/config" {{capabilities = ["update"]}}' | bao policy write smoke -
            bao auth enable kubernetes; bao write auth/kubernetes/config kubernetes_host=https://kubernetes.default.svc
            bao write auth/kubernetes/role/smoke bound_service_account_names=default bound_service_account_namespaces={name} policies=smoke
-           umask 077; kubectl -n {name} create token default > {folder}/jwt"#
+           umask 077; kubectl -n {name} create token default > {folder}/jwt
+           kubectl -n {name} create secret generic user --from-literal=password=secret"#
     );
     let _ = production.shell(&set_up).done();
     let login = json!({"jwt": {"mount": "kubernetes", "role": "smoke", "tokenFile": format!("{folder}/jwt")}});
     let outside = Outside::at(BRIDGE.into(), 0);
     let egress = json!([{"ports": [{"port": outside.port()}]}]);
-    let overlay = json!({"metadata": {"name": name}, "spec": {"kubernetes": {"egress": egress}}});
+    // The copy gets this password too, although the Secret is only in production's namespace.
+    let secrets = json!({"user": {"secretKeyRef": {"name": "user", "key": "password"}}});
+    let userpass =
+        json!({"type": "userpass", "paths": {"users/ann": {"password": "$(secret user)"}}});
+    let settings = json!({"apiVersion": "vaultyard.dev/v1alpha1", "kind": "VaultSettings", "metadata": {"name": name},
+        "spec": {"auth": {"userpass": userpass}}});
+    let _ = acceptance.write("settings.yaml", &settings.to_string());
+    let spec = json!({"kubernetes": {"egress": egress}, "settings": ["settings.yaml"], "settingsSecrets": secrets});
+    let overlay = json!({"metadata": {"name": name}, "spec": spec});
     let _ = acceptance.write("production.yaml", &overlay.to_string());
     written.declare("2.7.2", json!({"environments": ["copy", "production"], "login": login, "request": outside.request()}));
 
     let (release, said) = written.deliver(5);
     assert!(said.contains("checks passed while copy changed"), "{said}");
+    assert!(said.contains("copy: applied 2 changes to the settings"), "{said}");
     assert!(said.contains("1 of 1 reads in the audit log") && !outside.was_reached(), "{said}");
     assert_eq!(production.object(&["namespace", &format!("{name}-copy")]), None);
     assert_eq!([acceptance, production].map(version), ["2.7.2", "2.7.1"]);
     written.approve(&release);
-    written.deliver(0);
+    assert!(written.deliver(0).1.contains("production: applied 2 changes to the settings"));
     assert_eq!(version(production), "2.7.2");
     assert!(outside.was_reached(), "production does have that way");
 

@@ -32,6 +32,22 @@ spec:
 /// The status that the last check expects for a request without a token.
 pub(crate) const REFUSED: &str = "403";
 
+/// Settings with the user of a check, who must not read other secrets.
+const SETTINGS: &str = "\
+apiVersion: vaultyard.dev/v1alpha1
+kind: VaultSettings
+metadata: {name: vault}
+spec:
+  engines: {secret: {type: kv-v2}}
+  policies: {smoke: {secret/smoke/*: write}}
+  auth:
+    userpass:
+      type: userpass
+      paths:
+        users/smoke: {password: $(secret smoke), token_policies: [smoke]}
+  access: [{to: read secret/data/hello, only: []}]
+";
+
 /// Returns a home with the documents of a pipeline and one approver.
 pub(crate) fn written() -> Home {
     let home = Home::new();
@@ -66,6 +82,17 @@ pub(crate) fn declare(home: &Home, version: &str, refused: &str) {
          - {{name: nobody reads without a token, request: {{path: sys/mounts, expect: {{status: {refused}}}}}}}\n"
     );
     let _ = home.write("checks.yaml", &checks);
+}
+
+/// Declares this version, with `settings.yaml` and a check that logs in as its user.
+fn declare_with_settings(home: &Home, version: &str) {
+    declare(home, version, REFUSED);
+    let line = r#"umask 077; echo smoke-password > password
+        echo "  settings: [settings.yaml]" >> vaultyard.yaml
+        echo "  settingsSecrets: {smoke: {file: $PWD/password}}" >> vaultyard.yaml
+        login="{userpass: {user: smoke, passwordFile: $PWD/password}}"
+        echo "  - {name: a user writes, login: $login, keyValue: {path: smoke/test}}" >> checks.yaml"#;
+    let _ = home.shell(line).done();
 }
 
 pub(crate) fn deliver(home: &Home) -> Said {
@@ -109,10 +136,14 @@ fn kill_while_production_changes(home: &Home) {
 #[test]
 fn a_version_change_reaches_production_through_a_rehearsal() {
     let home = written();
+    let _ = home.write("settings.yaml", SETTINGS);
+    declare_with_settings(&home, "2.7.1");
     let waits = deliver(&home);
     assert_eq!(waits.code, Some(5), "{waits:#?}");
     let (first, done) = delivery_state(&waits);
     assert_eq!(done, [true, true, false]);
+    let plan = home.run(&["releases", "show", &first]).done();
+    assert!(plan.contains("auth/userpass/users/smoke gains"), "{plan}");
     approve(&home, &first);
     let arrived = deliver(&home);
     assert_eq!(
@@ -123,13 +154,20 @@ fn a_version_change_reaches_production_through_a_rehearsal() {
     let state = home.state().join("production").display().to_string();
     let by_hand = home.run(&["--state", &state, "upgrade", "--to", "2.7.2", "--yes"]);
     assert_eq!(by_hand.code, Some(5), "{by_hand:#?}");
-    let _ = in_production(
-        &home,
-        "bao secrets enable -path=secret -version=2 kv; bao kv put secret/hello name=world",
-    );
+    let _ = home.run(&["plan", "--environment", "production", "--detailed-exitcode"]).done();
+    let _ = in_production(&home, "bao kv put secret/hello name=world; bao policy delete smoke");
 
-    declare(&home, "2.7.2", REFUSED);
+    let _ = home.write("settings.yaml", &SETTINGS.replace("secret/smoke/*", "secret/*"));
+    let widened = deliver(&home);
+    assert!(
+        widened.code == Some(2) && widened.stderr.contains("settings.yaml:12:"),
+        "{widened:#?}"
+    );
+    let _ = home.write("settings.yaml", SETTINGS);
+
+    declare_with_settings(&home, "2.7.2");
     let waits = deliver(&home);
+    assert!(waits.stderr.contains("production: drift in sys/policies/acl/smoke"), "{waits:#?}");
     let (second, done) = delivery_state(&waits);
     assert_eq!((waits.code, done), (Some(5), vec![true, true, false]), "{waits:#?}");
     assert!(!home.state().join("rehearsal").exists(), "the copy was destroyed");
@@ -151,7 +189,7 @@ fn a_version_change_reaches_production_through_a_rehearsal() {
     assert!(in_production(&home, "bao kv get -field=name secret/hello").contains("world"));
 
     // An approval is single-use: redeploying the first release needs a new one.
-    declare(&home, "2.7.1", REFUSED);
+    declare_with_settings(&home, "2.7.1");
     let waits = deliver(&home);
     assert_eq!((waits.code, delivery_state(&waits)), (Some(5), (first, vec![true, true, false])));
 

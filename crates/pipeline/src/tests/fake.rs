@@ -20,6 +20,7 @@ use vaultyard_runtime::document::Document;
 use vaultyard_runtime::failure::{Failure, Kind};
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::rollback::restore::Restore;
+use vaultyard_settings::{Inventory, Item, Options, Secrets, Settings, preview};
 use vaultyard_vault::verification::Outcome;
 use vaultyard_vault::verification::replay::Replayed;
 
@@ -41,6 +42,10 @@ pub(super) struct World {
     pub(super) applied: Vec<(String, Document)>,
     /// The next document takes effect in this cluster, and then the caller is interrupted.
     pub(super) interrupts: Option<&'static str>,
+    /// The settings of each cluster.
+    pub(super) settings: BTreeMap<String, Settings>,
+    /// The settings and the options of the last plan.
+    planned: (Settings, Options),
     /// How often each cluster was destroyed.
     generations: BTreeMap<String, u8>,
     pub(super) clusters: BTreeMap<String, (Document, Option<VersionChange>)>,
@@ -158,6 +163,41 @@ impl ClusterAdmin for FakeAdmin {
         self.declare("up", &request.document)
     }
 
+    async fn settings_secrets(&self, _: &Cluster, settings: &Settings) -> Result<Secrets> {
+        settings.secret_names().iter().try_for_each(|it| self.record(&format!("read {it}")))?;
+        Ok(Secrets::default())
+    }
+
+    async fn plan_settings(
+        &self,
+        settings: &Settings,
+        _: &Secrets,
+        options: Options,
+    ) -> Result<vaultyard_settings::Plan> {
+        let mut world = self.world.borrow_mut();
+        world.planned = (settings.clone(), options);
+        Ok(preview(world.settings.entry(self.name.clone()).or_default(), settings).into())
+    }
+
+    /// Records a call such as `roll back settings [shop]`, with the names of the items.
+    async fn apply_settings(
+        &self,
+        _: vaultyard_settings::Plan,
+        _: &Secrets,
+        _: &Progress,
+    ) -> Result<vaultyard_settings::Outcome> {
+        let (settings, options) = self.world.borrow().planned.clone();
+        let verb = match options {
+            Options { rehearsal: true, .. } => "rehearse",
+            Options { rollback: true, .. } => "roll back",
+            _ => "apply",
+        };
+        let names: Vec<_> = settings.items.iter().map(Item::name).collect();
+        self.record(&format!("{verb} settings [{}]", names.join(", ")))?;
+        self.world.borrow_mut().settings.insert(self.name.clone(), settings);
+        Ok(vaultyard_settings::Outcome { changed: 0, warnings: Vec::new() })
+    }
+
     async fn check_rollback(&self, _: &Restore, _: &ApplyRequest, _: &Progress) -> Result<()> {
         Ok(())
     }
@@ -183,6 +223,10 @@ impl ClusterAdmin for FakeAdmin {
 
     async fn discard_copy(&self, _: &Document, _: &Progress) -> Result<()> {
         self.record("discard")
+    }
+
+    async fn read_settings(&self) -> Result<Inventory> {
+        unused()
     }
 
     async fn locate(&self) -> Result<()> {

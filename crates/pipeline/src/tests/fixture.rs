@@ -31,7 +31,7 @@ struct Revision {
 }
 
 pub(super) struct Fixture {
-    directory: TempDir,
+    pub(super) directory: TempDir,
     pub(super) clusters: FakeClusters,
     /// The `spec` of the pipeline in the next commit, without its base.
     pub(super) pipeline: RefCell<String>,
@@ -127,11 +127,13 @@ impl Fixture {
             std::fs::write(path.join(file), format!("{header}\nspec: {spec}\n")).unwrap();
         }
         let (file, state) = (path.join("pipeline.yaml"), path.join("state"));
-        let PipelineFiles { pipeline, release, .. } =
+        let PipelineFiles { pipeline, release, settings, .. } =
             PipelineFiles::read(&file, &BTreeSet::new(), [None, None])?;
         self.now.set(self.now.get() + SignedDuration::from_secs(1));
+        let mut folder = Folder::open(Some(&state), &pipeline, &file).await?;
+        folder.checkout_settings = settings;
         let context = DeliveryContext {
-            folder: &Folder::open(Some(&state), &pipeline, &file).await?,
+            folder: &folder,
             pipeline: &pipeline,
             clusters: &self.clusters,
             kubernetes: &Default::default(),

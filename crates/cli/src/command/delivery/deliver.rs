@@ -53,6 +53,9 @@ async fn once(
     }
     let images = [arguments.images.image.clone(), arguments.images.server_image.clone()];
     let (files, folder) = read(common, &file, images).await?;
+    if last_reported.is_none() {
+        files.warnings.iter().for_each(|warning| eprintln!("warning: {warning}"));
+    }
     let checkout = Git::open(&common.pipeline, &files, author, arguments.author_file.is_none());
     let PipelineFiles { pipeline, release, .. } = files;
     let subject = (&pipeline, &folder, (release.digest().map_err(bad_input)?, release));
@@ -77,7 +80,9 @@ pub(super) async fn read(
     images: [Option<String>; 2],
 ) -> Result<(PipelineFiles, Folder), Failure> {
     let pipeline = vaultyard_pipeline::pipeline(file)?;
-    let folder = Folder::open(common.state.as_deref(), &pipeline, file).await?;
+    let mut folder = Folder::open(common.state.as_deref(), &pipeline, file).await?;
     let on_kubernetes = folder.on_kubernetes(&pipeline, common.target == Target::Kubernetes)?;
-    Ok((PipelineFiles::read(file, &on_kubernetes, images)?, folder))
+    let mut files = PipelineFiles::read(file, &on_kubernetes, images)?;
+    folder.checkout_settings = std::mem::take(&mut files.settings);
+    Ok((files, folder))
 }

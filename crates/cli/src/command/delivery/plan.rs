@@ -15,11 +15,12 @@ pub(super) fn shown(environment: &str, plan: &Plan) -> String {
     }
     let mut lines: Vec<_> = plan.changes.iter().flat_map(change).collect();
     if plan.rollback.is_some() {
-        lines.extend(plan.changes.is_empty().then(|| "nothing".to_owned()));
-        lines.push(String::new());
+        lines.extend((lines.is_empty() && plan.settings.is_none()).then(|| "nothing".to_owned()));
+        lines.extend((!lines.is_empty()).then(String::new));
     }
-    if let Some(steps) = &plan.steps {
-        lines.extend(steps.lines().chain([""]).map(str::to_owned));
+    let settings = plan.settings.as_ref().map(ToString::to_string);
+    for text in settings.iter().chain(&plan.steps) {
+        lines.extend(text.lines().chain([""]).map(str::to_owned));
     }
     let review = &plan.review;
     lines.extend(review.notes.iter().map(|note| format!("Note: this release {note}")));
