@@ -85,9 +85,8 @@ pub(super) fn api_server(layout: &Layout, programs: &Programs) -> Daemon {
             ("service-account-issuer", "https://kubernetes.default.svc.cluster.local"),
             ("authorization-mode", "Node,RBAC"),
             ("enable-admission-plugins", "NodeRestriction"),
-            // Both are off by default in Kubernetes 1.34. One test mutates pods with a policy, and
-            // `status` reads a server's zone from the labels of its pod.
-            ("feature-gates", "MutatingAdmissionPolicy=true,PodTopologyLabelsAdmission=true"),
+            // One test mutates pods with a policy, which is off by default before Kubernetes 1.36.
+            ("feature-gates", "MutatingAdmissionPolicy=true"),
             ("runtime-config", "admissionregistration.k8s.io/v1beta1=true"),
             ("allow-privileged", "true"),
             ("kubelet-preferred-address-types", "InternalIP"),
