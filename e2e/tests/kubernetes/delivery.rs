@@ -130,8 +130,9 @@ fn a_version_change_is_rehearsed_and_approved_and_production_accepts_nothing_els
     let by_hand = format!(
         "sed 's/replicas: 1/replicas: 3/' cluster.yaml > vaultyard.yaml; name={}
          vaultyard up -n $name; vaultyard apply -n $name --yes; kubectl -n $name get vaultcluster $name -o json
-         vaultyard plan -n $name -f vaultyard.yaml --detailed-exitcode",
-        acceptance.name()
+         vaultyard plan -n $name -f vaultyard.yaml --server-image {} --detailed-exitcode",
+        acceptance.name(),
+        server_image("openbao", "2.7.2")
     );
     let by_hand = written.shell(&by_hand);
     assert!(by_hand.code == Some(3) && by_hand.stdout.contains(r#""replicas": 1"#), "{by_hand:#?}");

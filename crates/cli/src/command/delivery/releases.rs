@@ -73,11 +73,11 @@ fn show(
     let name = |digest: &Digest| format!("{}-{}", pipeline.name, digest.short());
     let permanent = pipeline.environments.iter().filter(|it| it.rehearsal.is_none());
     let mut environments = Vec::new();
-    for environment in permanent.map(|it| it.name.clone()).chain(folder.to_remove(pipeline)?) {
+    let all = permanent.map(|it| it.name.clone()).chain(folder.to_remove(pipeline)?);
+    for environment in all.filter(|it| is_selected(it.as_str())) {
         let plan = folder.plan(release, &environment, SystemClock.now())?;
         environments.push(NamedPlan { name: environment.to_string(), plan });
     }
-    environments.retain(|it| is_selected(&it.name));
     let plans =
         Plans { release: name(&release.0), superseded_by: newest.as_ref().map(name), environments };
     output::print(format, &plans, |plans| {
