@@ -29,6 +29,11 @@ pub(crate) struct Build {
 /// Omits debug information, which is never used and takes an eighth of the build time.
 const WITHOUT_DEBUGGING: [&str; 2] = ["-trimpath", "-gcflags=all=-dwarf=false"];
 
+/// Returns the flags for a program that tests run only briefly. Optimising it would cost more time than it saves.
+pub(crate) fn unoptimised() -> Vec<String> {
+    vec!["-gcflags=all=-N -l -dwarf=false".to_owned()]
+}
+
 /// A completed build.
 pub(crate) struct Built {
     pub folder: PathBuf,

@@ -51,8 +51,9 @@ pub(super) fn start(layout: &Layout, daemon: &Daemon) -> Result<(), String> {
     let mut command = Command::new("setsid");
     command.args(["sh", "-c", NOTE_AND_BECOME]).arg(&note);
     command.args(entering(layout, &daemon.place)?).args(&daemon.command);
-    // Most daemons are written in Go. Test machines are short of CPU, not memory.
-    command.env("GOGC", "400");
+    // Most daemons are written in Go. Test machines are short of CPU, not memory, and a second thread in each of
+    // so many processes mostly spins while it looks for work.
+    command.env("GOGC", "400").env("GOMAXPROCS", "1");
     command.current_dir("/").stdin(Stdio::null()).stdout(out).stderr(err);
     command.spawn().map_err(|error| format!("cannot start {}: {error}", daemon.name))?;
     let noted = || Ok(noted(layout, &daemon.name).is_some());

@@ -1,6 +1,6 @@
 //! cert-manager's reissuance policies, to test that it adopts the certificates that Vaultyard wrote.
 
-use crate::go_build::Build;
+use crate::go_build::{self, Build};
 
 /// The version, which tests use in the directory name.
 const CERT_MANAGER: &str = "1.21.3";
@@ -13,7 +13,7 @@ pub(super) fn fetch() -> Result<(), String> {
         sources: "cert-manager",
         files: ["go.mod", "go.sum", "main.go"].map(str::to_owned).to_vec(),
         packages: &["."],
-        flags: Vec::new(),
+        flags: go_build::unoptimised(),
         linked_with: "-s -w".to_owned(),
     };
     build.placed(&format!("cert-manager-{CERT_MANAGER}"))

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::process::Command;
 
-use crate::go_build::Build;
+use crate::go_build::{self, Build};
 use crate::parts::{PIP, folder};
 use crate::shell::{self, fault, remove};
 
@@ -28,7 +28,7 @@ fn fake_gcs_server() -> Build {
         sources: "clouds",
         files: ["go.mod", "go.sum"].map(str::to_owned).to_vec(),
         packages: &["github.com/fsouza/fake-gcs-server"],
-        flags: Vec::new(),
+        flags: go_build::unoptimised(),
         linked_with: "-s -w".to_owned(),
     }
 }

@@ -8,7 +8,7 @@ use std::process::Command;
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 
-use crate::go_build::Build;
+use crate::go_build::{self, Build};
 use crate::parts::{SYFT, folder, go, openbao, openbao_of};
 use crate::shell::{self, fault};
 
@@ -47,8 +47,7 @@ pub(crate) fn fetch() -> Result<(), String> {
         sources: "scanners",
         files: ["go.mod", "go.sum", "main.go", "grype.go", "trivy.go"].map(str::to_owned).to_vec(),
         packages: &["."],
-        // Nearly all of its 1,500 packages never run, so optimising them costs more time than it saves.
-        flags: vec!["-gcflags=all=-N -l -dwarf=false".to_owned()],
+        flags: go_build::unoptimised(),
         linked_with: "-s -w".to_owned(),
     };
     build.placed("scanner-database")
