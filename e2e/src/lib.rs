@@ -27,6 +27,7 @@ pub mod kubernetes;
 mod outside;
 mod plain;
 pub mod plugins;
+pub mod postgres;
 mod processes;
 mod released;
 mod status;

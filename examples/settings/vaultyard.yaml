@@ -5,5 +5,5 @@ metadata: {name: vault}
 spec:
   settings: [settings.yaml]
   settingsSecrets:
-    oidc-client: {file: secrets/oidc-client}
-    postgres-first: {file: secrets/postgres-first}
+    oidc-client: {file: /run/secrets/oidc-client}
+    postgres-first: {file: /run/secrets/postgres-first}

@@ -157,6 +157,12 @@ const POWERDNS_ZONES: Debian = Debian {
     purpose: "the storage backend for PowerDNS",
 };
 
+const POSTGRESQL: Debian = Debian {
+    probe: &["sh", "-c", "ls /usr/lib/postgresql/*/bin/initdb"],
+    package: "postgresql",
+    purpose: "PostgreSQL, for the database secrets engine",
+};
+
 const CURL: Debian = Debian {
     probe: &["curl", "--version"],
     package: "curl",

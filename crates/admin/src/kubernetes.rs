@@ -43,18 +43,23 @@ use vaultyard_runtime::document::Document;
 use vaultyard_runtime::failure::failed;
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::rollback::restore::Restore;
-use vaultyard_target_kubernetes::Api;
+use vaultyard_runtime::settings::ServerApi;
+use vaultyard_settings::{Inventory, Options, Outcome, Secrets, Settings, SettingsError};
+use vaultyard_target_kubernetes::kind::SECRET;
+use vaultyard_target_kubernetes::{Api, Reference};
 use vaultyard_vault::verification::replay::Replayed;
 
 use self::connect::ClusterHandle;
 use crate::{
-    AdminSession, Applied, ApplyRequest, ClusterAdmin, Declared, DestroyOptions, DestroyPlan,
-    Endpoint, KubernetesLocation, Location, Observation, Plan, Protection, RestorePlan, Result,
+    AdminSession, Applied, ApplyRequest, Caller, ClusterAdmin, Declared, DestroyOptions,
+    DestroyPlan, Endpoint, KubernetesLocation, Location, Observation, Plan, Protection,
+    RestorePlan, Result, settings,
 };
 
 /// A cluster on Kubernetes.
 pub struct Kubernetes {
     location: KubernetesLocation,
+    caller: Caller,
     api: OnceCell<Api>,
     cluster: OnceCell<ClusterHandle>,
 }
@@ -62,7 +67,21 @@ pub struct Kubernetes {
 impl Kubernetes {
     /// Returns the cluster at this location. The kubeconfig is read on first use.
     pub fn new(location: KubernetesLocation) -> Self {
-        Self { location, api: OnceCell::new(), cluster: OnceCell::new() }
+        Self { location, caller: Caller::User, api: OnceCell::new(), cluster: OnceCell::new() }
+    }
+
+    /// Sets the caller. Only settings need it: they go to the servers, past the controllers that check approvals.
+    pub(crate) fn for_caller(self, caller: Caller) -> Self {
+        Self { caller, ..self }
+    }
+
+    /// Runs `work` as the administrator through a proxy.
+    async fn with_api<T>(
+        &self,
+        work: impl AsyncFnOnce(&ServerApi) -> Result<T, SettingsError>,
+    ) -> Result<T> {
+        let run = async |client: &_, login| settings::with_login(client, login, work).await;
+        login::as_administrator(self.cluster().await?, run).await?
     }
 
     /// Returns the API client.
@@ -109,6 +128,41 @@ impl ClusterAdmin for Kubernetes {
 
     async fn log_in(&self) -> Result<AdminSession> {
         login::log_in(self.cluster().await?).await
+    }
+
+    async fn settings_secrets(&self, cluster: &Cluster, settings: &Settings) -> Result<Secrets> {
+        let read = async |name: &str, key: &str| {
+            let secret = Reference::within(SECRET, cluster.namespace.as_str(), name);
+            self.api().await?.secret_value(&secret, key).await.map_err(failed)
+        };
+        settings::secrets(cluster, settings, read).await
+    }
+
+    async fn plan_settings(
+        &self,
+        settings: &Settings,
+        secrets: &Secrets,
+        options: Options,
+    ) -> Result<vaultyard_settings::Plan> {
+        self.with_api(async |api| vaultyard_settings::plan(api, settings, secrets, options).await)
+            .await
+    }
+
+    async fn apply_settings(
+        &self,
+        plan: vaultyard_settings::Plan,
+        secrets: &Secrets,
+        progress: &Progress,
+    ) -> Result<Outcome> {
+        if self.caller == Caller::User {
+            let ClusterHandle { api, names } = self.cluster().await?;
+            protection::by_hand(api, names).await?;
+        }
+        self.with_api(async |api| settings::apply(api, plan, secrets, progress).await).await
+    }
+
+    async fn read_settings(&self) -> Result<Inventory> {
+        self.with_api(async |api| vaultyard_settings::inventory(api).await).await
     }
 
     async fn authorize(&self, request: &ApplyRequest, progress: &Progress) -> Result<()> {

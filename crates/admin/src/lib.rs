@@ -16,6 +16,7 @@ mod rollback;
 mod rollout_progress;
 mod saved_plan;
 mod servers;
+mod settings;
 mod table;
 mod timeline;
 mod wait;
@@ -29,6 +30,7 @@ use vaultyard_runtime::document::Document;
 use vaultyard_runtime::failure::Failure;
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::rollback::restore::Restore;
+use vaultyard_settings::{Inventory, Options, Outcome, Secrets, Settings};
 use vaultyard_vault::verification::replay::Replayed;
 
 pub use endpoint::{AdminSession, Endpoint};
@@ -48,7 +50,9 @@ pub type Result<T, E = Failure> = std::result::Result<T, E>;
 pub fn open(location: &Location, caller: Caller) -> Box<dyn ClusterAdmin> {
     match location {
         Location::Local(state) => Box::new(local::Local::new(state.clone(), caller)),
-        Location::Kubernetes(at) => Box::new(kubernetes::Kubernetes::new(at.clone())),
+        Location::Kubernetes(at) => {
+            Box::new(kubernetes::Kubernetes::new(at.clone()).for_caller(caller))
+        }
     }
 }
 
@@ -86,6 +90,28 @@ pub trait ClusterAdmin {
 
     /// Applies a document to a running cluster, and waits until it is rolled out.
     async fn apply(&self, request: &ApplyRequest, progress: &Progress) -> Result<Applied>;
+
+    /// Reads the secrets that the settings refer to, from where the document of `cluster` allows.
+    async fn settings_secrets(&self, cluster: &Cluster, settings: &Settings) -> Result<Secrets>;
+
+    /// Returns what applying the settings would change.
+    async fn plan_settings(
+        &self,
+        settings: &Settings,
+        secrets: &Secrets,
+        options: Options,
+    ) -> Result<vaultyard_settings::Plan>;
+
+    /// Applies a plan of [`plan_settings`](Self::plan_settings).
+    async fn apply_settings(
+        &self,
+        plan: vaultyard_settings::Plan,
+        secrets: &Secrets,
+        progress: &Progress,
+    ) -> Result<Outcome>;
+
+    /// Returns all settings that the cluster has.
+    async fn read_settings(&self) -> Result<Inventory>;
 
     /// Returns whether the cluster must stop to follow this document, which [`apply`](Self::apply) refuses.
     fn needs_restart(&self, _: &Document) -> bool {

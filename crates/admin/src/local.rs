@@ -18,6 +18,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use vaultyard_api::Status;
+use vaultyard_certificates::tls::client_config;
 use vaultyard_daemon::control::client::Control;
 use vaultyard_daemon::login::{self, LoggedIn};
 use vaultyard_daemon::state::{self, LocalState};
@@ -26,17 +27,20 @@ use vaultyard_manifest::Target;
 use vaultyard_model::Cluster;
 use vaultyard_runtime::document::Document;
 use vaultyard_runtime::failure::failed;
+use vaultyard_runtime::identities;
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::rollback::restore::Restore;
+use vaultyard_runtime::settings::ServerApi;
 use vaultyard_runtime::snapshots::listed;
 use vaultyard_runtime::system::read_text;
+use vaultyard_settings::{Inventory, Options, Outcome, Secrets, Settings, SettingsError};
 use vaultyard_vault::verification::replay::Replayed;
 
 pub use self::start::until_restarted;
 use crate::endpoint::refuse_login_to_copy;
 use crate::{
     AdminSession, Applied, ApplyRequest, Caller, ClusterAdmin, Declared, DestroyOptions,
-    DestroyPlan, Endpoint, Location, Observation, Plan, Protection, RestorePlan, Result,
+    DestroyPlan, Endpoint, Location, Observation, Plan, Protection, RestorePlan, Result, settings,
 };
 
 /// The timeout for listing the snapshots in a bucket.
@@ -66,6 +70,20 @@ impl Local {
 
     fn control(&self) -> Result<Control> {
         state::control(self.state.as_deref())
+    }
+
+    /// Runs `work` as the administrator through the proxy, which follows a change of leader.
+    async fn with_api<T>(
+        &self,
+        work: impl AsyncFnOnce(&ServerApi) -> Result<T, SettingsError>,
+    ) -> Result<T> {
+        self.locate().await?;
+        let known = self.known()?;
+        let roots = read_text(&known.state.paths().pki().join("ca/root.crt"))?;
+        let tls = client_config(roots.as_bytes(), None, &["http/1.1"]).map_err(failed)?;
+        let proxy =
+            identities::client(known.layout.proxy.into(), known.layout.proxy.ip().into(), &tls);
+        settings::with_login(&proxy, login::log_in(&known).await?.login, work).await
     }
 }
 
@@ -125,6 +143,34 @@ impl ClusterAdmin for Local {
         refuse_login_to_copy(&known.document.cluster)?;
         let LoggedIn { login, server, .. } = login::log_in(&known).await?;
         Ok(AdminSession { login, host: server.to_string() })
+    }
+
+    async fn settings_secrets(&self, cluster: &Cluster, settings: &Settings) -> Result<Secrets> {
+        settings::secrets(cluster, settings, async |_, _| Ok(None)).await
+    }
+
+    async fn plan_settings(
+        &self,
+        settings: &Settings,
+        secrets: &Secrets,
+        options: Options,
+    ) -> Result<vaultyard_settings::Plan> {
+        self.with_api(async |api| vaultyard_settings::plan(api, settings, secrets, options).await)
+            .await
+    }
+
+    async fn apply_settings(
+        &self,
+        plan: vaultyard_settings::Plan,
+        secrets: &Secrets,
+        progress: &Progress,
+    ) -> Result<Outcome> {
+        self.guard()?;
+        self.with_api(async |api| settings::apply(api, plan, secrets, progress).await).await
+    }
+
+    async fn read_settings(&self) -> Result<Inventory> {
+        self.with_api(async |api| vaultyard_settings::inventory(api).await).await
     }
 
     async fn authorize(&self, _: &ApplyRequest, _: &Progress) -> Result<()> {

@@ -12,6 +12,7 @@ use vaultyard_model::port::clock::Clock;
 use vaultyard_runtime::document::{Document, parse};
 use vaultyard_runtime::failure::{Failure, Kind, cannot, failed, refused};
 use vaultyard_runtime::system::{SystemClock, read_text};
+use vaultyard_settings::Settings;
 
 use crate::images::ImageOptions;
 use crate::{ApplyRequest, Plan};
@@ -37,6 +38,9 @@ pub struct SavedPlan {
     image: Option<String>,
     /// The servers' image, if specified.
     server_image: Option<String>,
+    /// The settings that the document lists.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub settings: Option<Settings>,
     /// The observed state and the planned changes. The plan is applied only if they are still the same.
     changes: Value,
 }
@@ -77,6 +81,7 @@ impl SavedPlan {
             document: request.document.text.clone(),
             image: request.images.image.clone(),
             server_image: request.images.server_image.clone(),
+            settings: None,
             changes: plan.fingerprint.clone(),
         }
     }

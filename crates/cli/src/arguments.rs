@@ -6,6 +6,7 @@ mod dns;
 mod help;
 pub(crate) mod images;
 mod keys;
+pub(crate) mod settings;
 mod snapshots;
 
 use std::ffi::{OsStr, OsString};
@@ -52,6 +53,9 @@ pub(crate) const PIPELINE: &str = "pipeline.yaml";
 #[derive(Args)]
 #[command(next_help_heading = "Global options")]
 pub(crate) struct Common {
+    /// The directory that `spec.settings` is relative to, if `--environment` has generated the document elsewhere.
+    #[arg(skip)]
+    pub(crate) base_directory: Option<PathBuf>,
     /// The state directory of a cluster on this machine [default: the platform's state
     /// directory, for example ~/.local/state/vaultyard]
     #[arg(long, global = true, env = "VAULTYARD_STATE", value_name = "DIR")]
@@ -225,6 +229,9 @@ On Kubernetes, the servers' volumes and the unseal keys are kept unless you pass
     /// Copy images, list their packages, and scan them for known vulnerabilities
     #[command(subcommand)]
     Images(images::ImageCommand),
+    /// Manage policies, auth methods and secrets engines as code
+    #[command(subcommand)]
+    Settings(settings::SettingsCommand),
     /// List the plugins that are declared, registered and running
     Plugins(Output),
     /// List or fetch server binaries
@@ -247,7 +254,7 @@ Examples:
   vaultyard render --prerequisites terraform -f vaultyard.yaml
   vaultyard render --target kubernetes -f vaultyard.yaml > all.yaml
 
-All clusters share the VaultCluster CRD. Apply it first:
+All clusters share the CRDs. Apply them first:
   vaultyard render --definition | kubectl apply --server-side -f -
   kubectl apply --server-side -f all.yaml")]
     Render(Render),
@@ -386,6 +393,9 @@ pub(crate) struct Check {
 /// Arguments of `up`.
 #[derive(Args)]
 pub(crate) struct Up {
+    /// Do not apply the files in spec.settings
+    #[arg(long)]
+    pub(crate) without_settings: bool,
     #[command(flatten)]
     pub(crate) document: Document,
     #[command(flatten)]
@@ -428,11 +438,9 @@ pub(crate) struct Plan {
     pub(crate) output: Output,
 }
 
-impl Plan {
-    /// Returns the exit code of `plan`, given whether there are changes.
-    pub(crate) fn exit_code(&self, changes: bool) -> ExitCode {
-        if self.detailed_exitcode && changes { ExitCode::from(3) } else { ExitCode::SUCCESS }
-    }
+/// Returns the exit code of a plan: 3 if there are changes and `--detailed-exitcode` was given.
+pub(crate) fn detailed_exit_code(signals_changes: bool) -> ExitCode {
+    if signals_changes { ExitCode::from(3) } else { ExitCode::SUCCESS }
 }
 
 /// Arguments of `apply`.
@@ -512,8 +520,8 @@ pub(crate) struct Render {
     /// cluster-scoped Kubernetes objects
     #[arg(long, value_enum, value_name = "TOOL", help_heading = KUBERNETES)]
     pub(crate) prerequisites: Option<Tool>,
-    /// Print the `VaultCluster` CRD and its roles. Apply it first, once for all clusters. Deleting
-    /// the CRD deletes every `VaultCluster`
+    /// Print the `VaultCluster` and `VaultSettings` CRDs and their roles. Apply them first, once for
+    /// all clusters. Deleting a CRD deletes all its objects
     #[arg(long, conflicts_with_all = ["file", "prerequisites"], help_heading = KUBERNETES)]
     pub(crate) definition: bool,
 }

@@ -24,6 +24,7 @@ mod render;
 mod replace;
 mod restart;
 mod run;
+mod settings;
 mod snapshot;
 mod status;
 mod up;
@@ -55,12 +56,10 @@ pub(crate) fn run(arguments: Arguments) -> Result<ExitCode, Failure> {
         (Command::Check(check), _) if check.production => {
             wait(check::production::run(common, check.document.file.as_deref()))
         }
-        (Command::Check(check), Local) => wait(check::local::run(common, &check.document)),
-        (Command::Check(check), Kubernetes) => {
-            wait(check::kubernetes::run(common, check.document.file.as_deref()))
-        }
+        (Command::Check(check), _) => wait(check::run(common, &check.document)),
         (Command::Plan(plan), _) => wait(plan::run(common, &plan)),
         (Command::Apply(apply), _) => wait(apply::run(common, &apply)),
+        (Command::Settings(command), _) => wait(settings::run(common, &command)),
         (Command::Upgrade(upgrade), _) => wait(apply::upgrade(common, &upgrade)),
         (Command::Rollback(back), _) => match back.environment.as_deref() {
             Some(name) => wait(delivery::roll_back(common, name, &back)),

@@ -5,6 +5,7 @@ use vaultyard_admin::kubernetes::Kubernetes;
 use vaultyard_admin::kubernetes::connect::ClusterHandle;
 use vaultyard_admin::local::Local;
 use vaultyard_admin::{Caller, ClusterAdmin, DELIVERY_VARIABLE, KubernetesLocation, Location};
+use vaultyard_model::Cluster;
 use vaultyard_runtime::failure::Failure;
 use vaultyard_runtime::system;
 
@@ -26,6 +27,15 @@ impl Common {
     /// Returns the selected cluster, on either target.
     pub(crate) fn admin(&self) -> Box<dyn ClusterAdmin> {
         vaultyard_admin::open(&self.location(), caller())
+    }
+
+    /// Returns the cluster that a document declares, even if `--namespace` is not given and there are several.
+    pub(crate) fn admin_of(&self, cluster: &Cluster) -> Box<dyn ClusterAdmin> {
+        let mut location = self.location();
+        if let Location::Kubernetes(at) = &mut location {
+            at.namespace = Some(cluster.namespace.to_string());
+        }
+        vaultyard_admin::open(&location, caller())
     }
 
     /// Returns the selected cluster, for operations that exist only on this machine.

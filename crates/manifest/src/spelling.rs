@@ -5,10 +5,7 @@ const LONGEST: usize = 40;
 
 /// Returns the word closest to `written`, if it is close enough: one edit (insertion, deletion, substitution or
 /// transposition) for words of up to five letters, otherwise up to a third of the letters. Ignores case, `_` and `-`.
-pub fn nearest<'w>(
-    written: &str,
-    words: impl IntoIterator<Item = &'w str>,
-) -> Option<&'w str> {
+pub fn nearest<'w>(written: &str, words: impl IntoIterator<Item = &'w str>) -> Option<&'w str> {
     if written.len() > LONGEST {
         return None;
     }
@@ -22,10 +19,7 @@ pub fn nearest<'w>(
 }
 
 /// Returns a hint such as `did you mean "threshold"?`, if a word is [close enough](nearest).
-pub fn did_you_mean<'w>(
-    written: &str,
-    words: impl IntoIterator<Item = &'w str>,
-) -> Option<String> {
+pub fn did_you_mean<'w>(written: &str, words: impl IntoIterator<Item = &'w str>) -> Option<String> {
     nearest(written, words).map(|word| format!("did you mean {word:?}?"))
 }
 

@@ -26,6 +26,7 @@ pub mod reconcilers;
 pub mod rehearsal;
 pub mod restore_test;
 pub mod rollback;
+pub mod settings;
 pub mod shell;
 pub mod snapshots;
 pub mod stops;

@@ -13,30 +13,30 @@ pub(crate) fn same(left: &Value, right: &Value) -> bool {
     }
 }
 
-/// Returns whether the server could have returned `live` after `declared` was written.
+/// Returns whether `live` is certainly how the server spells `declared`.
 ///
-/// The server respells values in more ways than this knows. It is therefore used only where there is no receipt, and
-/// where a wrong `false` costs one write or one warning.
+/// The server respells values in more ways than this knows, so it is used only where a wrong `false` costs one write or
+/// one warning.
 pub(crate) fn satisfies(declared: &Value, live: &Value) -> bool {
     match (declared, live) {
-        _ if same(declared, live) => true,
+        _ if declared == live || (is_empty(declared) && is_empty(live)) => true,
         (Value::Object(declared), Value::Object(live)) => {
             declared.len() == live.len()
                 && declared
                     .iter()
                     .all(|(name, it)| live.get(name).is_some_and(|l| satisfies(it, l)))
         }
-        (_, Value::Array(live)) => {
-            let declared = match declared {
-                Value::Array(items) => sorted(items.iter().map(text)),
-                other => sorted(text(other).split(',').map(|it| it.trim().to_owned())),
-            };
-            declared == sorted(live.iter().map(text))
+        (Value::Array(declared), Value::Array(live)) => {
+            declared.iter().map(text).eq(live.iter().map(text))
         }
-        _ => match (seconds(declared), seconds(live)) {
-            (Some(declared), Some(live)) => declared == live,
-            _ => text(declared).trim_end_matches('/') == text(live).trim_end_matches('/'),
-        },
+        (_, Value::Array(live)) => {
+            text(declared).split(',').map(str::trim).eq(live.iter().map(text))
+        }
+        (Value::String(declared), Value::String(_)) if declared.parse::<u64>().is_ok() => false,
+        _ => {
+            text(declared) == text(live)
+                || seconds(declared).is_some_and(|it| Some(it) == seconds(live))
+        }
     }
 }
 
@@ -97,8 +97,7 @@ mod tests {
         for (declared, live) in [
             (json!("1h30m"), json!(5400)),
             (json!("90d"), json!("2160h0m0s")),
-            (json!("b, a"), json!(["a", "b"])),
-            (json!("auth/approle"), json!("auth/approle/")),
+            (json!("a, b"), json!(["a", "b"])),
             (json!(50), json!(50.0)),
             (json!("true"), json!(true)),
             (json!([]), json!(null)),
@@ -112,6 +111,8 @@ mod tests {
         for (declared, live) in [
             (json!("1h"), json!(60)),
             (json!(["a"]), json!(["a", "b"])),
+            (json!(["b", "a"]), json!(["a", "b"])),
+            (json!("007"), json!("7")),
             (json!(false), json!(null)),
             (json!("Admin"), json!("admin")),
             (json!({"a": 1}), json!({"a": 1, "b": 2})),

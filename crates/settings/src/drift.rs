@@ -1,27 +1,23 @@
 //! Finds and reverts changes made outside Vaultyard. The receipts suffice for both; no document is needed.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
+pub(crate) mod reader;
+
+use std::collections::BTreeMap;
 
 use jiff::{SignedDuration, Timestamp};
-use serde_json::{Value, json};
-use vaultyard_model::Secret;
+use serde_json::json;
 use vaultyard_model::access::OWN_MOUNT;
-use vaultyard_model::port::server::CallError;
 
 use crate::api::Api;
-use crate::class::Class;
-use crate::mounts::Mounts;
-use crate::observe::{Live, issuer_parts, referents};
+use crate::observe::Live;
 use crate::plan::{StepKind, plan_with};
-use crate::receipt::{MOUNT, Receipt, Store};
-use crate::{Address, DriftMode, Kind, Options, Outcome, Secrets, Settings, SettingsError, apply};
+use crate::receipt::{Receipt, Store};
+use crate::{Address, DriftMode, Options, Outcome, Secrets, Settings, SettingsError, apply};
+
+pub use reader::reader_token;
 
 /// The path of the [`Marker`] in Vaultyard's own KV mount.
 pub const MARKER_PATH: &str = "settings";
-/// The policy that can read the managed items and nothing else.
-const READER: &str = "vaultyard-settings-reader";
-const READER_TTL: Duration = Duration::from_secs(24 * 3_600);
 /// The time after which an apply that has not finished counts as interrupted.
 const APPLY_TIMEOUT: SignedDuration = SignedDuration::from_mins(15);
 
@@ -77,65 +73,6 @@ impl Marker {
             .map(drop)
             .map_err(SettingsError::writing(&Self::address()))
     }
-}
-
-/// Creates a token that can only read the managed items, and returns it with its TTL. It outlives the login of `admin`.
-///
-/// # Errors
-/// The server refuses.
-pub async fn reader_token(admin: &dyn Api) -> Result<(Secret, Duration), SettingsError> {
-    let address = Address::new("", "auth/token/create-orphan");
-    let body = json!({"policies": [READER], "no_default_policy": true, "ttl": READER_TTL.as_secs().to_string(), "display_name": READER});
-    let token = |response: Value| match (
-        response["auth"]["client_token"].as_str(),
-        response["auth"]["lease_duration"].as_u64(),
-    ) {
-        (Some(token), Some(ttl)) => Ok((token.to_owned().into(), Duration::from_secs(ttl))),
-        _ => Err(CallError::Malformed("no token".to_owned())),
-    };
-    admin
-        .write_once(&address, &body)
-        .await
-        .and_then(token)
-        .map_err(SettingsError::writing(&address))
-}
-
-/// Lets the reader read the items that have receipts.
-pub(crate) async fn update_reader_policy(
-    api: &dyn Api,
-    store: &Store,
-    mounts: &Mounts,
-) -> Result<(), SettingsError> {
-    let mut paths = BTreeSet::from([format!("{MOUNT}/*"), "auth/token/lookup-self".to_owned()]);
-    for Receipt { item, .. } in store.receipts.values().filter(|it| it.item.kind != Kind::Once) {
-        let Address { path, .. } = &item.address;
-        let rest = mounts.find(&item.address).map_or("", |(.., rest)| rest);
-        let own = match (item.kind, rest.rsplit_once('/')) {
-            (Kind::Issuer, _) => format!("{}/issuers", issuer_parts(path).0),
-            // One rule for all items of a kind keeps the policy small. Secrets and credentials are named one by one.
-            (kind, Some((_, name)))
-                if kind != Kind::Path
-                    || !Class::of(item, mounts).holds_data(kind) && !name.ends_with("-id") =>
-            {
-                format!("{}+", &path[..path.len() - name.len()])
-            }
-            _ => path.clone(),
-        };
-        let common =
-            ["sys/auth", "sys/mounts", "sys/policies/detailed/acl", "identity/group/name/+"];
-        let own = common.into_iter().chain([own.as_str()]).map(|it| item.address.sibling(it));
-        paths.extend(own.chain(referents(item)).map(|it| it.to_string()));
-    }
-    let rule = |path: String| (path, json!({"capabilities": ["read", "list", "sudo"]}));
-    let policy = json!({"path": paths.into_iter().map(rule).collect::<Value>()}).to_string();
-    let address = Address::new("", format!("{}{READER}", Kind::Policy.prefix()));
-    let current = api.read(&address).await.map_err(SettingsError::reading(&address))?;
-    if current.is_none_or(|it| it["policy"] != policy) {
-        api.write(&address, &json!({"policy": policy}))
-            .await
-            .map_err(SettingsError::writing(&address))?;
-    }
-    Ok(())
 }
 
 /// Returns the managed items that were changed or deleted outside Vaultyard. It only reads.

@@ -12,7 +12,7 @@ use jiff::Timestamp;
 
 use self::write::{Failure, Writer};
 use crate::api::{Api, concurrently};
-use crate::drift::{self, Marker};
+use crate::drift::{Marker, reader};
 use crate::error::Incomplete;
 use crate::plan::{Step, StepKind, parents};
 use crate::receipt::Receipt;
@@ -69,7 +69,7 @@ pub async fn apply(
     }
     let Run { mut plan, outcome, failed, .. } = run;
     plan.store.compact(api).await?;
-    drift::update_reader_policy(api, &plan.store, &plan.live.mounts).await?;
+    reader::update(api, &plan.store, &plan.live.mounts).await?;
     Marker::new(plan.drift, now, false).write(api).await?;
     if !failed.is_empty() {
         let failures =

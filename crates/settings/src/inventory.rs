@@ -6,10 +6,11 @@ use vaultyard_model::port::server::CallError;
 use crate::api::{Api, concurrently};
 use crate::class::Class;
 use crate::compare::{is_empty, satisfies};
+use crate::drift::Marker;
 use crate::lint::paths::is_reserved;
-use crate::mounts::{Mount, nest};
+use crate::mounts::{Mount, flatten, nest};
 use crate::observe::Live;
-use crate::receipt::is_sensitive;
+use crate::receipt::{Receipt, Store, is_sensitive};
 use crate::schema::Schemas;
 use crate::{Address, Fields, Item, Kind, Settings, SettingsError};
 
@@ -41,7 +42,10 @@ pub async fn inventory(api: &dyn Api) -> Result<Inventory, SettingsError> {
         namespaces.extend(children.map(|it| it.address.sibling(it.name()).to_string()));
         items.extend(found.into_iter().filter(|it| !is_reserved(&it.address)));
     }
-    let all: Vec<_> = items.iter().collect();
+    let store = Store::load(api).await?;
+    let managed = store.receipts.values().filter(|it| !it.pending);
+    items.retain(|item| store.receipts.get(&item.address).is_none_or(|it| it.pending));
+    let all: Vec<_> = items.iter().chain(managed.clone().map(|it| &it.item)).collect();
     schemas.fetch(api, &live.mounts, &all).await?;
     live.read(api, &all).await?;
     let mut warnings = Vec::new();
@@ -49,17 +53,42 @@ pub async fn inventory(api: &dyn Api) -> Result<Inventory, SettingsError> {
         let fields = declarable(item, &live, &schemas, &mut warnings);
         fields.map(|fields| item.fields = fields).is_some()
     });
-    for (path, _) in live
-        .mounts
-        .0
-        .iter()
-        .filter(|(_, it)| ["engine/pki", "engine/ssh", "engine/totp"].contains(&&*it.backend))
-    {
-        warnings
-            .push(format!("the CAs and keys of {path} are not exported; they stay as they are"));
+    for (path, mount) in &live.mounts.0 {
+        let is_managed = store.receipts.contains_key(&path.sibling(format!(
+            "{}{}",
+            Kind::Engine.prefix(),
+            path.path
+        )));
+        if !is_managed && ["engine/pki", "engine/ssh", "engine/totp"].contains(&&*mount.backend) {
+            warnings.push(format!(
+                "the CAs and keys of {path} are not exported; they stay as they are"
+            ));
+        }
     }
+    items.extend(managed.filter_map(|receipt| as_declared(receipt, &live, &store)));
     items.sort_by(|a, b| a.address.cmp(&b.address));
-    Ok(Inventory { settings: Settings { items, ..Settings::default() }, warnings })
+    let drift = Marker::read(api).await?.map(|marker| marker.mode).unwrap_or_default();
+    Ok(Inventory { settings: Settings { drift, items, ..Settings::default() }, warnings })
+}
+
+/// Returns a managed item as it was declared, which keeps its references to secrets, with the changes made since.
+fn as_declared(receipt: &Receipt, live: &Live, store: &Store) -> Option<Item> {
+    let Receipt { item, observed, .. } = receipt;
+    let Some(current) = live.items.get(&item.address) else {
+        return (observed.is_none()
+            && receipt.mount.as_deref() == live.mounts.accessor_of(&item.address))
+        .then(|| item.clone());
+    };
+    let (mut fields, class) = (flatten(item.kind, &item.fields), Class::of(item, &live.mounts));
+    for name in receipt.drifted(current, &store.key) {
+        let value = current.get(&name).filter(|it| !is_sensitive(item, class, &name, it));
+        fields.extend(value.map(|it| (name, live.unresolve(&item.address.namespace, it))));
+    }
+    Some(Item::new(
+        item.address.clone(),
+        item.kind,
+        if item.mount_path().is_some() { nest(fields) } else { fields },
+    ))
 }
 
 /// Returns the items of one namespace that may exist, without their fields.

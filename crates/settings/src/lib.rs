@@ -31,6 +31,8 @@ pub mod reference;
 mod schema;
 mod secrets;
 mod summary;
+#[cfg(test)]
+mod tests;
 
 pub use diagnostic::{Diagnostic, Diagnostics, Origin};
 pub use error::{Incomplete, SettingsError};

@@ -148,9 +148,11 @@ async fn read_item(api: &dyn Api, item: &Item, class: Class) -> Result<Option<Fi
         }
         _ => match api.read(&item.address).await {
             Err(CallError::Refused { status: 405, .. }) => None,
-            // Several backends report a missing configuration as a bad request.
+            // Several backends report a missing configuration as a bad request, and so do namespaces.
             Err(CallError::Refused { status: 400, errors })
-                if errors.iter().any(|it| it.contains("config")) =>
+                if errors
+                    .iter()
+                    .any(|it| it.contains("config") || it.contains("root namespace")) =>
             {
                 None
             }

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 use crate::api::Api;
 use crate::class::Class;
-use crate::drift::Marker;
+use crate::drift::{Marker, reader};
 use crate::mounts::Mounts;
 use crate::observe::Live;
 use crate::receipt::Store;
@@ -37,6 +37,8 @@ pub struct Plan {
     pub(crate) drift: DriftMode,
     pub(crate) options: Options,
     pub(crate) marker: Option<Marker>,
+    /// Whether the marker or the reader's policy must be written, even if no item changes.
+    is_unsettled: bool,
     pub(crate) store: Store,
     pub(crate) live: Live,
     pub(crate) schemas: Schemas,
@@ -50,10 +52,7 @@ impl Plan {
 
     /// Returns whether applying would write nothing at all, not even a receipt.
     pub fn is_empty(&self) -> bool {
-        let is_current =
-            |marker: &Marker| marker.mode == self.drift && marker.applying_since.is_none();
-        self.steps.is_empty()
-            && self.marker.as_ref().map_or(self.store.receipts.is_empty(), is_current)
+        self.steps.is_empty() && !self.is_unsettled
     }
 }
 
@@ -68,6 +67,7 @@ impl From<Summary> for Plan {
             drift,
             options,
             marker,
+            is_unsettled: false,
             store: Store::new(String::new(), false),
             live,
             schemas,
@@ -155,5 +155,10 @@ pub(crate) async fn plan_with(
     let tested =
         (!settings.tests.is_empty() && !summary.changes.is_empty()).then(|| settings.clone());
     let (steps, drift) = (decisions.steps, settings.drift);
-    Ok(Plan { summary, steps, tested, drift, options, marker, store, live, schemas })
+    let is_current =
+        marker.as_ref().is_some_and(|it| it.mode == drift && it.applying_since.is_none());
+    let has_settings = marker.is_some() || !store.receipts.is_empty();
+    let is_unsettled =
+        has_settings && !(is_current && reader::is_current(api, &store, &live.mounts).await?);
+    Ok(Plan { summary, steps, tested, drift, options, marker, is_unsettled, store, live, schemas })
 }

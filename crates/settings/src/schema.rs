@@ -26,6 +26,8 @@ pub(crate) struct Endpoint {
     pub(crate) is_readable: bool,
     /// The fields, each with the value that resets it.
     pub(crate) fields: Fields,
+    /// The name of its request in the OpenAPI document.
+    request: Option<String>,
     /// The fields that should no longer be used.
     pub(crate) deprecated: Vec<String>,
 }
@@ -42,6 +44,7 @@ impl Schema {
             let deprecated = fields().filter(|(_, field)| field["deprecated"] == true);
             let endpoint = Endpoint {
                 is_readable: methods.get("get").is_some(),
+                request: name.map(str::to_owned),
                 fields: fields().map(|(name, field)| (name.clone(), reset_value(field))).collect(),
                 deprecated: deprecated.map(|(name, _)| name.clone()).collect(),
             };
@@ -180,8 +183,23 @@ impl Schemas {
 }
 
 /// Reads the schema of a mount.
-pub(crate) async fn read(api: &dyn Api, mount: &Address) -> Result<Schema, SettingsError> {
-    let root = mount.sibling(format!("{}/", mount.path));
-    let help = api.retry(Operation::Help, &root, true).await;
-    Ok(Schema::from_openapi(&help.map_err(SettingsError::reading(mount))?["openapi"]))
+async fn read(api: &dyn Api, mount: &Address) -> Result<Schema, SettingsError> {
+    let help = async |path: &str| {
+        let address = mount.sibling(format!("{}/{path}", mount.path));
+        let help = api.retry(Operation::Help, &address, true).await;
+        Ok::<_, SettingsError>(Schema::from_openapi(
+            &help.map_err(SettingsError::reading(&address))?["openapi"],
+        ))
+    };
+    let mut schema = help("").await?;
+    // Requests with the same name overwrite each other's description, as the two kinds of role do in OpenBao's JWT
+    // method. The description of a single path is correct.
+    let is_shared = |name: &String| {
+        schema.0.values().filter(|it| it.request.as_ref() == Some(name)).count() > 1
+    };
+    let ambiguous = schema.0.iter().filter(|(_, it)| it.request.as_ref().is_some_and(is_shared));
+    for path in ambiguous.map(|(template, _)| template.replace("{}", "a")).collect::<Vec<_>>() {
+        schema.0.extend(help(&path).await?.0);
+    }
+    Ok(schema)
 }

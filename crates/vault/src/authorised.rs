@@ -8,6 +8,7 @@ pub(crate) mod node;
 mod plugin;
 mod policy;
 pub(crate) mod raft;
+mod raw;
 pub(crate) mod rotate;
 pub(crate) mod service_account;
 mod snapshot;

@@ -67,6 +67,12 @@ impl Client {
         Self { software, ..self }
     }
 
+    /// Returns a client of the same server with its own connection.
+    #[must_use]
+    pub fn duplicate(&self) -> Self {
+        Self::over(self.way.clone()).for_software(self.software)
+    }
+
     /// Returns the server software.
     pub fn software(&self) -> Software {
         self.software

@@ -22,6 +22,7 @@ use vaultyard_model::Address;
 pub(crate) type Carried = UnsyncBoxBody<Bytes, io::Error>;
 
 /// The transport to a server.
+#[derive(Clone)]
 pub(crate) enum Transport {
     Tls { address: Address, name: TlsName<'static>, config: Arc<ClientConfig> },
     Unix { socket: PathBuf },

@@ -27,7 +27,7 @@ mod metric;
 mod name;
 mod reason;
 pub mod replay;
-mod requests;
+pub(crate) mod requests;
 mod target;
 mod transit;
 

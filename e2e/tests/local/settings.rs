@@ -1,6 +1,8 @@
-//! Settings that only the server can validate: `spec.servers.configuration`.
+//! Settings as code, and the settings that only the server can validate: `spec.servers.configuration`.
 
 mod access;
+mod catalog;
+mod example;
 
 use std::time::Duration;
 

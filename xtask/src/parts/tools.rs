@@ -2,8 +2,8 @@
 
 use super::debian::{self, Debian};
 use super::{
-    AGE, BIND, CURL, DIG, DPKG, OPENSSH, OPENSSL, PIP, POWERDNS, POWERDNS_ZONES, REGISTRY, SKOPEO,
-    SOFTHSM, VENV,
+    AGE, BIND, CURL, DIG, DPKG, OPENSSH, OPENSSL, PIP, POSTGRESQL, POWERDNS, POWERDNS_ZONES,
+    REGISTRY, SKOPEO, SOFTHSM, VENV,
 };
 
 /// A selection of tests. Each entry is a test binary, as `PACKAGE/TARGET`, and a prefix of test names in it.
@@ -18,7 +18,8 @@ pub(crate) struct Tool {
 
 const PACKAGE_UPGRADE: (&str, &str) = ("e2e/local", "packages::a_package_is_upgraded");
 
-pub(crate) const TOOLS: [Tool; 11] = [
+pub(crate) const TOOLS: [Tool; 12] = [
+    Tool { packages: &[POSTGRESQL], tests: &[("e2e/local", "settings::example::")] },
     Tool {
         packages: &[CURL],
         tests: &[

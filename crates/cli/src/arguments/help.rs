@@ -6,7 +6,10 @@ use clap::Command;
 
 const GROUPS: [(&str, &[&str]); 6] = [
     ("Basic commands", &["up", "status", "env", "login", "run", "down", "destroy"]),
-    ("Change commands", &["check", "plan", "apply", "upgrade", "rollback", "restart", "replace"]),
+    (
+        "Change commands",
+        &["check", "plan", "apply", "settings", "upgrade", "rollback", "restart", "replace"],
+    ),
     (
         "Delivery commands",
         &["deliver", "releases", "approve", "reject", "promote", "maintenance", "history"],

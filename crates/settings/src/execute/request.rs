@@ -31,7 +31,9 @@ pub(super) fn fields(step: &Step, plan: &Plan, secrets: &Secrets) -> Result<Fiel
             .get(name)
             .cloned()
             .or_else(|| (*class == Class::Connection).then(|| zero(recorded, name)));
-        if !declared.contains_key(&twin) && !class.is_immutable(item.kind, name) {
+        // An empty password would be refused, or break a connection whose password only the server knows.
+        let is_password = name == "password";
+        if !declared.contains_key(&twin) && !class.is_immutable(item.kind, name) && !is_password {
             fields.extend(
                 restored
                     .filter(|it| !is_unset_ttl(it))

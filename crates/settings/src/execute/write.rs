@@ -137,6 +137,10 @@ impl Writer<'_> {
         let (Step { item, class, .. }, api) = (step, self.api);
         let address = match (item.kind, self.plan.live.id(&item.address)) {
             (Kind::Issuer, _) => return Ok(issuer::delete(api, &item.address).await?),
+            // Deleting a tuning path would disable a mount of that name.
+            _ if item.kind == Kind::Path && item.address.path.ends_with("/tune") => {
+                return self.reset(item).await;
+            }
             (Kind::GroupAlias, Some(id)) => {
                 item.address.sibling(format!("identity/group-alias/id/{id}"))
             }

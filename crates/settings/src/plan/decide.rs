@@ -91,6 +91,13 @@ impl State<'_> {
                 if changed.is_empty() && drifted.is_empty() {
                     return None;
                 }
+                // The document may only respell a value, or follow a manual change.
+                let declared = flatten(item.kind, &item.fields);
+                let has =
+                    |name: &String| Some(self.has(item, declared.get(name)?, live?.get(name)?));
+                if changed.union(&drifted).all(|name| has(name) == Some(true)) {
+                    return Some(step(StepKind::Record));
+                }
                 Step { changed, drifted, ..step(StepKind::Update) }
             }
             (_, None) => step(StepKind::Create),
@@ -123,12 +130,14 @@ impl State<'_> {
         changed
     }
 
+    fn has(&self, item: &Item, declared: &Value, live: &Value) -> bool {
+        self.live.resolve(item, declared, self.secrets).is_ok_and(|it| satisfies(&it, live))
+    }
+
     /// Returns the declared fields that an existing item without a receipt does not seem to have.
     fn unsatisfied(&self, item: &Item, class: Class, live: &Fields) -> BTreeSet<String> {
         let is_satisfied = |name: &str, value: &Value| match live.get(name) {
-            Some(live) => {
-                self.live.resolve(item, value, self.secrets).is_ok_and(|it| satisfies(&it, live))
-            }
+            Some(live) => self.has(item, value, live),
             // The field is not returned. Writing it would replace a key, or a password that may have been rotated.
             None => {
                 class.is_immutable(item.kind, name)

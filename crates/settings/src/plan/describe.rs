@@ -13,7 +13,9 @@ use crate::summary::{Action, Change, FieldChange};
 use crate::{Fields, Item, Kind, Settings, Summary, access};
 
 pub(super) fn summary(state: &State<'_>, decisions: &Decisions) -> Summary {
-    let changes: Vec<_> = decisions.steps.iter().filter_map(|step| describe(state, step)).collect();
+    let mut steps: Vec<_> = decisions.steps.iter().collect();
+    steps.sort_by_key(|step| step.class.stage(&step.item));
+    let changes: Vec<_> = steps.into_iter().filter_map(|step| describe(state, step)).collect();
     let is_adopted =
         |step: &&Step| step.operation == StepKind::Record && state.receipt(&step.item).is_none();
     Summary {
@@ -103,7 +105,9 @@ pub fn preview(before: &Settings, after: &Settings) -> Summary {
     let mounts = Mounts::declared(before.items.iter().chain(&after.items));
     let former: BTreeMap<_, _> = before.items.iter().map(|item| (&item.address, item)).collect();
     let mut summary = Summary { access: access::changes(before, after), ..Summary::default() };
-    for item in &after.items {
+    let mut items: Vec<_> = after.items.iter().collect();
+    items.sort_by_cached_key(|item| Class::of(item, &mounts).stage(item));
+    for item in items {
         let class = Class::of(item, &mounts);
         summary.changes.extend(match former.get(&item.address) {
             None => Some(created(item, class)),

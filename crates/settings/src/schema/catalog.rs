@@ -1,7 +1,8 @@
 //! The paths and field names of the backends that the supported servers include. A server describes only what is
 //! mounted, so a first plan and an offline check need them from here.
 //!
-//! Each line of `catalog.txt` is a backend, a path and its fields. The test `catalog` generates it from real servers.
+//! Each line of `catalog.txt` is a backend, a path and its fields. `e2e/tests/local/settings/catalog.rs` checks it
+//! against real servers, and extends it when run with `UPDATE_GOLDEN=1`.
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;

@@ -15,7 +15,7 @@ use crate::output::{self, ask};
 pub(crate) async fn run(common: &Common, change: &Change) -> Result<ExitCode, Failure> {
     let (admin, file) = (common.admin(), common.location().file(change.file.as_deref()).await?);
     let request = request(change, admin.declared().await?.rollback(file)?);
-    confirm_and_apply(common, &*admin, &request, Consent::from_flag(change.yes)).await
+    confirm_and_apply(common, &*admin, &request, None, Consent::from_flag(change.yes)).await
 }
 
 /// Also restores the snapshot from before the upgrade, if the old version cannot read the data.

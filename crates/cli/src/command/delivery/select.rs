@@ -11,6 +11,7 @@ use vaultyard_runtime::system;
 
 use super::{deliver, known, with_context};
 use crate::arguments::images::ImageCommand;
+use crate::arguments::settings::SettingsCommand;
 use crate::arguments::{Command, Common, Images, Keys, Snapshot, Target, Up};
 
 /// Replaces the environment in `common` with its location, and gives the command the merged document and the images.
@@ -42,9 +43,22 @@ pub(crate) async fn environment(
     // These commands show or apply the files. All others work on the release that the environment runs.
     let uses_files = matches!(
         command,
-        Command::Plan(_) | Command::Apply(_) | Command::Check(_) | Command::Render(_)
+        Command::Plan(_)
+            | Command::Apply(_)
+            | Command::Check(_)
+            | Command::Render(_)
+            | Command::Settings(
+                SettingsCommand::Check(_)
+                    | SettingsCommand::Plan { .. }
+                    | SettingsCommand::Apply { .. }
+            )
     );
-    let is_offline = matches!(command, Command::Render(_));
+    let is_offline =
+        matches!(command, Command::Render(_) | Command::Settings(SettingsCommand::Check(_)));
+    // The settings of a running release are not those in the files.
+    if let Command::Up(up) = command {
+        up.without_settings |= up.document.file.is_none();
+    }
     let (mut file, mut images) = inputs(command);
     let (mut pipeline, folder) = known(common).await?;
     let environment = &folder.environment_named(&pipeline, name)?;
@@ -73,6 +87,8 @@ pub(crate) async fn environment(
     if let Some(file) = file.as_mut().filter(|file| file.is_none()) {
         let origin = if uses_files { "files" } else { "release" };
         **file = Some(folder.write_document(environment, origin, &document)?);
+        let base = common.pipeline.with_file_name(&pipeline.base);
+        common.base_directory = base.parent().map(Path::to_owned);
     }
     if let (Some(images), Some(released)) = (&mut images, released) {
         images.image.get_or_insert(released.vaultyard);
@@ -101,6 +117,11 @@ fn inputs(command: &mut Command) -> (Option<&mut Option<PathBuf>>, Option<&mut I
         Command::Apply(apply) if apply.plan.is_none() => {
             (Some(&mut apply.file), Some(&mut apply.images))
         }
+        Command::Settings(
+            SettingsCommand::Check(files)
+            | SettingsCommand::Plan { files, .. }
+            | SettingsCommand::Apply { files, .. },
+        ) => (Some(&mut files.cluster), None),
         Command::Upgrade(upgrade) => {
             (Some(&mut upgrade.change.file), Some(&mut upgrade.change.images))
         }
@@ -128,6 +149,7 @@ fn exec_up(common: &Common, state: &Path, up: &Up) -> Failure {
         .args(["up", "--file"])
         .args(&up.document.file);
     command.arg(format!("--timeout={}s", up.timeout.as_secs()));
+    command.args(up.without_settings.then_some("--without-settings"));
     command.args(up.detach.then_some("--detach")).args(common.quiet.then_some("--quiet"));
     command.args(std::iter::repeat_n("--verbose", common.verbose.into()));
     command.args((!state.join("state.json").exists()).then_some("--address=auto"));

@@ -22,11 +22,16 @@ pub(crate) async fn run(common: &Common, arguments: &Up) -> Result<ExitCode, Fai
         common,
         format!("{} in the namespace {}", document.headline(), document.cluster.namespace),
     )?;
+    let settings = super::settings(common, arguments, &document.cluster).await?;
     let mut request = ApplyRequest::new(document, images, arguments.timeout);
     request.takeover = Takeover::from_flag(arguments.adopt);
     let admin = common.on_kubernetes();
     let applied = with_progress(common, async |progress| {
-        interruptible(admin.apply(&request, progress)).await
+        let applied = interruptible(admin.apply(&request, progress)).await?;
+        if let Some(settings) = &settings {
+            interruptible(settings.apply(None, progress)).await?;
+        }
+        Ok(applied)
     })
     .await?;
     // The binding grants our permissions, so this must be the last request.

@@ -26,12 +26,13 @@ use vaultyard_target_local::Spawner;
 
 use super::summary;
 use crate::arguments::{Common, Up};
-use crate::command::{wait, with_progress};
+use crate::command::settings::included::Included;
+use crate::command::{interruptible, wait, with_progress};
 use crate::output;
 
 pub(crate) fn run(common: &Common, arguments: &Up) -> Result<ExitCode, Failure> {
     if arguments.detach {
-        return wait(detach(common));
+        return wait(detach(common, arguments));
     }
     let folder = local::state::folder(common.state.as_deref())?;
     let handover = HandoverState::claim(&folder)?;
@@ -40,13 +41,19 @@ pub(crate) fn run(common: &Common, arguments: &Up) -> Result<ExitCode, Failure> 
 }
 
 /// Runs the same command in the background.
-async fn detach(common: &Common) -> Result<ExitCode, Failure> {
+async fn detach(common: &Common, up: &Up) -> Result<ExitCode, Failure> {
+    let document = common.location().document(up.document.file.as_deref())?;
+    let settings = super::settings(common, up, &document.cluster).await?;
     let replace = |word| if word == "--detach" { "--in-background".into() } else { word };
     let arguments: Vec<_> = std::env::args_os().skip(1).map(replace).collect();
     with_progress(common, async |progress| {
         common.local().start_with(&arguments, "", progress).await
     })
     .await?;
+    if let Some(settings) = settings {
+        with_progress(common, async |progress| interruptible(settings.apply(None, progress)).await)
+            .await?;
+    }
     Ok(ExitCode::SUCCESS)
 }
 
@@ -68,6 +75,10 @@ async fn in_foreground(
         false => local::document::find(named, folder)?,
     };
     common.local().guard_start(&document)?;
+    let settings = match handover.has_servers() {
+        true => None,
+        false => super::settings(common, arguments, &document.cluster).await?,
+    };
     let progress = output::progress(common.quiet);
     progress.say(format!("{} in {}", document.headline(), folder.display()));
     let mut stops = Stops::listen()?;
@@ -88,7 +99,7 @@ async fn in_foreground(
     let (prepared, control) = prepared.inspect_err(|_| progress.end())?;
     logging::start(common.verbose, &prepared.state.paths().log())?;
     let assembly = assemble(prepared, control).await.inspect_err(|_| progress.end())?;
-    let code = live(assembly, arguments, &progress, &mut stops, began).await;
+    let code = live(assembly, (arguments, settings), &progress, &mut stops, began).await;
     progress.end();
     code
 }
@@ -96,7 +107,7 @@ async fn in_foreground(
 /// Runs the cluster from the start of the first server until the last one has stopped.
 async fn live(
     mut assembly: Assembly,
-    arguments: &Up,
+    (arguments, settings): (&Up, Option<Included>),
     progress: &Progress,
     stops: &mut Stops,
     began: Instant,
@@ -113,6 +124,15 @@ async fn live(
     };
     let verdict = match outcome {
         Ok(Outcome::Ready(status)) => {
+            // The cluster keeps serving, whatever happens to its settings.
+            if let Some(settings) = settings
+                && let Err(failure) = interruptible(settings.apply(None, progress)).await
+            {
+                progress.warn(format!(
+                    "warning: {}\nrun `vaultyard apply` to retry",
+                    failure.message()
+                ));
+            }
             welcome(&assembly, &status, progress, (began, arguments.in_background));
             stay(&mut assembly, arguments, progress, stops).await
         }

@@ -1,0 +1,46 @@
+//! Requests to any path, for callers that know the API themselves.
+
+use std::time::Duration;
+
+use http::Method;
+use serde_json::Value;
+use vaultyard_model::port::server::CallError;
+
+use super::Authorised;
+use crate::call::Call;
+use crate::verification::requests::encoded;
+
+/// Generating a key or connecting to a database can take this long.
+const DEADLINE: Duration = Duration::from_secs(90);
+
+impl Authorised<'_> {
+    /// Reads a path. `query` is empty, or starts with `?`.
+    ///
+    /// # Errors
+    /// [`CallError`].
+    pub async fn get(&self, path: &str, query: &str) -> Result<Value, CallError> {
+        self.body(Call::get(encoded(path) + query)).await
+    }
+
+    /// Writes a path.
+    ///
+    /// # Errors
+    /// [`CallError`].
+    pub async fn post(&self, path: &str, body: &Value) -> Result<Value, CallError> {
+        self.body(Call::new(Method::POST, encoded(path)).json(body)?).await
+    }
+
+    /// Deletes a path.
+    ///
+    /// # Errors
+    /// [`CallError`].
+    pub async fn delete(&self, path: &str) -> Result<Value, CallError> {
+        self.body(Call::new(Method::DELETE, encoded(path))).await
+    }
+
+    /// Returns the body of the response, or null if it has none.
+    async fn body(&self, call: Call<'_>) -> Result<Value, CallError> {
+        let response = self.ask(call.within(DEADLINE)).await?;
+        if response.body.is_empty() { Ok(Value::Null) } else { response.json() }
+    }
+}
