@@ -27,6 +27,7 @@ spec:
     kubernetes:
       type: kubernetes
       paths:
+        # Outside Kubernetes, add `kubernetes_ca_cert: $(file ca.crt)` with the CA of the API server.
         config: {kubernetes_host: $(kubernetes)}
     approle: {type: approle}
     oidc:

@@ -24,7 +24,7 @@ pub(crate) async fn with_login<T>(
     client.with_token(&login.token).revoke_after(work(&api)).await.map_err(|error| match error {
         SettingsError::Invalid(errors) => bad_input(errors),
         SettingsError::Incomplete(error) => {
-            failed(error).hint("fix these items and apply again; the others were applied")
+            failed(error).hint("correct these items and try again; the others were applied")
         }
         // The message already includes its cause.
         error => Failure::text(Kind::Failed, error),
@@ -76,7 +76,11 @@ pub(crate) async fn secrets(
                     "cannot read the secret {secret}: the Secret {}/{name} does not exist, or has no text in {key:?}",
                     cluster.namespace
                 );
-                value.ok_or_else(|| Failure::text(Kind::BadInput, what))?
+                let hint = format!(
+                    "create the namespace if necessary, then run `kubectl create secret generic {name} --namespace {} --from-file={key}=FILE`",
+                    cluster.namespace
+                );
+                value.ok_or_else(|| Failure::text(Kind::BadInput, what).hint(hint))?
             }
         };
         secrets.0.insert(secret.clone(), value);

@@ -21,6 +21,7 @@ use crate::verify::Client;
 
 /// How long a cluster may take to become ready without help, for example after a leader change.
 const GRACE: Duration = Duration::from_secs(20);
+const STOPPED: &str = "it is stopped";
 const UNCOMPARED: &str = "cannot compare its settings with the release";
 
 /// Returns the health of an environment, without changing anything.
@@ -44,9 +45,7 @@ fn assess(
 
 fn judge(cluster: &Cluster<'_>, state: &EnvironmentState, observation: &Observation) -> Health {
     match (&observation.activity, drift(cluster, state, observation)) {
-        (Activity::Stopped, drift) => {
-            Health::Down(drift.unwrap_or_else(|| "it is stopped".to_owned()))
-        }
+        (Activity::Stopped, drift) => Health::Down(drift.unwrap_or_else(|| STOPPED.to_owned())),
         (_, Some(drift)) => Health::Degraded(drift),
         (Activity::Unknown(why), None) => Health::Down(why.clone()),
         (Activity::Running { status, since }, None) if status.is_ready() => {
@@ -169,7 +168,9 @@ async fn repair(
 ) -> Result<Option<String>, Failure> {
     note_unhealthy(context, environment, problem).await?;
     if is_in_maintenance(&context.folder.history(environment)?, context.clock.now()) {
-        return Ok(Some(format!("{problem}; nothing is restored during the maintenance")));
+        let start = format!("; start it with `vaultyard --environment {environment} up --detach`");
+        let hint = if problem == STOPPED { start.as_str() } else { "" };
+        return Ok(Some(format!("{problem}; nothing is restored during the maintenance{hint}")));
     }
     let Some(action) = action else { return Ok(None) };
     context

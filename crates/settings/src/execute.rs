@@ -45,12 +45,11 @@ pub async fn apply(
     Marker::new(plan.drift, now, true).write(api).await?;
     let batches = order::batches(std::mem::take(&mut plan.steps));
     // Claim new items first, so that they are ours even if this process dies right after a write.
-    let is_new = |step: &&Step| step.operation == StepKind::Create && step.item.kind != Kind::Once;
-    batches
-        .iter()
-        .flatten()
-        .filter(is_new)
-        .for_each(|step| plan.store.put(Receipt::pending(&step.item, None)));
+    for Step { item, .. } in batches.iter().flatten().filter(|it| it.is_first_write()) {
+        if item.kind != Kind::Once {
+            plan.store.put(Receipt::pending(item, None));
+        }
+    }
     plan.store.save(api).await?;
 
     let mut run = Run { api, secrets, plan, outcome: Outcome::default(), failed: BTreeMap::new() };
@@ -115,11 +114,10 @@ impl Run<'_> {
         }
         // A one-time action is recorded before it runs: it is better missed than repeated.
         for Step { item, .. } in
-            ready.iter().filter(|it| it.item.kind == Kind::Once && it.operation == StepKind::Create)
+            ready.iter().filter(|it| it.is_first_write() && it.item.kind == Kind::Once)
         {
-            self.plan
-                .store
-                .put(Receipt::pending(item, self.plan.live.mounts.accessor_of(&item.address)));
+            let mount = self.plan.live.mounts.accessor_of(&item.address);
+            self.plan.store.put(Receipt::pending(item, mount));
         }
         self.plan.store.save(self.api).await?;
 
@@ -128,11 +126,10 @@ impl Run<'_> {
         let (mut written, mut unavailable) = (Vec::new(), None);
         for (step, result) in ready.into_iter().zip(results) {
             let address = step.item.address.clone();
-            let is_unwritten = step.operation == StepKind::Create
-                && result.as_ref().is_err_and(|failure| {
-                    failure.had_no_effect() && step.item.kind != Kind::Issuer
-                });
-            if is_unwritten {
+            // An issuer takes several requests, of which some may have succeeded.
+            let is_unwritten = step.item.kind != Kind::Issuer
+                && result.as_ref().is_err_and(Failure::had_no_effect);
+            if is_unwritten && step.is_first_write() {
                 self.plan.store.forget(&address);
             }
             match result {
@@ -169,8 +166,12 @@ impl Run<'_> {
         if !matches!(operation, StepKind::Create | StepKind::Update) {
             return None;
         }
+        if step.is_lost && step.class.holds_data(item.kind) && self.plan.options.rollback {
+            return Some("was deleted outside Vaultyard with its data; restore a snapshot, or create it again with `vaultyard settings apply`".to_owned());
+        }
         let mount = |address| live.mounts.find(address).map(|(path, ..)| path);
-        let parent = parents(item, live).into_iter().find(|it| self.failed.contains_key(it));
+        let parent =
+            parents(item, &live.mounts).into_iter().find(|it| self.failed.contains_key(it));
         // An action such as `rotate-root` depends on the configuration of its mount.
         let sibling = || {
             self.failed

@@ -1,16 +1,16 @@
 //! Reads all settings of a cluster, whether Vaultyard manages them or not.
 
-use serde_json::{Value, json};
+mod fields;
+
 use vaultyard_model::port::server::CallError;
 
+use self::fields::{as_declared, declarable, token_tuning};
 use crate::api::{Api, concurrently};
-use crate::class::Class;
-use crate::compare::{is_empty, satisfies};
 use crate::drift::Marker;
 use crate::lint::paths::is_reserved;
-use crate::mounts::{Mount, flatten, nest};
+use crate::mounts::Mount;
 use crate::observe::Live;
-use crate::receipt::{Receipt, Store, is_sensitive};
+use crate::receipt::Store;
 use crate::schema::Schemas;
 use crate::{Address, Fields, Item, Kind, Settings, SettingsError};
 
@@ -54,41 +54,25 @@ pub async fn inventory(api: &dyn Api) -> Result<Inventory, SettingsError> {
         fields.map(|fields| item.fields = fields).is_some()
     });
     for (path, mount) in &live.mounts.0 {
-        let is_managed = store.receipts.contains_key(&path.sibling(format!(
-            "{}{}",
-            Kind::Engine.prefix(),
-            path.path
-        )));
-        if !is_managed && ["engine/pki", "engine/ssh", "engine/totp"].contains(&&*mount.backend) {
-            warnings.push(format!(
-                "the CAs and keys of {path} are not exported; they stay as they are"
-            ));
-        }
+        let lost = match mount.backend.as_str() {
+            "engine/pki" | "engine/ssh" | "engine/totp" => "CAs and keys",
+            "engine/transit" => "key versions",
+            "auth/approle" => "role IDs and secret IDs",
+            "auth/token" => {
+                let tuning = token_tuning(path, &mount.fields);
+                items.extend(tuning.filter(|it| !store.receipts.contains_key(&it.address)));
+                continue;
+            }
+            _ => continue,
+        };
+        warnings.push(format!(
+            "the {lost} of {path} are not exported; another cluster would have its own"
+        ));
     }
     items.extend(managed.filter_map(|receipt| as_declared(receipt, &live, &store)));
     items.sort_by(|a, b| a.address.cmp(&b.address));
     let drift = Marker::read(api).await?.map(|marker| marker.mode).unwrap_or_default();
     Ok(Inventory { settings: Settings { drift, items, ..Settings::default() }, warnings })
-}
-
-/// Returns a managed item as it was declared, which keeps its references to secrets, with the changes made since.
-fn as_declared(receipt: &Receipt, live: &Live, store: &Store) -> Option<Item> {
-    let Receipt { item, observed, .. } = receipt;
-    let Some(current) = live.items.get(&item.address) else {
-        return (observed.is_none()
-            && receipt.mount.as_deref() == live.mounts.accessor_of(&item.address))
-        .then(|| item.clone());
-    };
-    let (mut fields, class) = (flatten(item.kind, &item.fields), Class::of(item, &live.mounts));
-    for name in receipt.drifted(current, &store.key) {
-        let value = current.get(&name).filter(|it| !is_sensitive(item, class, &name, it));
-        fields.extend(value.map(|it| (name, live.unresolve(&item.address.namespace, it))));
-    }
-    Some(Item::new(
-        item.address.clone(),
-        item.kind,
-        if item.mount_path().is_some() { nest(fields) } else { fields },
-    ))
 }
 
 /// Returns the items of one namespace that may exist, without their fields.
@@ -153,53 +137,4 @@ fn is_setting(mount: &Mount, template: &str) -> bool {
                 && (is_collection || (template.starts_with("config") && !template.contains("{}")))
         }
     }
-}
-
-/// Returns the fields that recreate an item, or `None` if it does not exist or needs no declaration.
-fn declarable(
-    item: &Item,
-    live: &Live,
-    schemas: &Schemas,
-    warnings: &mut Vec<String>,
-) -> Option<Fields> {
-    let (address, class) = (&item.address, Class::of(item, &live.mounts));
-    let (current, schema) = (live.items.get(address)?, schemas.fields(item, &live.mounts));
-    let deprecated = schemas.deprecated(item, &live.mounts);
-    let is_external = current.get("type") == Some(&json!("external"));
-    let mut fields = Fields::new();
-    for (name, value) in current {
-        let is_declarable = match (item.kind, name.as_str()) {
-            (Kind::Policy, name) => name == "policy",
-            (Kind::GroupAlias, name) => name == "name" || name == "mount_accessor",
-            (Kind::Group, "member_entity_ids") => !is_external,
-            (Kind::AuthMethod | Kind::Engine, name) if name.starts_with("options.") => true,
-            (_, "id" | "name") => false,
-            (_, name) => {
-                (schema.contains_key(name) || class == Class::Connection)
-                    && !deprecated.iter().any(|it| it == name)
-            }
-        };
-        let default = schema.get(name).unwrap_or(&Value::Null);
-        let is_unset = is_empty(value) && (is_empty(default) || item.mount_path().is_some())
-            || (*value == json!(0) && default == "system");
-        if !is_declarable || is_unset || (satisfies(default, value) && name != "type") {
-            continue;
-        }
-        if is_sensitive(item, class, name, value) {
-            warnings.push(format!("{name} of {address} is a secret; declare it as $(secret NAME)"));
-        } else {
-            fields.insert(name.clone(), live.unresolve(&address.namespace, value));
-        }
-    }
-    let name = address.path.rsplit('/').next().unwrap_or_default();
-    // The server creates these itself. A login creates an entity, which matters only if it has policies.
-    let is_stock = (address.path.starts_with("identity/oidc/")
-        && ["default", "allow_all"].contains(&name))
-        || (address.path.starts_with("identity/entity/")
-            && name.starts_with("entity_")
-            && !fields.contains_key("policies"))
-        || (item.kind == Kind::Path
-            && fields.is_empty()
-            && (class == Class::Configuration || address.path.contains("/config")));
-    (!is_stock).then(|| if item.mount_path().is_some() { nest(fields) } else { fields })
 }

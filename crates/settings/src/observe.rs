@@ -161,6 +161,12 @@ async fn read_item(api: &dyn Api, item: &Item, class: Class) -> Result<Option<Fi
     };
     Ok(data.map(|data| {
         let mut fields = to_fields(data);
+        // An audited header is returned below its name.
+        if let Some(header) = item.address.path.strip_prefix("sys/config/auditing/request-headers/")
+        {
+            let named = fields.into_iter().find(|(name, _)| name.eq_ignore_ascii_case(header));
+            fields = to_fields(named.unwrap_or_default().1);
+        }
         if class == Class::Connection {
             let details = to_fields(fields.remove("connection_details").unwrap_or_default());
             fields.extend(details);

@@ -2,6 +2,7 @@
 
 mod decide;
 mod describe;
+mod prune;
 mod refuse;
 
 use std::collections::BTreeSet;
@@ -15,8 +16,8 @@ use crate::receipt::Store;
 use crate::schema::Schemas;
 use crate::{Diagnostics, DriftMode, Item, Secrets, Settings, SettingsError, Summary, access};
 
-pub(crate) use decide::parents;
 pub use describe::preview;
+pub(crate) use prune::parents;
 
 /// How settings are applied.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -86,6 +87,15 @@ pub(crate) struct Step {
     pub(crate) changed: BTreeSet<String>,
     /// The fields that were changed outside Vaultyard.
     pub(crate) drifted: BTreeSet<String>,
+    /// Whether the item was ours, and has been deleted outside Vaultyard.
+    pub(crate) is_lost: bool,
+}
+
+impl Step {
+    /// Returns whether the step creates an item that has no receipt to fall back on.
+    pub(crate) fn is_first_write(&self) -> bool {
+        self.operation == StepKind::Create && !self.is_lost
+    }
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

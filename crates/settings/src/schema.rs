@@ -1,19 +1,19 @@
 //! The paths and fields that a backend accepts, from the server's OpenAPI description.
 
 mod catalog;
+mod defaults;
 mod validate;
 
 use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
+use vaultyard_model::port::server::CallError;
 
+use self::defaults::{reset_tuning, reset_value};
 use crate::api::{Api, Operation};
 use crate::class::Class;
 use crate::mounts::Mounts;
 use crate::{Address, Fields, Item, Kind, SettingsError};
-
-/// Some schemas give the default of a field in seconds as nanoseconds, which the server then refuses.
-const NANOSECONDS: u64 = 1_000_000_000;
 
 /// The writable paths of a backend, by templates such as `role/{}`.
 #[derive(Debug, Clone, Default)]
@@ -105,38 +105,6 @@ impl Schema {
     }
 }
 
-/// Returns the schema's default, or else the zero value of the type. Null would leave most fields unchanged.
-fn reset_value(field: &Value) -> Value {
-    let is_duration = matches!(field["format"].as_str(), Some("seconds" | "duration"));
-    match (&field["default"], field["type"].as_str()) {
-        (default, _) if is_duration && default.as_u64().is_none_or(|it| it >= NANOSECONDS) => {
-            if default.is_string() {
-                default.clone()
-            } else {
-                json!(0)
-            }
-        }
-        (Value::Null, Some("array")) => json!([]),
-        (Value::Null, Some("object")) => json!({}),
-        (Value::Null, Some("boolean")) => json!(false),
-        (Value::Null, Some("integer" | "number")) => json!(0),
-        (Value::Null, _) => json!(""),
-        (default, _) => default.clone(),
-    }
-}
-
-/// Returns the value that resets a tuning field. The server ignores most empty ones.
-fn reset_tuning(name: &str) -> Value {
-    match name {
-        "default_lease_ttl" | "max_lease_ttl" => json!("system"),
-        "listing_visibility" => json!("hidden"),
-        "token_type" => json!("default-service"),
-        "user_lockout_config" | "options" => json!({}),
-        "description" | "plugin_version" => json!(""),
-        _ => json!([""]),
-    }
-}
-
 /// The schemas of the backends in use: the server's own where a mount exists, and built-in ones elsewhere.
 #[derive(Default)]
 pub(crate) struct Schemas {
@@ -154,7 +122,14 @@ impl Schemas {
         for item in items {
             let Some((path, mount, _)) = mounts.find(&item.address) else { continue };
             if mount.accessor.is_some() && !self.live.contains_key(&mount.backend) {
-                self.live.insert(mount.backend.clone(), read(api, path).await?);
+                match read(api, path).await {
+                    // A mount whose removal has failed is still listed, but no longer served.
+                    Err(SettingsError::Request {
+                        error: CallError::Refused { status: 404, .. },
+                        ..
+                    }) => {}
+                    schema => drop(self.live.insert(mount.backend.clone(), schema?)),
+                }
             }
         }
         Ok(())
@@ -168,7 +143,10 @@ impl Schemas {
     /// Returns the fields that an item accepts, each with the value that resets it; nothing if they are unknown.
     pub(crate) fn fields(&self, item: &Item, mounts: &Mounts) -> Fields {
         let found = mounts.find(&item.address).and_then(|(_, mount, rest)| {
-            self.get(&mount.backend)?.fields(item, Class::of(item, mounts), rest)
+            let mut fields =
+                self.get(&mount.backend)?.fields(item, Class::of(item, mounts), rest)?;
+            defaults::correct(&mount.backend, rest, &mut fields);
+            Some(fields)
         });
         found.unwrap_or_default()
     }

@@ -168,3 +168,11 @@ async fn a_rehearsal_runs_no_action() {
     assert!(outcome.warnings[0].starts_with("database/rotate-root/main is not rehearsed"));
     assert!(server.writes_to("database/rotate-root/main").is_empty());
 }
+
+#[tokio::test]
+async fn another_spelling_of_a_name_does_not_delete_the_object() {
+    let server = applied(SPEC).await;
+    let role = server.get(ROLE);
+    server.state().objects.insert("auth/approle/role/CI".into(), role);
+    assert!(!plan(&server, &SPEC.replace("role/ci", "role/CI")).await.unwrap().has_changes());
+}

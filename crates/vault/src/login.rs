@@ -3,12 +3,16 @@
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
+use tokio::time::{Instant, sleep};
 use vaultyard_model::Secret;
 use vaultyard_model::port::server::CallError;
 
 use crate::Client;
 use crate::call::Call;
 use crate::json::{Exposed, Hidden};
+
+/// The delay after a 429.
+const THROTTLED: Duration = Duration::from_millis(500);
 
 /// The result of a login.
 pub struct Login {
@@ -48,12 +52,9 @@ impl Client {
     /// [`CallError`]; 400 when the certificate is not one that the role accepts.
     pub async fn log_in(&self, role: &str, deadline: Duration) -> Result<Login, CallError> {
         self.hang_up().await;
-        let call = Call::put("auth/cert/login")
-            .within(deadline)
-            .fresh_connection()
-            .json(&LoginBody { name: role })?;
-        let Answered { auth } = self.ask(call).await?.json()?;
-        Ok(Login { token: auth.client_token.0, lease: Duration::from_secs(auth.lease_duration) })
+        let call =
+            || Call::put("auth/cert/login").fresh_connection().json(&LoginBody { name: role });
+        self.log_in_with(call, deadline).await
     }
 
     /// Calls `PUT auth/MOUNT/login` for `role` with a Kubernetes service account token.
@@ -68,8 +69,29 @@ impl Client {
         deadline: Duration,
     ) -> Result<Login, CallError> {
         let body = RoleBody { role, jwt: Exposed(token) };
-        let call = Call::put(format!("auth/{mount}/login")).within(deadline).json(&body)?;
-        let Answered { auth } = self.ask(call).await?.json()?;
-        Ok(Login { token: auth.client_token.0, lease: Duration::from_secs(auth.lease_duration) })
+        self.log_in_with(|| Call::put(format!("auth/{mount}/login")).json(&body), deadline).await
+    }
+
+    /// Repeats a login while a rate limit refuses it, so that the limit cannot lock out the user who would lift it.
+    async fn log_in_with(
+        &self,
+        call: impl Fn() -> Result<Call<'static>, CallError>,
+        deadline: Duration,
+    ) -> Result<Login, CallError> {
+        let end = Instant::now() + deadline;
+        loop {
+            match self.ask(call()?.within(deadline)).await {
+                Err(CallError::Refused { status: 429, .. }) if Instant::now() + THROTTLED < end => {
+                    sleep(THROTTLED).await
+                }
+                response => {
+                    let Answered { auth } = response?.json()?;
+                    return Ok(Login {
+                        token: auth.client_token.0,
+                        lease: Duration::from_secs(auth.lease_duration),
+                    });
+                }
+            }
+        }
     }
 }

@@ -99,7 +99,10 @@ async fn load(
     let cluster = common.location().document(file)?.cluster;
     let none = Failure::text(Kind::BadInput, "cannot find any settings");
     let none =
-        none.hint("pass --file FILE, or list the files in spec.settings of ./vaultyard.yaml");
+        none.hint(match cluster.settings.files.is_empty() {
+ true => "pass --file FILE, or list the files in spec.settings of ./vaultyard.yaml",
+ false => "for an environment of a pipeline, pass --environment NAME, so that its overlay applies; otherwise pass --file FILE",
+});
     Ok((included::of(common, file, &cluster).await?.ok_or(none)?, Some(cluster)))
 }
 
@@ -109,14 +112,23 @@ async fn show_plan(
     files: &SettingsFiles,
     format: Format,
 ) -> Result<(Plan, Secrets), Failure> {
-    let (secrets, settings) = match load(common, files).await? {
-        (settings, _) if settings.secret_names().is_empty() => (Secrets::default(), settings),
-        (settings, Some(cluster)) => (admin.settings_secrets(&cluster, &settings).await?, settings),
-        (settings, None) => (
-            admin.settings_secrets(&admin.declared().await?.document.cluster, &settings).await?,
-            settings,
-        ),
+    let (settings, cluster) = load(common, files).await?;
+    let cluster = match cluster {
+        Some(cluster) => cluster,
+        None => admin.declared().await?.document.cluster,
     };
+    if let Some(overlay) = cluster
+        .settings
+        .overlay
+        .as_ref()
+        .filter(|_| !files.paths.is_empty() && files.overlay.is_none())
+    {
+        warn(&[format!(
+            "the cluster's overlay {} is not applied; pass --overlay, or omit --file",
+            overlay.display()
+        )]);
+    }
+    let secrets = admin.settings_secrets(&cluster, &settings).await?;
     let plan = admin.plan_settings(&settings, &secrets, Options::default()).await?;
     output::print(format, &plan.summary, ToString::to_string)?;
     Ok((plan, secrets))

@@ -39,6 +39,8 @@ pub(super) fn next(
         Attempt::NotApproved(why) => ("NotApproved", why, Some("Stalled")),
         Attempt::Failed(why) => ("Failed", why, Some("Reconciling")),
     };
+    // `kubectl get` shows only the first line.
+    let message = message.replacen('\n', ": ", 1);
     let generation = &object["metadata"]["generation"];
     let new = |kind: &str, holds: bool| {
         let status = if holds { "True" } else { "False" };

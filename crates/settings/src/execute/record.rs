@@ -23,7 +23,7 @@ impl Run<'_> {
         if !gone.is_empty() {
             let is_gone = |it: &&Receipt| {
                 gone.contains(&it.item.address)
-                    || parents(&it.item, live).iter().any(|it| gone.contains(it))
+                    || parents(&it.item, &live.mounts).iter().any(|it| gone.contains(it))
             };
             let addresses: Vec<_> =
                 store.receipts.values().filter(is_gone).map(|it| it.item.address.clone()).collect();

@@ -14,7 +14,7 @@ use crate::{Fields, Kind, Plan, Secrets};
 /// All declared fields are sent, because some endpoints replace the whole object. The others merge, so a field that
 /// left the document is sent with its default, and an undeclared one that drifted with its recorded value.
 pub(super) fn fields(step: &Step, plan: &Plan, secrets: &Secrets) -> Result<Fields, String> {
-    let Step { item, class, operation, changed, drifted } = step;
+    let Step { item, class, operation, changed, drifted, .. } = step;
     let declared = flatten(item.kind, &item.fields);
     let schema = plan.schemas.fields(item, &plan.live.mounts);
     let recorded = plan.store.receipts.get(&item.address).and_then(|it| it.observed.as_ref());
@@ -87,6 +87,6 @@ pub(super) fn contacts_other_system(step: &Step, fields: &Fields) -> bool {
 
 /// Returns whether `live` is how the server shows a tuning field that was reset with `sent`.
 pub(super) fn is_reset_of(sent: &Value, live: &Value) -> bool {
-    let is_reset = *sent == json!("system") || *sent == json!("hidden") || *sent == json!([""]);
+    let is_reset = *sent == json!("system") || *sent == json!("hidden");
     is_reset && (is_empty(live) || *live == json!(0))
 }

@@ -1,5 +1,7 @@
 //! Sends the requests of one step.
 
+use std::time::Duration;
+
 use serde_json::{Value, json};
 use vaultyard_model::port::server::CallError;
 
@@ -10,6 +12,9 @@ use crate::compare::text;
 use crate::mounts::{TUNE, nest};
 use crate::plan::{Step, StepKind};
 use crate::{Address, Fields, Item, Kind, Plan, Secrets};
+
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
+const NAMESPACE_POLLS: usize = 300;
 
 /// Why a step was not completed.
 #[derive(Debug, thiserror::Error)]
@@ -112,11 +117,11 @@ impl Writer<'_> {
         let ttls = fields.iter_mut().filter(|(name, _)| name.ends_with("_ttl"));
         ttls.for_each(|(_, value)| *value = text(value).into());
         if step.operation == StepKind::Create {
-            match self.api.write(&item.address, &json!(nest(fields.clone()))).await {
-                // Only tuning sets this one.
-                Ok(response) if !fields.contains_key("config.user_lockout_config") => {
-                    return Ok(response);
-                }
+            // Only tuning sets the lockout.
+            let mut initial = fields.clone();
+            let lockout = initial.remove("config.user_lockout_config");
+            match self.api.write(&item.address, &json!(nest(initial))).await {
+                Ok(response) if lockout.is_none() => return Ok(response),
                 Ok(_) => {}
                 // A request that was repeated after a leader change may have been executed the first time.
                 Err(error) if is_path_in_use(&error) && self.has_type(item).await => {}
@@ -151,8 +156,29 @@ impl Writer<'_> {
         }
         match api.data(Operation::Delete, &address).await {
             Err(CallError::Refused { status: 405, .. }) => self.reset(item).await,
+            Err(CallError::Refused { status, mut errors })
+                if errors.iter().any(|it| it.contains("failed to revoke")) =>
+            {
+                errors.push(format!(
+                    "to give up its leases, run `bao lease revoke -force -prefix {}/`",
+                    item.name()
+                ));
+                Err(CallError::Refused { status, errors }.into())
+            }
+            Ok(_) if item.kind == Kind::Namespace => self.until_deleted(&address).await,
             result => Ok(result.map(|_| Value::Null)?),
         }
+    }
+
+    /// Waits for a namespace, which the server deletes in the background.
+    async fn until_deleted(&self, namespace: &Address) -> Result<Value, Failure> {
+        for _ in 0..NAMESPACE_POLLS {
+            if self.api.read(namespace).await?.is_none() {
+                return Ok(Value::Null);
+            }
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+        Err(Failure::NotSent("the server is still deleting it".to_owned()))
     }
 
     /// Resets the declared fields of a path that cannot be deleted, such as most configurations.

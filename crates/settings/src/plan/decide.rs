@@ -36,24 +36,7 @@ impl State<'_> {
         for item in &self.settings.items {
             decisions.steps.extend(self.declared(item, &mut decisions.warnings));
         }
-        let declared: BTreeSet<_> = self.settings.items.iter().map(|it| &it.address).collect();
-        let former = self.store.receipts.values().filter(|it| !declared.contains(&it.item.address));
-        for Receipt { item, .. } in former {
-            let class = Class::of(item, &self.live.mounts);
-            match self.undeclared(item, class, &declared) {
-                Some(operation) => decisions.steps.push(step(item, class, operation)),
-                None if class.holds_data(item.kind) => decisions.kept.push(item.address.clone()),
-                None => {}
-            }
-        }
-        for address in
-            self.settings.remove.iter().filter(|it| !self.store.receipts.contains_key(it))
-        {
-            let name = address.removal_name();
-            decisions.warnings.push(format!(
-                "`remove` names {name}, which is already deleted or was never declared; delete that entry"
-            ));
-        }
+        self.prune(&mut decisions);
         decisions
     }
 
@@ -100,7 +83,10 @@ impl State<'_> {
                 }
                 Step { changed, drifted, ..step(StepKind::Update) }
             }
-            (_, None) => step(StepKind::Create),
+            (_, None) => {
+                let is_lost = self.store.receipts.get(address).is_some_and(|it| !it.pending);
+                Step { is_lost, ..step(StepKind::Create) }
+            }
             (_, Some(live)) => {
                 let changed = self.unsatisfied(item, class, live);
                 let operation =
@@ -147,54 +133,16 @@ impl State<'_> {
         let fields = flatten(item.kind, &item.fields).into_iter();
         fields.filter(|(name, value)| !is_satisfied(name, value)).map(|(name, _)| name).collect()
     }
-
-    /// Decides about an item that is ours but no longer declared. `None` leaves it as it is.
-    fn undeclared(
-        &self,
-        item: &Item,
-        class: Class,
-        declared: &BTreeSet<&Address>,
-    ) -> Option<StepKind> {
-        let is_removed = |address: &Address| {
-            !self.options.rollback
-                && self.settings.remove.contains(address)
-                && self.store.receipts.contains_key(address)
-        };
-        let parents = parents(item, self.live);
-        let is_unreadable =
-            self.receipt(item).is_some_and(|it| !it.pending && it.observed.is_none());
-        let exists = self.live.items.contains_key(&item.address) || is_unreadable;
-        let is_kept = |parent: &Address| {
-            self.store.receipts.contains_key(parent) && !declared.contains(parent)
-        };
-        let is_stock = item.kind == Kind::Policy && item.name() == "default";
-        if item.kind == Kind::Once {
-            // The receipt stays, so that declaring the action again does not repeat it.
-            return (is_removed(&item.address) || self.receipt(item).is_none())
-                .then_some(StepKind::Forget);
-        }
-        if !exists || is_stock {
-            Some(StepKind::Forget)
-        } else if parents.iter().any(is_removed) {
-            // It is deleted with its parent, and the receipt is dropped once that has succeeded.
-            None
-        } else if class.holds_data(item.kind) {
-            is_removed(&item.address).then_some(StepKind::Delete)
-        } else {
-            // The configuration of a mount that stays may decide how long its data is kept.
-            (class != Class::Configuration || !parents.iter().any(is_kept))
-                .then_some(StepKind::Delete)
-        }
-    }
 }
 
-fn step(item: &Item, class: Class, operation: StepKind) -> Step {
+pub(super) fn step(item: &Item, class: Class, operation: StepKind) -> Step {
     Step {
         item: item.clone(),
         class,
         operation,
         changed: BTreeSet::new(),
         drifted: BTreeSet::new(),
+        is_lost: false,
     }
 }
 
@@ -206,20 +154,4 @@ pub(super) fn differing(before: &Fields, after: &Fields) -> BTreeSet<String> {
         .filter(|name| before.get(*name) != after.get(*name))
         .cloned()
         .collect()
-}
-
-/// Returns the addresses of the mount and the namespaces that contain an item.
-pub(crate) fn parents(item: &Item, live: &Live) -> Vec<Address> {
-    let mount =
-        live.mounts.find(&item.address).map(|(path, ..)| match path.path.strip_prefix("auth/") {
-            Some(name) => path.sibling(format!("{}{name}", Kind::AuthMethod.prefix())),
-            None => path.sibling(format!("{}{}", Kind::Engine.prefix(), path.path)),
-        });
-    let (mut parents, mut namespace) = (Vec::from_iter(mount), item.address.namespace.as_str());
-    while !namespace.is_empty() {
-        let (parent, name) = namespace.rsplit_once('/').unwrap_or(("", namespace));
-        parents.push(Address::new(parent, format!("{}{name}", Kind::Namespace.prefix())));
-        namespace = parent;
-    }
-    parents
 }

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::{Value, json};
 
 use super::decide::{Decisions, State, differing};
-use super::{Step, StepKind};
+use super::{Step, StepKind, parents};
 use crate::class::Class;
 use crate::mounts::{Mounts, flatten};
 use crate::receipt::is_sensitive;
@@ -59,11 +59,10 @@ fn describe(state: &State<'_>, step: &Step) -> Option<Change> {
             updated(item, *class, step.changed.union(&step.drifted).map(field).collect())
         }
     };
-    change.drift =
-        !step.drifted.is_empty() || (step.operation == StepKind::Create && recorded.is_some());
+    change.drift = !step.drifted.is_empty() || step.is_lost;
     if step.operation == StepKind::Update && receipt.is_none() {
         change.note = Some("was created outside Vaultyard, and is managed from now on".to_owned());
-    } else if step.operation == StepKind::Create && change.drift && class.holds_data(item.kind) {
+    } else if step.is_lost && class.holds_data(item.kind) {
         change.note = Some("is created again, without its former data".to_owned());
     }
     Some(change)
@@ -124,6 +123,9 @@ pub fn preview(before: &Settings, after: &Settings) -> Summary {
         before.items.iter().filter(|it| !declared.contains(&it.address) && it.kind != Kind::Once)
     {
         let class = Class::of(item, &mounts);
+        if parents(item, &mounts).iter().any(|it| after.remove.contains(it)) {
+            continue;
+        }
         if !class.holds_data(item.kind) {
             summary.changes.push(deleted(item, class));
         } else if !after.remove.contains(&item.address) {

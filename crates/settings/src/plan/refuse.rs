@@ -41,7 +41,7 @@ pub(super) fn impossible(state: &State<'_>, decisions: &mut Decisions) -> Vec<Di
                         .to_owned()
                 }
                 (true, _) => format!(
-                    "restore the value, or use another name; to delete this one with its data, list {name} in `remove`"
+                    "restore the value, or use another name; to delete this one with its data, take it out of the document and list {name} in `remove`"
                 ),
                 (false, _) => "restore the value, or use another name".to_owned(),
             };

@@ -5,6 +5,7 @@ use vaultyard_manifest::syntax::{did_you_mean, nearest};
 use super::{Schema, Schemas, catalog};
 use crate::class::Class;
 use crate::mounts::{Mounts, TUNE, flatten};
+use crate::reference::has_secret;
 use crate::{Diagnostic, Item, Kind};
 
 /// The fields of the built-in database plugins, which the server's schema does not describe.
@@ -29,6 +30,15 @@ impl Schemas {
         if known.is_empty() && item.kind != Kind::Once {
             return Vec::new();
         }
+        // The server quotes a value that it cannot parse, also in its log.
+        let is_typed =
+            |name: &str| known.get(name).is_some_and(|it| it.is_number() || it.is_boolean());
+        let exposed =
+            item.fields.iter().filter(|(name, value)| is_typed(name) && has_secret(value));
+        let message =
+            |name| format!("{name} in {} cannot be a secret: it is not a string", item.address);
+        let exposed: Vec<_> =
+            exposed.map(|(name, _)| Diagnostic::new(item.origin_of(name), message(name))).collect();
         let plugin =
             DATABASE_PLUGIN_FIELDS.split_whitespace().filter(|_| class == Class::Connection);
         let known: Vec<_> = known.keys().map(String::as_str).chain(plugin).collect();
@@ -44,7 +54,9 @@ impl Schemas {
             }
             let message = format!("unknown field {short:?} in {}", item.address);
             let hint = hint.unwrap_or_else(|| {
-                format!("run `bao path-help {}` to list the fields", item.address)
+                let generate = path.sibling(format!("{}/root/generate/internal", path.path));
+                let documented = if item.kind == Kind::Issuer { &generate } else { &item.address };
+                format!("run `bao path-help {documented}` to list the fields")
             });
             Some(Diagnostic::new(item.origin_of(name), message).hint(hint))
         };
@@ -52,6 +64,7 @@ impl Schemas {
             .keys()
             .filter_map(unknown)
             .chain(misspelt_type(item))
+            .chain(exposed)
             .collect()
     }
 }

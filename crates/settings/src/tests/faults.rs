@@ -2,8 +2,11 @@
 
 use std::time::Duration;
 
+use jiff::Timestamp;
+
 use super::fake::Server;
-use super::{ROLE, SPEC, applied, apply, plan, shown};
+use super::{ROLE, SPEC, applied, apply, plan, secrets, settings, shown};
+use crate::{Options, drift};
 
 #[tokio::test(start_paused = true)]
 async fn after_a_crash_at_any_write_the_next_apply_finishes_and_repeats_no_action() {
@@ -66,4 +69,18 @@ async fn the_receipts_of_many_items_stay_below_the_entry_limit_and_are_compacted
     assert!(plan(&server, &spec).await.unwrap().is_empty());
     apply(&server, "drift: report").await.unwrap();
     assert_eq!(server.state().objects.keys().filter(|it| it.contains("/receipts/")).count(), 1);
+}
+
+#[tokio::test]
+async fn a_deleted_item_stays_ours_if_it_cannot_be_restored() {
+    let server = applied(SPEC).await;
+    for path in [ROLE, "sys/mounts/secret"] {
+        server.state().objects.remove(path);
+    }
+    server.state().refusals.insert(ROLE.into(), vec![400; 2]);
+    let (secrets, options) = (secrets("hunter2"), Options { rollback: true, ..Options::default() });
+    let plan = crate::plan(&server, &settings(SPEC), &secrets, options).await.unwrap();
+    let error = crate::apply(&server, plan, &secrets, Timestamp::UNIX_EPOCH).await.unwrap_err();
+    assert!(error.to_string().contains("sys/mounts/secret: was deleted outside"), "{error}");
+    assert_eq!(drift::find(&server).await.unwrap().len(), 2);
 }

@@ -68,9 +68,9 @@ async fn the_example_works(home: Home, servers: &str, namespaces: Value) {
         "values": {"issuer": oidc_provider(home.address()), "postgres": postgres.address},
         "auth": {
             "kubernetes": {"paths": {"config": {"disable_local_ca_jwt": true, "kubernetes_ca_cert": rcgen::generate_simple_self_signed([]).unwrap().cert.pem()}}},
-            "jwt": {"type": "jwt", "tune": {"listing_visibility": "unauth"}, "paths": {
+            "jwt": {"type": "jwt", "tune": {"listing_visibility": "unauth", "audit_non_hmac_request_keys": ["role"]}, "paths": {
                 "config": {"jwt_validation_pubkeys": [key.public_key_pem()], "jwt_supported_algs": ["EdDSA"]},
-                "role/people": {"role_type": "jwt", "user_claim": "sub", "groups_claim": "groups", "bound_audiences": "vault"},
+                "role/people": {"role_type": "jwt", "user_claim": "sub", "groups_claim": "groups", "bound_audiences": "vault", "token_type": "service"},
             }},
         },
         "groups": {"auditors": {"alias": {"oidc": null, "jwt": "security"}}},
@@ -130,13 +130,18 @@ async fn the_example_works(home: Home, servers: &str, namespaces: Value) {
     call(admin, Method::DELETE, "sys/policies/acl/auditors", Value::Null).await;
     overlay["auth"]["jwt"]["tune"] = json!({"max_lease_ttl": 7200});
     overlay["engines"] = json!({"secret": {"paths": null}});
+    overlay["auth"]["jwt"]["paths"]["role/people"].as_object_mut().unwrap().remove("token_type");
+    let removed = usize::from(overlay["namespaces"].take() != json!({}));
+    overlay["remove"] = json!(vec!["namespaces/team"; removed]);
     write_overlay(home, &overlay);
     let plan = home.run(&["apply", "--yes"]).done();
     assert!(
-        plan.contains("1 to create, 3 to update, 1 to delete")
+        plan.contains(&format!("1 to create, 4 to update, {} to delete", 1 + 2 * removed))
             && plan.contains("group/auditors gains"),
         "{plan}"
     );
+    overlay["remove"] = json!([]);
+    write_overlay(home, &overlay);
     is_settled(&[]);
     assert_eq!(
         call(admin, Method::GET, "auth/approle/role/shop-ci", Value::Null).await["data"]["token_num_uses"],

@@ -103,6 +103,13 @@ pub(crate) async fn environment(
         }
     }
     match (command, common.target, &common.state) {
+        (Command::Up(_), Target::Local, _) if common.admin().status().await.is_ok() => {
+            let hint = format!(
+                "run `vaultyard deliver` to deploy a release, or `vaultyard --environment {name} apply` to apply the files"
+            );
+            Err(Failure::text(Kind::Failed, format!("cannot start {name}: it is already running"))
+                .hint(hint))
+        }
         (Command::Up(up), Target::Local, Some(state)) => Err(exec_up(common, state, up)),
         _ => Ok(()),
     }

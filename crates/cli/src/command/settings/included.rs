@@ -1,12 +1,13 @@
 //! The settings that a cluster's document lists, as part of `check`, `up`, `plan` and `apply`.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use serde_json::json;
 use vaultyard_admin::{ClusterAdmin, Plan};
 use vaultyard_model::Cluster;
 use vaultyard_model::cluster::SettingsSpec;
-use vaultyard_runtime::failure::{Failure, Kind, bad_input, failed};
+use vaultyard_runtime::failure::{Failure, Kind, bad_input};
 use vaultyard_runtime::progress::Progress;
 use vaultyard_settings::{Options, Secrets, Settings, Summary, preview};
 
@@ -28,7 +29,12 @@ pub(crate) async fn of(
     if cluster.settings.files.is_empty() {
         return Ok(None);
     }
-    let Some(file) = common.location().file(file).await? else { return Ok(None) };
+    let Some(file) = common.location().file(file).await? else {
+        super::warn(&[
+            "spec.settings is left out, because the cluster's stored document is used; pass --environment NAME for an environment of a pipeline, or else --file",
+        ]);
+        return Ok(None);
+    };
     load(
         &cluster.settings,
         common.base_directory.as_deref().or(file.parent()).unwrap_or(Path::new("")),
@@ -80,7 +86,8 @@ impl Included {
             false => preview(&Settings::default(), &self.settings),
         };
         plan.text = format!("{}\n\n{summary}", plan.text.trim_end());
-        plan.fingerprint = json!({"cluster": plan.fingerprint, "settings": serde_json::to_value(&summary).map_err(failed)?});
+        let changes: BTreeMap<_, _> = summary.changes.iter().map(|it| (&it.path, it)).collect();
+        plan.fingerprint = json!({"cluster": plan.fingerprint, "settings": changes});
         Ok(summary)
     }
 
@@ -101,8 +108,7 @@ impl Included {
             }
             None => {}
             Some(confirmed) => {
-                let listed: std::collections::BTreeSet<_> =
-                    confirmed.changes.iter().map(|it| &it.path).collect();
+                let listed: BTreeSet<_> = confirmed.changes.iter().map(|it| &it.path).collect();
                 if let Some(change) =
                     plan.summary.changes.iter().find(|it| !listed.contains(&it.path))
                 {

@@ -1,0 +1,109 @@
+//! Turns what the server returns into fields that can be declared.
+
+use serde_json::{Value, json};
+
+use crate::class::Class;
+use crate::compare::{is_empty, satisfies};
+use crate::mounts::{TUNE, flatten, nest};
+use crate::observe::Live;
+use crate::receipt::{Receipt, Store, is_sensitive};
+use crate::schema::Schemas;
+use crate::{Address, Fields, Item, Kind};
+
+/// Returns a managed item as it was declared, which keeps its references to secrets, with the changes made since.
+pub(super) fn as_declared(receipt: &Receipt, live: &Live, store: &Store) -> Option<Item> {
+    let Receipt { item, observed, .. } = receipt;
+    let Some(current) = live.items.get(&item.address) else {
+        return (observed.is_none()
+            && receipt.mount.as_deref() == live.mounts.accessor_of(&item.address))
+        .then(|| item.clone());
+    };
+    let (mut fields, class) = (flatten(item.kind, &item.fields), Class::of(item, &live.mounts));
+    for name in receipt.drifted(current, &store.key) {
+        let value = current.get(&name).filter(|it| !is_sensitive(item, class, &name, it));
+        fields.extend(value.map(|it| (name, live.unresolve(&item.address.namespace, it))));
+    }
+    Some(Item::new(
+        item.address.clone(),
+        item.kind,
+        if item.mount_path().is_some() { nest(fields) } else { fields },
+    ))
+}
+
+/// Returns the fields that recreate an item, or `None` if it does not exist or needs no declaration.
+pub(super) fn declarable(
+    item: &Item,
+    live: &Live,
+    schemas: &Schemas,
+    warnings: &mut Vec<String>,
+) -> Option<Fields> {
+    let (address, class) = (&item.address, Class::of(item, &live.mounts));
+    let (current, schema) = (live.items.get(address)?, schemas.fields(item, &live.mounts));
+    let deprecated = schemas.deprecated(item, &live.mounts);
+    let is_external = current.get("type") == Some(&json!("external"));
+    if address.path.starts_with("identity/entity/")
+        && !address.path.contains("/entity_")
+        && current.get("aliases").is_some_and(|it| !is_empty(it))
+    {
+        warnings.push(format!("the aliases of {address} are not exported; they stay as they are"));
+    }
+    let mut fields = Fields::new();
+    for (name, value) in current {
+        let is_declarable = match (item.kind, name.as_str()) {
+            (Kind::Policy, name) => name == "policy",
+            (Kind::GroupAlias, name) => name == "name" || name == "mount_accessor",
+            (Kind::Group, "member_entity_ids") => !is_external,
+            (Kind::AuthMethod | Kind::Engine, name) if name.starts_with("options.") => true,
+            (_, "id" | "name") => false,
+            (_, name) => {
+                (schema.contains_key(name) || class == Class::Connection)
+                    && !deprecated.iter().any(|it| it == name)
+            }
+        };
+        let default = schema.get(name).unwrap_or(&Value::Null);
+        let is_unset = is_empty(value) && (is_empty(default) || item.mount_path().is_some())
+            || (*value == json!(0) && default == "system");
+        if !is_declarable
+            || is_derived(class, name, value)
+            || is_unset
+            || (satisfies(default, value) && name != "type")
+        {
+            continue;
+        }
+        if name == "allowed_client_ids" && *value != json!(["*"]) {
+            warnings
+                .push(format!("{name} of {address} has IDs that are valid only in this cluster"));
+        }
+        if is_sensitive(item, class, name, value) {
+            warnings.push(format!("{name} of {address} is a secret; declare it as $(secret NAME)"));
+        } else {
+            fields.insert(name.clone(), live.unresolve(&address.namespace, value));
+        }
+    }
+    let name = address.path.rsplit('/').next().unwrap_or_default();
+    // The server creates these itself. A login creates an entity, which matters only if it has policies.
+    let is_stock = (address.path.starts_with("identity/oidc/")
+        && ["default", "allow_all"].contains(&name))
+        || (address.path.starts_with("identity/entity/")
+            && name.starts_with("entity_")
+            && !fields.contains_key("policies"))
+        || (item.kind == Kind::Path
+            && fields.is_empty()
+            && (class == Class::Configuration || address.path.contains("/config")));
+    (!is_stock).then(|| if item.mount_path().is_some() { nest(fields) } else { fields })
+}
+
+/// Returns whether the server derives a field from state that another cluster does not have, and refuses it there.
+fn is_derived(class: Class, name: &str, value: &Value) -> bool {
+    let is_provider_url = name == "issuer" && value.as_str().is_some_and(|it| it.contains("/v1/"));
+    is_provider_url || (class == Class::TransitKey && name.starts_with("min_"))
+}
+
+/// Returns the tuning of the token auth method, which cannot be declared as a mount.
+pub(super) fn token_tuning(path: &Address, mount: &Fields) -> Option<Item> {
+    let ttls = mount.iter().filter(|(name, value)| name.ends_with("_ttl") && **value != json!(0));
+    let fields: Fields = ttls
+        .map(|(name, value)| (name.trim_start_matches(TUNE).to_owned(), value.to_string().into()))
+        .collect();
+    (!fields.is_empty()).then(|| Item::new(path.sibling("sys/auth/token/tune"), Kind::Path, fields))
+}
