@@ -10,8 +10,17 @@ use crate::arguments::Arguments;
 const PAGE: &str = "../../docs/commands.md";
 const MORE: &str = "../../docs/commands-delivery.md";
 /// The commands of the second page.
-const OF_DELIVERY: [&str; 8] =
-    ["deliver", "releases", "approve", "reject", "promote", "maintenance", "history", "images"];
+const OF_DELIVERY: [&str; 9] = [
+    "deliver",
+    "releases",
+    "approve",
+    "reject",
+    "promote",
+    "maintenance",
+    "history",
+    "settings",
+    "images",
+];
 
 #[test]
 fn the_pages_about_the_commands_are_fresh() {
@@ -20,10 +29,10 @@ fn the_pages_about_the_commands_are_fresh() {
     let generated =
         "This page is generated from the help texts that `vaultyard COMMAND --help` prints.";
     let mut page = format!(
-        "# Commands\n\n{generated} The commands for releases and images are on a [separate page](commands-delivery.md).\n"
+        "# Commands\n\n{generated} The commands for releases, settings and images are on a [separate page](commands-delivery.md).\n"
     );
     let mut more = format!(
-        "# Commands for releases and images\n\n{generated} The options of every command are on the [first page](commands.md).\n"
+        "# Commands for releases, settings and images\n\n{generated} The options of every command are on the [first page](commands.md).\n"
     );
     page += "\n## Options of every command\n\n";
     add_options(&all, |option| option.is_global_set(), &mut page);
@@ -88,8 +97,8 @@ fn add_options(command: &Command, wanted: impl Fn(&Arg) -> bool, page: &mut Stri
     for option in options {
         let help = option.get_long_help().or(option.get_help()).map(ToString::to_string);
         let mut help = help.unwrap_or_default().replace('\n', " ").replace('|', "\\|");
-        let defaults: Vec<_> =
-            option.get_default_values().iter().map(|it| it.to_string_lossy()).collect();
+        let defaults = option.get_default_values().iter().filter(|it| !it.is_empty());
+        let defaults: Vec<_> = defaults.map(|it| it.to_string_lossy()).collect();
         if !defaults.is_empty() && option.get_action().takes_values() {
             write!(help, " [default: {}]", defaults.join(", ")).unwrap();
         }
