@@ -12,7 +12,7 @@ const OF_VAULT_THERE: &str = "kubernetes-versions-of-vault";
 const OF_NAMES: &str = "kubernetes-names";
 /// The benchmark that compares against grype.
 const OF_SCANS: &str = "image-scan";
-/// The benchmark that compares against OpenTofu.
+/// The prefix of the benchmarks that compare against OpenTofu.
 const OF_SETTINGS: &str = "settings";
 
 /// Runs the named benchmarks, or by default all that need no Kubernetes. `--quick` is passed through.
@@ -38,7 +38,7 @@ fn on_this_machine(options: &[&str]) -> Result<(), String> {
     if is_all || options.contains(&OF_VAULT) {
         parts::vault::build()?;
     }
-    let needs_opentofu = is_all || options.contains(&OF_SETTINGS);
+    let needs_opentofu = is_all || options.iter().any(|name| name.starts_with(OF_SETTINGS));
     let opentofu = needs_opentofu.then(parts::opentofu::fetch).transpose()?;
     let vaultyard = built(&["--package", "vaultyard-cli", "--bin", "vaultyard"])?;
     let proxy = built(&["--package", "vaultyard-proxy", "--example", "standalone"])?;

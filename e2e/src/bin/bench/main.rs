@@ -68,7 +68,7 @@ struct Bench {
     run: fn(Effort) -> Report,
 }
 
-const BENCHES: [Bench; 28] = [
+const BENCHES: [Bench; 29] = [
     Bench { name: "cold-up", run: cold_up::run },
     Bench { name: "restart", run: restart::run },
     Bench { name: "proxy", run: proxy::run },
@@ -80,6 +80,7 @@ const BENCHES: [Bench; 28] = [
     Bench { name: "versions-of-vault", run: versions::vault_servers },
     Bench { name: "delivery", run: delivery::run },
     Bench { name: "settings", run: settings::run },
+    Bench { name: "settings-large", run: settings::large },
     Bench { name: "snapshots", run: snapshots::run },
     Bench { name: "planner", run: planner::run },
     Bench { name: "memory", run: memory::run },

@@ -26,17 +26,24 @@ struct Run {
 }
 
 pub(crate) fn run(effort: Effort) -> Report {
-    let sizes: &[_] = effort.choose(&[(500, 3), (5_000, 1)], &[(20, 1)]);
-    let rows = sizes.iter().flat_map(|&(policies, rounds)| compare(Workload { policies }, rounds));
+    report(effort.choose(500, 20), effort.choose(3, 1))
+}
+
+/// Runs ten times the usual size, which takes OpenTofu several minutes.
+pub(crate) fn large(effort: Effort) -> Report {
+    report(effort.choose(5_000, 200), 1)
+}
+
+fn report(policies: usize, rounds: usize) -> Report {
     Report {
         against: "OpenTofu",
-        rows: rows.collect(),
+        rows: compare(Workload { policies }, rounds),
         notes: vec![format!(
-            "There are 2 AppRoles for every 5 policies, and a KV mount for every 10. Medians of 3 runs with 500 \
-             policies, and one run with 5,000. Each first apply has a new one-server cluster. OpenTofu 1.11.5 runs \
-             with version 5.9.0 of the Vault provider, whose CPU time and memory are included. Requests are counted \
-             in the server's audit log; logins and token operations do not count as writes. Plain writes use \
-             {PLAIN_WRITERS} connections."
+            "There are 2 AppRoles for every 5 policies, and a KV mount for every 10. Runs: {rounds}, of which the \
+             median is shown. Each first apply has a new one-server cluster. OpenTofu 1.11.5 runs with version 5.9.0 \
+             of the Vault provider, whose CPU time and memory are included. Requests are counted in the server's \
+             audit log; logins and token operations do not count as writes. Plain writes use {PLAIN_WRITERS} \
+             connections."
         )],
     }
 }
