@@ -5,6 +5,7 @@ mod delivery;
 mod dns;
 mod help;
 pub(crate) mod images;
+mod init;
 mod keys;
 pub(crate) mod settings;
 mod snapshots;
@@ -24,6 +25,7 @@ pub(crate) use delivery::{
     ReleasesCommand, Rollback, Signature,
 };
 pub(crate) use dns::{Dns, DnsCommand, DnsNaming, DnsOwnership, DnsPlan, DnsPolicy};
+pub(crate) use init::{Init, Platform};
 pub(crate) use keys::{Keys, TakeOver};
 pub(crate) use snapshots::{Import, Snapshot};
 
@@ -132,6 +134,8 @@ Examples:
     Upgrade(Upgrade),
     /// Return to the previous document, if that is safe
     Rollback(Rollback),
+    /// Write a repository with a pipeline, checks and settings
+    Init(Init),
     /// Create a release from the current files and deploy it through the pipeline
     Deliver(Deliver),
     /// Show which release runs where, and what the newest one is waiting for

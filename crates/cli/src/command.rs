@@ -15,6 +15,7 @@ mod explain;
 #[cfg(feature = "fault-injection")]
 mod fault_points;
 mod images;
+mod init;
 mod keys;
 mod login;
 mod logs;
@@ -66,6 +67,7 @@ pub(crate) fn run(arguments: Arguments) -> Result<ExitCode, Failure> {
             None if back.restore => wait(apply::rollback::with_restore(common, &back)),
             None => wait(apply::rollback::run(common, &back.change)),
         },
+        (Command::Init(init), _) => init::run(common, &init),
         (Command::Deliver(deliver), _) => wait(delivery::deliver::run(common, &deliver)),
         (Command::Releases(releases), _) => wait(delivery::releases::run(common, &releases)),
         (Command::Approve(approve), _) => wait(delivery::approve::approve(common, &approve)),

@@ -10,7 +10,8 @@ use crate::arguments::Arguments;
 const PAGE: &str = "../../docs/commands.md";
 const MORE: &str = "../../docs/commands-delivery.md";
 /// The commands of the second page.
-const OF_DELIVERY: [&str; 9] = [
+const OF_DELIVERY: [&str; 10] = [
+    "init",
     "deliver",
     "releases",
     "approve",

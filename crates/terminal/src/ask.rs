@@ -1,4 +1,4 @@
-//! Confirmation prompts for irreversible actions.
+//! Prompts, most of which confirm an irreversible action.
 
 use std::io::{IsTerminal, Write};
 
@@ -51,7 +51,7 @@ pub fn approve_without_snapshot() -> Result<(), Failure> {
 }
 
 /// Prints the question and returns the user's answer.
-fn typed(question: &str) -> Result<String, Failure> {
+pub fn typed(question: &str) -> Result<String, Failure> {
     eprint!("{question}");
     std::io::stderr().flush().map_err(cannot("write to", "the terminal"))?;
     let mut line = String::new();

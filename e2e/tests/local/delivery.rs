@@ -32,22 +32,6 @@ spec:
 /// The status that the last check expects for a request without a token.
 pub(crate) const REFUSED: &str = "403";
 
-/// Settings with the user of a check, who must not read other secrets.
-const SETTINGS: &str = "\
-apiVersion: vaultyard.dev/v1alpha1
-kind: VaultSettings
-metadata: {name: vault}
-spec:
-  engines: {secret: {type: kv-v2}}
-  policies: {smoke: {secret/smoke/*: write}}
-  auth:
-    userpass:
-      type: userpass
-      paths:
-        users/smoke: {password: $(secret smoke), token_policies: [smoke]}
-  access: [{to: read secret/data/hello, only: []}]
-";
-
 /// Returns a home with the documents of a pipeline and one approver.
 pub(crate) fn written() -> Home {
     let home = Home::new();
@@ -84,15 +68,26 @@ pub(crate) fn declare(home: &Home, version: &str, refused: &str) {
     let _ = home.write("checks.yaml", &checks);
 }
 
-/// Declares this version, with `settings.yaml` and a check that logs in as its user.
-fn declare_with_settings(home: &Home, version: &str) {
-    declare(home, version, REFUSED);
-    let line = r#"umask 077; echo smoke-password > password
-        echo "  settings: [settings.yaml]" >> vaultyard.yaml
-        echo "  settingsSecrets: {smoke: {file: $PWD/password}}" >> vaultyard.yaml
-        login="{userpass: {user: smoke, passwordFile: $PWD/password}}"
-        echo "  - {name: a user writes, login: $login, keyValue: {path: smoke/test}}" >> checks.yaml"#;
+/// Returns a home with the files that `init` writes for version 2.7.1 and one approver.
+fn initialised() -> Home {
+    let home = Home::new();
+    for version in ["2.7.1", "2.7.2"] {
+        home.has_fetched(version);
+    }
+    write_approvers(&["bob"], |name, text| home.write(name, text));
+    let line = "cut -d ' ' -f 2- approvers > bob.pub && rm approvers
+        vaultyard init --server-version 2.7.1 --approver bob@example.com=bob.pub";
     let _ = home.shell(line).done();
+    // One server is enough here, and is replaced sooner.
+    edit(&home, "production.yaml", "replicas: 3", "replicas: 1");
+    home
+}
+
+#[track_caller]
+fn edit(home: &Home, file: &str, from: &str, to: &str) {
+    let text = fs::read_to_string(home.folder().join(file)).unwrap();
+    assert!(text.contains(from), "{text}");
+    let _ = home.write(file, &text.replace(from, to));
 }
 
 pub(crate) fn deliver(home: &Home) -> Said {
@@ -135,15 +130,13 @@ fn kill_while_production_changes(home: &Home) {
 
 #[test]
 fn a_version_change_reaches_production_through_a_rehearsal() {
-    let home = written();
-    let _ = home.write("settings.yaml", SETTINGS);
-    declare_with_settings(&home, "2.7.1");
+    let home = initialised();
     let waits = deliver(&home);
     assert_eq!(waits.code, Some(5), "{waits:#?}");
     let (first, done) = delivery_state(&waits);
     assert_eq!(done, [true, true, false]);
     let plan = home.run(&["releases", "show", &first]).done();
-    assert!(plan.contains("auth/userpass/users/smoke gains"), "{plan}");
+    assert!(plan.contains("auth/userpass/users/checks gains"), "{plan}");
     approve(&home, &first);
     let arrived = deliver(&home);
     assert_eq!(
@@ -155,19 +148,16 @@ fn a_version_change_reaches_production_through_a_rehearsal() {
     let by_hand = home.run(&["--state", &state, "upgrade", "--to", "2.7.2", "--yes"]);
     assert_eq!(by_hand.code, Some(5), "{by_hand:#?}");
     let _ = home.run(&["plan", "--environment", "production", "--detailed-exitcode"]).done();
-    let _ = in_production(&home, "bao kv put secret/hello name=world; bao policy delete smoke");
+    let _ = in_production(&home, "bao kv put secret/hello name=world; bao policy delete checks");
 
-    let _ = home.write("settings.yaml", &SETTINGS.replace("secret/smoke/*", "secret/*"));
+    edit(&home, "settings.yaml", "secret/checks/*", "secret/*");
     let widened = deliver(&home);
-    assert!(
-        widened.code == Some(2) && widened.stderr.contains("settings.yaml:12:"),
-        "{widened:#?}"
-    );
-    let _ = home.write("settings.yaml", SETTINGS);
+    assert!(widened.code == Some(2) && widened.stderr.contains("settings.yaml:"), "{widened:#?}");
+    edit(&home, "settings.yaml", "{secret/*", "{secret/checks/*");
 
-    declare_with_settings(&home, "2.7.2");
+    edit(&home, "vaultyard.yaml", "2.7.1", "2.7.2");
     let waits = deliver(&home);
-    assert!(waits.stderr.contains("production: drift in sys/policies/acl/smoke"), "{waits:#?}");
+    assert!(waits.stderr.contains("production: drift in sys/policies/acl/checks"), "{waits:#?}");
     let (second, done) = delivery_state(&waits);
     assert_eq!((waits.code, done), (Some(5), vec![true, true, false]), "{waits:#?}");
     assert!(!home.state().join("rehearsal").exists(), "the copy was destroyed");
@@ -189,7 +179,7 @@ fn a_version_change_reaches_production_through_a_rehearsal() {
     assert!(in_production(&home, "bao kv get -field=name secret/hello").contains("world"));
 
     // An approval is single-use: redeploying the first release needs a new one.
-    declare_with_settings(&home, "2.7.1");
+    edit(&home, "vaultyard.yaml", "2.7.2", "2.7.1");
     let waits = deliver(&home);
     assert_eq!((waits.code, delivery_state(&waits)), (Some(5), (first, vec![true, true, false])));
 

@@ -12,7 +12,7 @@ const GROUPS: [(&str, &[&str]); 6] = [
     ),
     (
         "Delivery commands",
-        &["deliver", "releases", "approve", "reject", "promote", "maintenance", "history"],
+        &["init", "deliver", "releases", "approve", "reject", "promote", "maintenance", "history"],
     ),
     ("Troubleshooting commands", &["why", "logs"]),
     (

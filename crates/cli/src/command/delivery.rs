@@ -2,7 +2,7 @@
 
 pub(super) mod approve;
 pub(super) mod deliver;
-mod git;
+pub(super) mod git;
 pub(super) mod history;
 mod plan;
 pub(super) mod releases;

@@ -12,7 +12,7 @@ use vaultyard_delivery::source::{Ancestry, Commit, Source};
 use vaultyard_pipeline::{Checkout, PipelineFiles, Since};
 
 /// Returns the output of a Git command, or `None` if it fails or Git is not installed.
-pub(super) fn output(directory: &Path, words: &[&str], files: &[PathBuf]) -> Option<String> {
+pub(crate) fn output(directory: &Path, words: &[&str], files: &[PathBuf]) -> Option<String> {
     let mut git = Command::new("git");
     git.args(["--no-optional-locks", "--literal-pathspecs", "-c", "log.showSignature=false", "-C"]);
     git.arg(directory).args(words).args((!files.is_empty()).then_some("--")).args(files);

@@ -28,7 +28,8 @@ pub(crate) async fn environment(
             rollback.environment = Some(name.to_owned());
             return Ok(());
         }
-        Command::Deliver(_)
+        Command::Init(_)
+        | Command::Deliver(_)
         | Command::Promote(_)
         | Command::Maintenance(_)
         | Command::Rollback(_)

@@ -1,0 +1,112 @@
+//! The formats of the flags, and the prompts for those that are missing.
+
+use vaultyard_model::DnsName;
+use vaultyard_model::cluster::GoogleName;
+use vaultyard_registry::ImageName;
+use vaultyard_runtime::failure::{Failure, Kind};
+
+/// Asks the user a question. It is `None` without a terminal.
+pub(super) type Prompt<'a> = Option<&'a dyn Fn(&str) -> Result<String, Failure>>;
+
+/// A flag with a text value.
+pub(super) struct Flag {
+    pub(super) name: &'static str,
+    /// Describes the value, in prompts and errors.
+    expected: &'static str,
+    is_valid: fn(&str) -> bool,
+}
+
+pub(super) const PROJECT: Flag = Flag {
+    name: "--project",
+    expected: "the ID of the Google Cloud project, such as my-project",
+    is_valid: |text| (6..=30).contains(&text.len()) && GoogleName::new(text).is_some(),
+};
+pub(super) const REGION: Flag = Flag {
+    name: "--region",
+    expected: "the region, such as europe-west1",
+    // A zone ends with a letter.
+    is_valid: |text| {
+        GoogleName::new(text).is_some()
+            && text.contains('-')
+            && text.ends_with(|last: char| last.is_ascii_digit())
+    },
+};
+pub(super) const DOMAIN: Flag = Flag {
+    name: "--domain",
+    expected: "the domain of the Cloud DNS zone, such as example.com",
+    is_valid: is_domain,
+};
+pub(super) const EMAIL: Flag = Flag {
+    name: "--email",
+    expected: "the contact address for Let's Encrypt, such as ops@example.com",
+    is_valid: is_email,
+};
+pub(super) const MANAGED_ZONE: Flag = Flag {
+    name: "--managed-zone",
+    expected: "the name of the zone in Cloud DNS, such as example-com",
+    is_valid: |text| GoogleName::new(text).is_some(),
+};
+pub(super) const IMAGE: Flag = Flag {
+    name: "--image",
+    expected: "Vaultyard's image, as REPOSITORY@sha256:DIGEST",
+    is_valid: is_pinned_image,
+};
+pub(super) const SERVER_IMAGE: Flag = Flag {
+    name: "--server-image",
+    expected: "the OpenBao image, as REPOSITORY@sha256:DIGEST",
+    is_valid: is_pinned_image,
+};
+
+impl Flag {
+    pub(super) fn validate(&self, text: &str) -> Result<(), Failure> {
+        if (self.is_valid)(text) {
+            return Ok(());
+        }
+        let what = format!("cannot use {text:?} for {}: expected {}", self.name, self.expected);
+        Err(Failure::text(Kind::BadInput, what))
+    }
+
+    /// Returns the given value, or asks until the answer is valid. An empty answer gives up.
+    pub(super) fn require(
+        &self,
+        given: Option<&str>,
+        prompt: Prompt<'_>,
+    ) -> Result<String, Failure> {
+        if let Some(text) = given {
+            return Ok(text.to_owned());
+        }
+        let missing = || {
+            Failure::text(
+                Kind::BadInput,
+                format!("cannot write the files: {} is missing", self.name),
+            )
+            .hint(format!("pass {} with {}", self.name, self.expected))
+        };
+        let prompt = prompt.ok_or_else(missing)?;
+        let mut question = format!("Enter {}: ", self.expected);
+        loop {
+            match prompt(&question)? {
+                answer if answer.is_empty() => return Err(missing()),
+                answer if (self.is_valid)(&answer) => return Ok(answer),
+                answer => question = format!("{answer:?} is not valid. Enter {}: ", self.expected),
+            }
+        }
+    }
+}
+
+fn is_domain(text: &str) -> bool {
+    DnsName::new(text).is_ok_and(|name| name.as_str().contains('.'))
+}
+
+/// Accepts the common addresses, which have no special meaning in an allowed signers file.
+pub(super) fn is_email(text: &str) -> bool {
+    text.split_once('@').is_some_and(|(user, domain)| {
+        user.starts_with(|first: char| first.is_ascii_alphanumeric())
+            && user.chars().all(|it| it.is_ascii_alphanumeric() || ".+-_'".contains(it))
+            && is_domain(&domain.to_ascii_lowercase())
+    })
+}
+
+fn is_pinned_image(text: &str) -> bool {
+    text.contains("@sha256:") && matches!(text.parse(), Ok(ImageName::Registry(_)))
+}

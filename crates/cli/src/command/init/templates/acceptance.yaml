@@ -1,0 +1,4 @@
+# Merged into vaultyard.yaml for acceptance.
+spec:
+  servers:
+    replicas: 1
