@@ -265,6 +265,7 @@ pub(crate) fn programs_for_tests() -> Result<(), String> {
     cert_manager::fetch()?;
     external_dns::fetch()?;
     clouds::fetch()?;
+    opentofu::for_tests()?;
     plugins::fetch()?;
     EARLIER.iter().try_for_each(|earlier| earlier.fetch().map(drop))?;
     openbao().map(drop)

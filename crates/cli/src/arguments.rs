@@ -251,12 +251,16 @@ On Kubernetes, the servers' volumes and the unseal keys are kept unless you pass
         #[arg(long)]
         recursive: bool,
     },
-    /// Print a systemd unit, or the objects for Kubernetes
+    /// Print a systemd unit, the objects for Kubernetes, or cloud prerequisites
     #[command(after_help = "\
 Examples:
   vaultyard render -f /etc/vaultyard/vault.yaml
   vaultyard render --prerequisites terraform -f vaultyard.yaml
+  vaultyard render --prerequisites terraform --cluster -f pipeline.yaml
   vaultyard render --target kubernetes -f vaultyard.yaml > all.yaml
+
+In a directory with a pipeline, the Google Cloud prerequisites cover all its environments, unless \
+--file or --environment selects one.
 
 All clusters share the CRDs. Apply them first:
   vaultyard render --definition | kubectl apply --server-side -f -
@@ -520,10 +524,13 @@ pub(crate) struct Render {
     pub(crate) template: bool,
     #[command(flatten)]
     pub(crate) images: Images,
-    /// Print what an administrator must create beforehand: cloud buckets, keys and identities, or
+    /// Print what an administrator must create beforehand: Google Cloud resources and roles, or
     /// cluster-scoped Kubernetes objects
     #[arg(long, value_enum, value_name = "TOOL", help_heading = KUBERNETES)]
     pub(crate) prerequisites: Option<Tool>,
+    /// Include a regional GKE cluster and its network in the Google Cloud prerequisites
+    #[arg(long, requires = "prerequisites", conflicts_with_all = ["template", "definition"], help_heading = KUBERNETES)]
+    pub(crate) cluster: bool,
     /// Print the `VaultCluster` and `VaultSettings` CRDs and their roles. Apply them first, once for
     /// all clusters. Deleting a CRD deletes all its objects
     #[arg(long, conflicts_with_all = ["file", "prerequisites"], help_heading = KUBERNETES)]

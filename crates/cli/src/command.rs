@@ -45,7 +45,9 @@ pub(crate) fn run(arguments: Arguments) -> Result<ExitCode, Failure> {
     use Target::{Kubernetes, Local};
 
     let Arguments { mut common, mut command } = arguments;
-    if let Some(name) = common.environment.clone() {
+    if let Some(name) = common.environment.clone()
+        && !render::reads_pipeline(&common, &command)
+    {
         wait(delivery::select::environment(&mut common, &mut command, &name))?;
     }
     let common = &common;

@@ -20,9 +20,13 @@ pub(crate) fn document(
     let Some(Rehearsal { of, .. }) = rehearsal_of(pipeline, environment) else {
         return written(release, environment).cloned();
     };
-    let original = written(release, of)?;
-    let namespace = format!("{}-{environment}", namespace(original));
-    Ok(rehearsal::declared(original.clone(), &namespace, declared(release, of)?.asked_seal()))
+    Ok(copy(written(release, of)?, &declared(release, of)?, environment))
+}
+
+/// Returns the document of a rehearsal, given the original's as written and as parsed.
+pub(crate) fn copy(written: &Value, original: &Cluster, rehearsal: &ClusterName) -> Value {
+    let namespace = format!("{}-{rehearsal}", namespace(written));
+    rehearsal::declared(written.clone(), &namespace, original.asked_seal())
 }
 
 /// Parses the document of a permanent environment.

@@ -5,12 +5,13 @@ mod settings;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+use serde_json::Value;
 use vaultyard_delivery::approvers::Approvers;
 use vaultyard_delivery::canonical::Digest;
 use vaultyard_delivery::release::{Content, FORMAT, Images, Policy, Release};
 use vaultyard_manifest::{Encoding, Findings, Target, Verification};
-use vaultyard_model::ClusterName;
 use vaultyard_model::pipeline::{Approvals, Environment, Pipeline, Rehearsal};
+use vaultyard_model::{Cluster, ClusterName};
 use vaultyard_runtime::error::RuntimeError;
 use vaultyard_runtime::failure::{Failure, bad_input};
 use vaultyard_settings::Diagnostic;
@@ -135,21 +136,8 @@ fn content(
     target: Target,
     settings: &mut SettingsFiles,
 ) -> Result<Content, Failure> {
+    let (document, cluster) = merged(file, pipeline, environment, target)?;
     let base = beside(file, &pipeline.base);
-    let bytes = read(&base)?;
-    let overlay = environment.overlay.as_deref().map(|overlay| beside(file, overlay));
-    let overlay = overlay.map(|it| read(&it).map(|bytes| (it.display().to_string(), bytes)));
-    let overlay = overlay.transpose()?;
-    let overlay = overlay.as_ref().map(|(name, bytes)| (name.as_str(), bytes.as_slice()));
-    let merged =
-        vaultyard_manifest::overlaid((&base.display().to_string(), &bytes), overlay, target);
-    let mut document = merged.map_err(wrong)?.document;
-    if let Some(namespace) = environment.kubernetes.as_ref().and_then(|it| it.namespace.as_ref()) {
-        document["metadata"]["namespace"] = namespace.as_str().into();
-    }
-    let cluster =
-        vaultyard_manifest::parse(environment.name.as_str(), document.to_string(), target)
-            .map_err(wrong)?;
     let files = match target {
         Target::Local => executables::of_servers(&cluster),
         Target::Kubernetes => BTreeMap::new(),
@@ -167,6 +155,31 @@ fn content(
         renamed_from: environment.renamed_from.as_ref().map(ToString::to_string),
         ..Content::default()
     })
+}
+
+/// Returns the base document with a permanent environment's overlay and namespace, as written and as parsed.
+pub(crate) fn merged(
+    file: &Path,
+    pipeline: &Pipeline,
+    environment: &Environment,
+    target: Target,
+) -> Result<(Value, Cluster), Failure> {
+    let base = beside(file, &pipeline.base);
+    let bytes = read(&base)?;
+    let overlay = environment.overlay.as_deref().map(|overlay| beside(file, overlay));
+    let overlay = overlay.map(|it| read(&it).map(|bytes| (it.display().to_string(), bytes)));
+    let overlay = overlay.transpose()?;
+    let overlay = overlay.as_ref().map(|(name, bytes)| (name.as_str(), bytes.as_slice()));
+    let merged =
+        vaultyard_manifest::overlaid((&base.display().to_string(), &bytes), overlay, target);
+    let mut document = merged.map_err(wrong)?.document;
+    if let Some(namespace) = environment.kubernetes.as_ref().and_then(|it| it.namespace.as_ref()) {
+        document["metadata"]["namespace"] = namespace.as_str().into();
+    }
+    let cluster =
+        vaultyard_manifest::parse(environment.name.as_str(), document.to_string(), target)
+            .map_err(wrong)?;
+    Ok((document, cluster))
 }
 
 fn can_be_copied(pipeline: &Pipeline, release: &Release) -> Result<(), Failure> {
@@ -227,6 +240,6 @@ fn text(file: &Path) -> Result<String, Failure> {
     text.ok_or_else(|| bad_input(PipelineError::Unreadable { file: file.to_owned(), why }))
 }
 
-fn wrong(findings: Findings) -> Failure {
+pub(crate) fn wrong(findings: Findings) -> Failure {
     bad_input(RuntimeError::Document(findings))
 }

@@ -1,11 +1,18 @@
-//! Renders the Google Cloud resources that a document needs before `up`, as a shell script or for Terraform: addresses,
-//! policies, buckets, keys, and the permissions of the servers' account.
+//! Renders the Google Cloud resources and IAM grants that a document or a pipeline needs before it is deployed.
+//!
+//! `collect` derives one list from the documents. `terraform` and `gcloud` only print it.
 
+mod collect;
 mod gcloud;
-mod needs;
+mod grant;
+mod input;
+mod list;
+mod resource;
 mod terraform;
 #[cfg(test)]
 mod tests;
 
+pub use collect::{Environment, collect};
 pub use gcloud::gcloud;
+pub use list::Prerequisites;
 pub use terraform::terraform;

@@ -21,6 +21,7 @@ mod kills;
 mod misplaced_data;
 mod packages;
 mod plugins;
+mod prerequisites;
 mod proxy_load;
 mod public_certificate;
 mod rekeys;

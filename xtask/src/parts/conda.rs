@@ -23,12 +23,10 @@ const ORIGIN: &str = "origin";
 /// machine has no `micromamba` or another architecture.
 pub(crate) fn install(name: &str, packages: &[Package]) -> Result<Option<PathBuf>, String> {
     let prefix = folder().join("conda").join(name);
-    let origin: String = packages.iter().map(|package| format!("{}\n", package.sha256)).collect();
-    if std::fs::read_to_string(prefix.join(ORIGIN)).is_ok_and(|noted| noted == origin) {
+    if is_installed(name, packages) {
         return Ok(Some(prefix.join("bin")));
     }
-    let has_micromamba = shell::output(Command::new("micromamba").arg("--version")).is_ok();
-    if !has_micromamba || std::env::consts::ARCH != "x86_64" {
+    if !can_install() {
         return Ok(None);
     }
     eprintln!("fetching {name} from conda-forge");
@@ -47,6 +45,22 @@ pub(crate) fn install(name: &str, packages: &[Package]) -> Result<Option<PathBuf
             return Err(format!("cannot use {name} {version}: its SHA-256 is not {sha256}"));
         }
     }
-    write(&prefix.join(ORIGIN), origin)?;
+    write(&prefix.join(ORIGIN), origin(packages))?;
     Ok(Some(prefix.join("bin")))
+}
+
+/// Returns whether exactly these packages are installed under this name.
+pub(super) fn is_installed(name: &str, packages: &[Package]) -> bool {
+    let noted = std::fs::read_to_string(folder().join("conda").join(name).join(ORIGIN));
+    noted.is_ok_and(|noted| noted == origin(packages))
+}
+
+/// Returns whether this machine has `micromamba` and the packages' architecture.
+pub(super) fn can_install() -> bool {
+    std::env::consts::ARCH == "x86_64"
+        && shell::output(Command::new("micromamba").arg("--version")).is_ok()
+}
+
+fn origin(packages: &[Package]) -> String {
+    packages.iter().map(|package| format!("{}\n", package.sha256)).collect()
 }

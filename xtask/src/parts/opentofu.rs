@@ -1,27 +1,47 @@
-//! OpenTofu and its Vault provider, against which `vaultyard settings` is measured.
+//! OpenTofu, with the providers that `vaultyard settings` is measured against and that validate the rendered
+//! prerequisites.
 
 use std::path::PathBuf;
 
 use crate::parts::conda::{self, Package};
 
-const PACKAGES: [Package; 2] = [
-    Package {
-        name: "opentofu",
-        version: "1.11.5",
-        build: "ha770c72_0",
-        sha256: "e960bb0f76a530a78c50a36f9e4cbfc69c64dcf2162382a1d250afa7f8dca27b",
-    },
-    Package {
-        name: "terraform-provider-vault",
-        version: "5.9.0",
-        build: "h520bb56_0",
-        sha256: "e7844b3844a106293a3a47739adf9be63091d2ce1821f63e844c5a3698cf4e4e",
-    },
-];
+const OPENTOFU: Package = Package {
+    name: "opentofu",
+    version: "1.11.5",
+    build: "ha770c72_0",
+    sha256: "e960bb0f76a530a78c50a36f9e4cbfc69c64dcf2162382a1d250afa7f8dca27b",
+};
+const VAULT: Package = Package {
+    name: "terraform-provider-vault",
+    version: "5.9.0",
+    build: "h520bb56_0",
+    sha256: "e7844b3844a106293a3a47739adf9be63091d2ce1821f63e844c5a3698cf4e4e",
+};
+const GOOGLE: Package = Package {
+    name: "terraform-provider-google",
+    version: "7.33.0",
+    build: "h520bb56_0",
+    sha256: "d24a275c1af2fceca4ec73173a7dd86726eb3bf6303c2ba982dc18bb0b80bd35",
+};
 
-/// Installs both, and returns the directory that contains `bin` and `plugins`.
+const WITH_GOOGLE: &str = "opentofu-google";
+const UNAVAILABLE: &str = "cannot install OpenTofu: it requires micromamba and x86-64";
+
+/// Installs OpenTofu and its Vault provider, and returns the directory that contains `bin` and `plugins`.
 pub(crate) fn fetch() -> Result<PathBuf, String> {
-    let programs = conda::install("opentofu", &PACKAGES)?;
+    let programs = conda::install("opentofu", &[OPENTOFU, VAULT])?;
     let prefix = programs.and_then(|programs| Some(programs.parent()?.to_owned()));
-    prefix.ok_or_else(|| "cannot install OpenTofu: it requires micromamba and x86-64".to_owned())
+    prefix.ok_or_else(|| UNAVAILABLE.to_owned())
+}
+
+/// Installs OpenTofu and its Google provider, if this machine can.
+pub(crate) fn for_tests() -> Result<(), String> {
+    conda::install(WITH_GOOGLE, &[OPENTOFU, GOOGLE]).map(drop)
+}
+
+/// Returns the reason if [`for_tests`] cannot provide them.
+pub(crate) fn unavailable() -> Option<String> {
+    let is_available =
+        conda::is_installed(WITH_GOOGLE, &[OPENTOFU, GOOGLE]) || conda::can_install();
+    (!is_available).then(|| UNAVAILABLE.to_owned())
 }

@@ -3,6 +3,7 @@
 use std::fmt;
 use std::process::Command;
 
+use crate::parts::opentofu;
 use crate::parts::tools::{TOOLS, Tests};
 use crate::shell;
 
@@ -11,6 +12,8 @@ const MOUNTING: Tests = &[
     ("e2e/local", "disk::"),
     ("e2e/local", "rollout_troubles::no_server_is_touched_while_the_disk_of_another_is_full"),
 ];
+/// The test that runs OpenTofu.
+const WITH_OPENTOFU: Tests = &[("e2e/local", "prerequisites::opentofu_accepts")];
 /// The tests on the test cluster.
 pub(super) const ON_KUBERNETES: Tests =
     &[("target-kubernetes/real_cluster", ""), ("e2e/kubernetes", "")];
@@ -26,6 +29,9 @@ impl Omissions {
         if !can_mount() {
             omissions
                 .add("cannot mount a tmpfs: run as root, with CAP_SYS_ADMIN".to_owned(), MOUNTING);
+        }
+        if let Some(reason) = opentofu::unavailable() {
+            omissions.add(reason, WITH_OPENTOFU);
         }
         for tool in &TOOLS {
             if let Some(reason) = tool.unavailable() {
@@ -84,7 +90,8 @@ mod tests {
     /// A renamed test would otherwise fail only on machines that lack its requirement.
     #[test]
     fn every_listed_test_exists() {
-        let lists = TOOLS.iter().map(|tool| tool.tests).chain([MOUNTING, ON_KUBERNETES]);
+        let lists =
+            TOOLS.iter().map(|tool| tool.tests).chain([MOUNTING, WITH_OPENTOFU, ON_KUBERNETES]);
         for (binary, prefix) in lists.flatten() {
             let (package, target) = binary.split_once('/').unwrap();
             let parent = shell::root().join(if package == "e2e" { "" } else { "crates" });

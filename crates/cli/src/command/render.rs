@@ -1,5 +1,6 @@
 //! `vaultyard render`
 
+mod cloud;
 mod kubernetes;
 
 use std::path::{Path, PathBuf};
@@ -7,12 +8,19 @@ use std::process::ExitCode;
 
 use vaultyard_daemon as local;
 use vaultyard_model::ClusterName;
+use vaultyard_render::prerequisites::{gcloud, terraform};
 use vaultyard_render::{Unit, systemd_template, systemd_unit};
 use vaultyard_runtime::failure::{Failure, Kind, cannot};
 use vaultyard_runtime::system;
 
-use crate::arguments::{Common, Render, Target};
+use crate::arguments::{Command, Common, Render, Target, Tool};
 use crate::output;
+
+/// Returns whether the command reads `--environment` from the pipeline's files alone. Selecting an environment opens
+/// the pipeline's bucket, which is one of the prerequisites.
+pub(super) fn reads_pipeline(common: &Common, command: &Command) -> bool {
+    matches!(command, Command::Render(it) if cloud::pipeline_file(common, it).is_some())
+}
 
 pub(super) fn run(
     common: &Common,
@@ -30,7 +38,16 @@ fn text(common: &Common, target: Target, arguments: &Render) -> Result<String, F
         return kubernetes::definition();
     }
     if let Some(tool) = arguments.prerequisites {
-        return kubernetes::prerequisites(common, file, &arguments.images, tool);
+        return match tool {
+            Tool::Gcloud => Ok(gcloud(&cloud::prerequisites(common, arguments)?)),
+            Tool::Terraform => Ok(terraform(&cloud::prerequisites(common, arguments)?)),
+            Tool::Kubernetes if arguments.cluster => {
+                let what = "cannot render a GKE cluster as Kubernetes objects";
+                Err(Failure::text(Kind::BadInput, what)
+                    .hint("omit --cluster, or pass --prerequisites terraform or gcloud"))
+            }
+            Tool::Kubernetes => kubernetes::prerequisites(common, file, &arguments.images),
+        };
     }
     if target == Target::Kubernetes {
         return kubernetes::objects(common, file, &arguments.images);

@@ -1,11 +1,18 @@
 #!/bin/sh
-# Google Cloud resources that the cluster vault/vault needs before `vaultyard up`. This script is idempotent.
-# By hand: Cloud Armor: the security policy office-only, with the rules you want.
+# The Google Cloud prerequisites of the cluster vault/vault.
 # By hand: A proxy-only subnet in the region, in the network of the nodes.
-set -eu
-: "${PROJECT:?the id of the project that GKE runs in}"
-: "${REGION:?the region of the cluster}"
-: "${SUBNET:?the subnet of the nodes}"
+# By hand: Cloud Armor: the security policy office-only, with the rules you want.
+# This script is idempotent.
+set -euf
+FILE=$(mktemp)
+trap 'rm -f "$FILE"' EXIT
+
+: "${PROJECT:?The ID of the project that GKE runs in}"
+: "${REGION:?The region of the cluster}"
+: "${SUBNET:?The subnet of the nodes}"
+
+gcloud services enable --project="$PROJECT" \
+  compute.googleapis.com
 
 gcloud compute addresses describe vault-address --project="$PROJECT" --region="$REGION" >/dev/null 2>&1 ||
   gcloud compute addresses create vault-address --project="$PROJECT" --region="$REGION" --subnet="$SUBNET" --purpose=SHARED_LOADBALANCER_VIP

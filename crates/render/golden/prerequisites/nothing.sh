@@ -1,1 +1,1 @@
-# The cluster vault/vault has no Google Cloud prerequisites.
+# No cloud prerequisites were found for the cluster vault/vault.

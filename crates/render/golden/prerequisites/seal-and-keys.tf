@@ -1,8 +1,56 @@
-# Google Cloud resources that the cluster vault/vault needs before `vaultyard up`.
+# The Google Cloud prerequisites of the cluster vault/vault.
+# By hand: A GKE cluster with Workload Identity, before anything else; or pass --cluster.
+
+terraform {
+  required_providers {
+    google = { source = "hashicorp/google", version = ">= 6.0" }
+  }
+}
 
 variable "project" {
-  description = "The id of the project that GKE runs in."
-  type = string
+  description = "The ID of the project that GKE runs in."
+  type        = string
+}
+
+resource "google_project_service" "container" {
+  project            = var.project
+  service            = "container.googleapis.com"
+  disable_on_destroy = false
+}
+
+resource "google_project_service" "cloudkms_p" {
+  project            = "p"
+  service            = "cloudkms.googleapis.com"
+  disable_on_destroy = false
+}
+
+resource "google_kms_key_ring" "keys" {
+  name       = "r"
+  project    = "p"
+  location   = "europe-west4"
+  depends_on = [google_project_service.cloudkms_p]
+}
+
+resource "google_kms_crypto_key" "keys" {
+  name            = "keys"
+  key_ring        = google_kms_key_ring.keys.id
+  purpose         = "ENCRYPT_DECRYPT"
+  rotation_period = "7776000s"
+  depends_on      = [google_project_service.cloudkms_p]
+  lifecycle {
+    prevent_destroy = true
+  }
+}
+
+resource "google_kms_crypto_key" "seal" {
+  name            = "seal"
+  key_ring        = google_kms_key_ring.keys.id
+  purpose         = "ENCRYPT_DECRYPT"
+  rotation_period = "7776000s"
+  depends_on      = [google_project_service.cloudkms_p]
+  lifecycle {
+    prevent_destroy = true
+  }
 }
 
 data "google_project" "gke" {
@@ -10,47 +58,23 @@ data "google_project" "gke" {
 }
 
 locals {
-  servers = "principal://iam.googleapis.com/projects/${data.google_project.gke.number}/locations/global/workloadIdentityPools/${var.project}.svc.id.goog/subject/ns/vault/sa/vault"
-}
-
-resource "google_kms_key_ring" "keys" {
-  name = "r"
-  project = "p"
-  location = "europe-west4"
-}
-
-resource "google_kms_crypto_key" "keys" {
-  name = "keys"
-  key_ring = google_kms_key_ring.keys.id
-  purpose = "ENCRYPT_DECRYPT"
-  lifecycle {
-    prevent_destroy = true
-  }
+  workloads = "principal://iam.googleapis.com/projects/${data.google_project.gke.number}/locations/global/workloadIdentityPools/${var.project}.svc.id.goog/subject"
 }
 
 resource "google_kms_crypto_key_iam_member" "servers" {
   crypto_key_id = google_kms_crypto_key.keys.id
-  role = "roles/cloudkms.cryptoKeyEncrypterDecrypter"
-  member = local.servers
-}
-
-resource "google_kms_crypto_key" "seal" {
-  name = "seal"
-  key_ring = google_kms_key_ring.keys.id
-  purpose = "ENCRYPT_DECRYPT"
-  lifecycle {
-    prevent_destroy = true
-  }
+  role          = "roles/cloudkms.cryptoKeyEncrypterDecrypter"
+  member        = "${local.workloads}/ns/vault/sa/vault"
 }
 
 resource "google_kms_crypto_key_iam_member" "seal" {
   crypto_key_id = google_kms_crypto_key.seal.id
-  role = "roles/cloudkms.cryptoKeyEncrypterDecrypter"
-  member = local.servers
+  role          = "roles/cloudkms.cryptoKeyEncrypterDecrypter"
+  member        = "${local.workloads}/ns/vault/sa/vault"
 }
 
 resource "google_kms_crypto_key_iam_member" "seal_read" {
   crypto_key_id = google_kms_crypto_key.seal.id
-  role = "roles/cloudkms.viewer"
-  member = local.servers
+  role          = "roles/cloudkms.viewer"
+  member        = "${local.workloads}/ns/vault/sa/vault"
 }

@@ -1,32 +1,50 @@
 #!/bin/sh
-# Google Cloud resources that the cluster vault/vault needs before `vaultyard up`. This script is idempotent.
-set -eu
-: "${PROJECT:?the id of the project that GKE runs in}"
-: "${REGION:?the region of the cluster}"
-NUMBER=$(gcloud projects describe "$PROJECT" --format='value(projectNumber)')
-# The servers' ServiceAccount, authenticated by GKE Workload Identity.
-MEMBER="principal://iam.googleapis.com/projects/$NUMBER/locations/global/workloadIdentityPools/$PROJECT.svc.id.goog/subject/ns/vault/sa/vault"
+# The Google Cloud prerequisites of the cluster vault/vault.
+# By hand: A GKE cluster with Workload Identity, before anything else; or pass --cluster.
+# This script is idempotent.
+set -euf
+FILE=$(mktemp)
+trap 'rm -f "$FILE"' EXIT
+
+: "${PROJECT:?The ID of the project that GKE runs in}"
+: "${REGION:?The region of the cluster}"
+
+gcloud services enable --project="$PROJECT" \
+  container.googleapis.com storage.googleapis.com
+gcloud services enable --project=keys-project \
+  cloudkms.googleapis.com
 
 gcloud storage buckets describe gs://example-vault-keys --project="$PROJECT" >/dev/null 2>&1 ||
   gcloud storage buckets create gs://example-vault-keys --project="$PROJECT" --location="$REGION" --uniform-bucket-level-access --public-access-prevention
-gcloud storage buckets update gs://example-vault-keys --versioning --soft-delete-duration=90d
-gcloud storage buckets add-iam-policy-binding gs://example-vault-keys \
-  --member="$MEMBER" --role=roles/storage.objectCreator --condition=None
-gcloud storage buckets add-iam-policy-binding gs://example-vault-keys \
-  --member="$MEMBER" --role=roles/storage.objectViewer --condition=None
-# Probes are the only objects that may be deleted.
-gcloud storage buckets add-iam-policy-binding gs://example-vault-keys \
-  --member="$MEMBER" --role=roles/storage.objectUser \
-  --condition='title=probes-of-the-key-store,expression=resource.name.startsWith("projects/_/buckets/example-vault-keys/objects/clusters/vault/probe-")'
-
-# Snapshots are deleted when there are enough newer ones.
-gcloud storage buckets add-iam-policy-binding gs://example-vault-keys \
-  --member="$MEMBER" --role=roles/storage.objectUser \
-  --condition='title=snapshots,expression=resource.name.startsWith("projects/_/buckets/example-vault-keys/objects/vault/snapshots/")'
+echo '{"rule":[{"action":{"type":"Delete"},"condition":{"isLive":false,"daysSinceNoncurrentTime":30,"matchesPrefix":["clusters/vault/probe-"]}},{"action":{"type":"Delete"},"condition":{"isLive":false,"daysSinceNoncurrentTime":30,"matchesPrefix":["vault/snapshots/"]}}]}' >"$FILE"
+gcloud storage buckets update gs://example-vault-keys --soft-delete-duration=90d --versioning --lifecycle-file="$FILE"
 
 gcloud kms keyrings describe vault --project=keys-project --location=europe-west4 >/dev/null 2>&1 ||
   gcloud kms keyrings create vault --project=keys-project --location=europe-west4
+
 gcloud kms keys describe unseal --project=keys-project --location=europe-west4 --keyring=vault >/dev/null 2>&1 ||
   gcloud kms keys create unseal --project=keys-project --location=europe-west4 --keyring=vault --purpose=encryption
+period=$(gcloud kms keys describe unseal --project=keys-project --location=europe-west4 --keyring=vault --format='value(rotationPeriod)')
+[ -n "$period" ] ||
+  gcloud kms keys update unseal --project=keys-project --location=europe-west4 --keyring=vault \
+    --rotation-period=90d --next-rotation-time=+P90D
+
+NUMBER=$(gcloud projects describe "$PROJECT" --format='value(projectNumber)')
+WORKLOADS="principal://iam.googleapis.com/projects/$NUMBER/locations/global/workloadIdentityPools/$PROJECT.svc.id.goog/subject"
+
+gcloud storage buckets add-iam-policy-binding gs://example-vault-keys \
+  --member="$WORKLOADS/ns/vault/sa/vault" --role=roles/storage.objectCreator --condition=None
+
+gcloud storage buckets add-iam-policy-binding gs://example-vault-keys \
+  --member="$WORKLOADS/ns/vault/sa/vault" --role=roles/storage.objectViewer --condition=None
+
+gcloud storage buckets add-iam-policy-binding gs://example-vault-keys \
+  --member="$WORKLOADS/ns/vault/sa/vault" --role=roles/storage.objectUser \
+  --condition='title=probes-of-the-key-store,expression=resource.name.startsWith("projects/_/buckets/example-vault-keys/objects/clusters/vault/probe-")'
+
+gcloud storage buckets add-iam-policy-binding gs://example-vault-keys \
+  --member="$WORKLOADS/ns/vault/sa/vault" --role=roles/storage.objectUser \
+  --condition='title=snapshots,expression=resource.name.startsWith("projects/_/buckets/example-vault-keys/objects/vault/snapshots/")'
+
 gcloud kms keys add-iam-policy-binding unseal --project=keys-project --location=europe-west4 --keyring=vault \
-  --member="$MEMBER" --role=roles/cloudkms.cryptoKeyEncrypterDecrypter --condition=None
+  --member="$WORKLOADS/ns/vault/sa/vault" --role=roles/cloudkms.cryptoKeyEncrypterDecrypter --condition=None

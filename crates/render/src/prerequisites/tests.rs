@@ -1,111 +1,139 @@
 //! Tests of the output for each kind of prerequisite.
 
-use std::collections::BTreeMap;
-use std::path::Path;
-use std::process::Command;
+mod cases;
+mod references;
+mod script;
+
+use std::collections::BTreeSet;
 
 use vaultyard_model::Cluster;
 use vaultyard_model::cluster::{
-    Bucket, Encryption, Front, FrontTls, GoogleKey, GoogleLoadBalancer, GoogleName, ObjectName,
-    Prefix, RouteKind, Store,
+    AwsKey, AwsRegion, Checksum, Encryption, GoogleKey, ImageReference, Plugin, PluginKind,
+    PluginName, PluginSource,
 };
 
+use self::cases::{acting_as, keys_at_google, published, sealed, snapshots_at_google};
 use super::*;
 use crate::sample;
 
-mod references;
-
-fn front(way: RouteKind, tls: FrontTls) -> Cluster {
-    let name = |text: &str| GoogleName::new(text);
-    let mut cluster = sample::cluster(3);
-    let google = Some(GoogleLoadBalancer {
-        static_address: name("vault-address"),
-        ssl_policy: name("modern"),
-        security_policy: name("office-only"),
-        connection_draining: None,
-    });
-    cluster.ingress.front = Some(Front { way, tls, annotations: BTreeMap::new(), google });
-    cluster
+fn both(cluster: Cluster) -> [String; 2] {
+    let all = cases::document(cluster, false);
+    [gcloud(&all), terraform(&all)]
 }
 
-fn keys_at_google(mut cluster: Cluster) -> Cluster {
-    let key = "projects/keys-project/locations/europe-west4/keyRings/vault/cryptoKeys/unseal";
-    cluster.keys.encryption = Encryption::GoogleKms { key: GoogleKey::new(key).unwrap() };
-    cluster.keys.store = Store::GoogleStorage {
-        bucket: Bucket::new("example-vault-keys").unwrap(),
-        prefix: Prefix::new("clusters/vault").unwrap(),
-    };
-    cluster
+/// Returns the labels of the grants that start with this text. Each names the member, the role and the target.
+fn grants<'a>(all: &'a Prerequisites, member: &str) -> Vec<&'a str> {
+    all.grants.iter().filter_map(|(label, _)| label.strip_prefix(member)).collect()
 }
 
-/// Stores the snapshots in this Google bucket.
-fn snapshots_at_google(mut cluster: Cluster, bucket: &str) -> Cluster {
-    cluster.snapshots.store = Store::GoogleStorage {
-        bucket: Bucket::new(bucket).unwrap(),
-        prefix: Prefix::for_snapshots(&cluster.name),
-    };
-    cluster
-}
-
-fn acting_as(account: &str) -> Cluster {
-    let mut cluster = keys_at_google(sample::cluster(3));
-    let annotation = ("iam.gke.io/gcp-service-account".to_owned(), account.to_owned());
-    cluster.servers.account_annotations = [annotation].into();
-    cluster
-}
-
-/// The servers share a bucket, and their keys are in another one.
-fn data_at_google() -> Cluster {
-    let mut cluster = keys_at_google(sample::cluster(3));
-    cluster.servers.bucket = Bucket::new("example-vault-data");
-    cluster
-}
-
-/// A cluster with a Cloud KMS seal, optionally in the same key ring as the key that encrypts the recovery keys.
-fn sealed(keys_in_its_ring: bool) -> Cluster {
-    let mut cluster = vaultyard_testkit::matrix::sealed_by_google();
-    if keys_in_its_ring {
-        let key = GoogleKey::new("projects/p/locations/europe-west4/keyRings/r/cryptoKeys/keys");
-        cluster.keys.encryption = Encryption::GoogleKms { key: key.unwrap() };
-    }
-    cluster
-}
-
-fn matrix() -> [(&'static str, Cluster); 11] {
-    let class = |text: &str| ObjectName::new(text).unwrap();
-    let gateway = |text: &str| RouteKind::Gateway { class: class(text) };
-    let shared = FrontTls::PreShared(vec![GoogleName::new("vault-2026").unwrap()]);
-    let own = FrontTls::OwnCertificate;
-    [
-        ("global", keys_at_google(front(RouteKind::Ingress { class: class("gce") }, shared))),
-        ("internal", front(gateway("gke-l7-rilb"), own.clone())),
-        ("regional", front(gateway("gke-l7-regional-external-managed"), own)),
-        ("keys", keys_at_google(sample::cluster(3))),
-        ("keys-as", acting_as("vault@p-1.iam.gserviceaccount.com")),
-        ("snapshots", snapshots_at_google(sample::cluster(3), "example-vault-snapshots")),
-        (
-            "snapshots-beside-keys",
-            snapshots_at_google(keys_at_google(sample::cluster(3)), "example-vault-keys"),
-        ),
-        ("data", data_at_google()),
-        ("seal", sealed(false)),
-        ("seal-and-keys", sealed(true)),
-        ("nothing", sample::cluster(3)),
-    ]
+fn addresses(all: &Prerequisites) -> BTreeSet<String> {
+    let text = terraform(all);
+    let heads =
+        text.lines().filter_map(|it| it.strip_prefix("resource \"google_")?.strip_suffix("\" {"));
+    heads.map(|head| head.replace("\" \"", ".")).collect()
 }
 
 #[test]
 fn prerequisites_match_the_golden_files() {
-    for (name, cluster) in matrix() {
-        sample::golden(&format!("prerequisites/{name}.sh"), &gcloud(&cluster));
-        sample::golden(&format!("prerequisites/{name}.tf"), &terraform(&cluster));
+    for (name, all) in cases::all() {
+        sample::golden(&format!("prerequisites/{name}.sh"), &gcloud(&all));
+        sample::golden(&format!("prerequisites/{name}.tf"), &terraform(&all));
     }
+}
+
+/// Users' Terraform state has these addresses, and Terraform destroys a resource whose address disappears.
+#[test]
+fn the_addresses_for_one_document_are_stable() {
+    let mut cluster =
+        snapshots_at_google(acting_as("vault@p.iam.gserviceaccount.com"), "snapshots");
+    (cluster.servers.bucket, cluster.seal) =
+        (cases::data_at_google().servers.bucket, sealed(false).seal);
+    let found = addresses(&cases::document(cluster, true));
+    for (kind, labels) in [
+        ("storage_bucket", "keys snapshots data"),
+        (
+            "storage_bucket_iam_member",
+            "create read probe create_snapshots read_snapshots snapshot data",
+        ),
+        ("kms_key_ring", "keys seal"),
+        ("kms_crypto_key", "keys seal"),
+        ("kms_crypto_key_iam_member", "servers seal seal_read"),
+        ("service_account_iam_member", "servers"),
+    ] {
+        for label in labels.split(' ') {
+            assert!(found.contains(&format!("{kind}.{label}")), "{kind}.{label}: {found:#?}");
+        }
+    }
+}
+
+#[test]
+fn the_addresses_for_a_pipeline_do_not_depend_on_the_order_of_its_environments() {
+    let mut environments = cases::environments();
+    let before = addresses(&cases::pipeline(&environments));
+    environments.reverse();
+    assert_eq!(addresses(&cases::pipeline(&environments)), before);
+    for shared in ["kms_key_ring.", "artifact_registry_repository.", "storage_bucket.all-"] {
+        assert_eq!(before.iter().filter(|it| it.starts_with(shared)).count(), 1, "{shared}");
+    }
+}
+
+#[test]
+fn a_rehearsal_may_use_only_the_key_of_its_original() {
+    let all = cases::pipeline(&cases::environments());
+    let expected = ["vault_cryptoKeyEncrypterDecrypter_p_vault_production"];
+    assert_eq!(grants(&all, "production-rehearsal_"), expected);
+    assert_eq!(grants(&all, "deliverers_objectViewer_"), ["production-keys", "releases"]);
+}
+
+#[test]
+fn an_environment_reads_only_its_own_objects_in_a_shared_bucket() {
+    let all = cases::pipeline(&cases::environments());
+    let readable = grants(&all, "acceptance_vault_objectViewer_");
+    assert_eq!(readable, ["acceptance-keys", "all-snapshots_snapshots"]);
+}
+
+#[test]
+fn the_dns_role_is_on_the_zone_if_the_document_names_it() {
+    for (zone, target) in [(Some("example-com"), "example-com"), (None, "dns-project")] {
+        let all = cases::document(published(sample::cluster(3), zone), false);
+        assert_eq!(grants(&all, "vault-operations_vault-certificates-controller_admin_"), [target]);
+    }
+}
+
+#[test]
+fn the_servers_read_the_mirror_only_if_a_plugin_is_there() {
+    for (project, expected) in [("images-project", 1), ("third-party", 0)] {
+        let mut cluster = published(sample::cluster(3), None);
+        let name = ImageReference::new(&format!("europe-west4-docker.pkg.dev/{project}/vault/aws"));
+        cluster.servers.plugins.push(Plugin {
+            kind: PluginKind::Auth,
+            name: PluginName::new("aws").unwrap(),
+            version: cluster.servers.version.clone(),
+            checksum: Checksum::new(&"0".repeat(64)).unwrap(),
+            source: PluginSource::Image { name: name.unwrap(), file: None, plain_http: false },
+            arguments: Vec::new(),
+            environment: Vec::new(),
+        });
+        let all = cases::document(cluster, false);
+        assert_eq!(grants(&all, "vault_vault_reader_").len(), expected, "{project}");
+        assert_eq!(all.header().contains("third-party"), expected == 0);
+    }
+}
+
+#[test]
+fn a_key_at_aws_is_listed_as_a_prerequisite() {
+    let mut cluster = sample::cluster(3);
+    let (key, region) = (AwsKey::new("alias/vault").unwrap(), AwsRegion::new("eu-west-1").unwrap());
+    cluster.keys.encryption = Encryption::AwsKms { key, region, endpoint: None };
+    let expected = "# The prerequisites of the cluster vault/vault must be created by hand.\n\
+                    # By hand: Access to the AWS KMS key alias/vault in eu-west-1 for the ServiceAccount vault/vault.\n";
+    assert_eq!(both(cluster), [expected; 2]);
 }
 
 #[test]
 fn an_invalid_account_is_not_written_into_a_script() {
     for account in ["a@b\"; rm -rf /", "$(id)@b", "-x@b", "a b@c", "nobody"] {
-        for text in [gcloud(&acting_as(account)), terraform(&acting_as(account))] {
+        for text in both(acting_as(account)) {
             assert!(!text.contains(account) && text.contains("principal://"), "{text}");
         }
     }
@@ -115,10 +143,10 @@ fn an_invalid_account_is_not_written_into_a_script() {
 #[test]
 fn only_probes_and_snapshots_may_be_deleted() {
     let keys = keys_at_google(sample::cluster(3));
-    let both = snapshots_at_google(keys.clone(), "example-vault-keys");
+    let beside = snapshots_at_google(keys.clone(), "example-vault-keys");
     let apart = snapshots_at_google(keys.clone(), "example-vault-snapshots");
-    for (cluster, folders) in [(keys, 1), (both, 2), (apart, 2)] {
-        for text in [gcloud(&cluster), terraform(&cluster)] {
+    for (cluster, folders) in [(keys, 1), (beside, 2), (apart, 2)] {
+        for text in both(cluster) {
             let probes = text.matches("example-vault-keys/objects/clusters/vault/probe-").count();
             assert_eq!(probes, 1, "{text}");
             assert_eq!(text.matches("storage.objectUser").count(), folders, "{text}");
@@ -130,7 +158,7 @@ fn only_probes_and_snapshots_may_be_deleted() {
 #[test]
 fn permission_to_delete_snapshots_does_not_cover_keys() {
     let cluster = snapshots_at_google(keys_at_google(sample::cluster(3)), "example-vault-keys");
-    for text in [gcloud(&cluster), terraform(&cluster)] {
+    for text in both(cluster) {
         let conditions = text.matches("example-vault-keys/objects/vault/snapshots/").count();
         assert_eq!(conditions, 1, "{text}");
     }
@@ -141,50 +169,8 @@ fn a_seal_that_shares_the_encryption_key_may_also_view_it() {
     let mut cluster = sealed(false);
     let key = GoogleKey::new("projects/p/locations/europe-west4/keyRings/r/cryptoKeys/seal");
     cluster.keys.encryption = Encryption::GoogleKms { key: key.unwrap() };
-    for text in [gcloud(&cluster), terraform(&cluster)] {
+    for text in both(cluster) {
         assert_eq!(text.matches("roles/cloudkms.viewer").count(), 1, "{text}");
         assert_eq!(text.matches("cryptoKeyEncrypterDecrypter").count(), 1, "{text}");
-    }
-}
-
-/// A fake `gcloud` that remembers what it has created, and logs one line per call.
-const GCLOUD: &str = r#"
-gcloud() {
-  printf '%s ' "$@" | tr '\n' ' ' >> "$CALLS"; echo >> "$CALLS"
-  case "$*" in
-    "projects describe "*) echo 123456 ;;
-    *" describe "*) grep -q "^$(echo "$*" | sed 's/ describe / create /; s/ --.*//') " "$CALLS" ;;
-  esac
-}
-"#;
-
-/// Runs the script in this directory, stopping at the first failure, and returns its `gcloud` calls.
-fn calls(folder: &Path, script: &str) -> Vec<String> {
-    let file = folder.join("calls");
-    let read = || std::fs::read_to_string(&file).unwrap_or_default();
-    let before = read().lines().count();
-    let environment = [("PROJECT", "shop"), ("REGION", "europe-west4"), ("SUBNET", "nodes")];
-    let mut shell = Command::new("sh");
-    shell.arg("-c").arg(format!("{GCLOUD}{script}")).env("CALLS", &file).envs(environment);
-    let ran = shell.output().unwrap();
-    assert!(ran.status.success(), "{}\n{script}", String::from_utf8_lossy(&ran.stderr));
-    read().lines().skip(before).map(str::to_owned).collect()
-}
-
-/// The script is idempotent: existing resources are not created again.
-#[test]
-fn the_printed_script_runs_to_completion_twice() {
-    for (name, cluster) in matrix() {
-        let (folder, script) = (tempfile::tempdir().unwrap(), gcloud(&cluster));
-        let created = |calls: &[String]| {
-            calls.iter().filter(|call| call.contains(" create ")).cloned().collect::<Vec<_>>()
-        };
-        let first = calls(folder.path(), &script);
-        let second = calls(folder.path(), &script);
-        assert_eq!(first.is_empty(), name == "nothing", "{name}: {first:#?}");
-        assert_eq!(created(&second), Vec::<String>::new(), "{name}");
-        for call in first.iter().chain(&second) {
-            assert!(!call.contains('$') && !call.contains("  "), "{name}: {call:?}");
-        }
     }
 }

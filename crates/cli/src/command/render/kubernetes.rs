@@ -1,4 +1,4 @@
-//! `vaultyard render --target kubernetes`, and cloud prerequisites.
+//! `vaultyard render --target kubernetes`
 
 use std::path::Path;
 
@@ -6,10 +6,9 @@ use serde_json::Value;
 use vaultyard_admin::kubernetes::install;
 use vaultyard_controllers::declared;
 use vaultyard_render::kubernetes::{shared, workload, yaml};
-use vaultyard_render::prerequisites::{gcloud, terraform};
 use vaultyard_runtime::failure::{Failure, failed};
 
-use crate::arguments::{Common, Images, Tool};
+use crate::arguments::{Common, Images};
 
 /// Renders all objects in the order for `kubectl apply`. They are exactly what `up` installs and the cluster controller
 /// reconciles, so applying them again changes nothing. The CRDs are excluded because all clusters share them.
@@ -33,22 +32,15 @@ pub(crate) fn definition() -> Result<String, Failure> {
     Ok(yaml(&shared(&definition)))
 }
 
-/// Renders what must exist before the cluster is started.
+/// Renders the cluster-scoped objects that must exist before the cluster is started.
 pub(crate) fn prerequisites(
     common: &Common,
     file: Option<&Path>,
     images: &Images,
-    tool: Tool,
 ) -> Result<String, Failure> {
     let document = common.kubernetes_location().document(file)?;
-    Ok(match tool {
-        Tool::Gcloud => gcloud(&document.cluster),
-        Tool::Terraform => terraform(&document.cluster),
-        Tool::Kubernetes => {
-            let mut all =
-                install::objects(&document, &vaultyard_admin::images::release(&images.options())?)?;
-            all.retain(|object| object.namespace.is_none() && !object.is_shared());
-            yaml(&all)
-        }
-    })
+    let release = vaultyard_admin::images::release(&images.options())?;
+    let mut all = install::objects(&document, &release)?;
+    all.retain(|object| object.namespace.is_none() && !object.is_shared());
+    Ok(yaml(&all))
 }

@@ -1,5 +1,5 @@
-//! Checks that the Terraform output is valid HCL and refers only to what it declares. The provider's behaviour can be
-//! tested only against Google Cloud.
+//! Checks that the Terraform output is valid HCL and refers only to what it declares. An end-to-end test also validates
+//! the golden files with OpenTofu and the provider.
 
 use std::collections::BTreeSet;
 
@@ -7,7 +7,8 @@ use hcl_edit::expr::{Expression, Traversal, TraversalOperator};
 use hcl_edit::structure::{Block, Body};
 use hcl_edit::visit::{Visit, visit_traversal};
 
-use super::{matrix, terraform};
+use super::cases;
+use crate::prerequisites::terraform;
 
 /// The references in a file, such as `var.region`, `google_kms_key_ring.keys` and `data.google_project.gke`.
 #[derive(Default)]
@@ -15,7 +16,9 @@ struct References(BTreeSet<String>);
 
 impl Visit for References {
     fn visit_traversal(&mut self, traversal: &Traversal) {
-        if let Expression::Variable(root) = &traversal.expr {
+        if let Expression::Variable(root) = &traversal.expr
+            && root.as_str() != "each"
+        {
             let names = traversal.operators.iter().map_while(|operator| match operator.value() {
                 TraversalOperator::GetAttr(name) => Some(name.as_str()),
                 _ => None,
@@ -63,8 +66,8 @@ fn mistakes(text: &str) -> Vec<String> {
 
 #[test]
 fn terraform_references_only_declared_resources() {
-    for (name, cluster) in matrix() {
-        assert_eq!(mistakes(&terraform(&cluster)), Vec::<String>::new(), "{name}");
+    for (name, all) in cases::all() {
+        assert_eq!(mistakes(&terraform(&all)), Vec::<String>::new(), "{name}");
     }
 }
 
