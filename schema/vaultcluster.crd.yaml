@@ -2381,6 +2381,24 @@ spec:
                         items:
                           type: string
                           pattern: ^/
+                      incompleteScan:
+                        description: |-
+                          What happens to an image in Google Artifact Registry if its scan by Container Analysis has failed, is unfinished or cannot be read.
+
+                          Default: warn.
+                        type: string
+                        enum:
+                        - warn
+                        - refuse
+                      scanTimeout:
+                        description: |-
+                          How long commands wait for Container Analysis to finish scanning an image.
+
+                          Default: 5m.
+
+                          From 0s to 1h.
+                        type: string
+                        pattern: ^([0-9]+(h|m|s|ms))+$
                   watch:
                     description: |-
                       Periodic checks of the running images against new advisories, using `policy` or its defaults. A controller reports the result in the `ImagesAllowed` condition and stops nothing. Ignored on one machine, where `policy` is enough.

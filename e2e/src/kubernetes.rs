@@ -39,7 +39,7 @@ pub use logs::Logs;
 pub use nodes::{Machines, Part};
 pub use other::OtherCluster;
 pub use pod::Container;
-pub use registry::{More, another_digest, image, own_image, server_image, with};
+pub use registry::{More, another_digest, image, own_image, server_image, with, with_attestation};
 pub use second::SecondCluster;
 pub use undo::Undo;
 

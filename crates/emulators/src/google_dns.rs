@@ -1,5 +1,5 @@
-//! A fake of the documented Cloud DNS API (v1: managedZones.list, resourceRecordSets.list, changes.create and .list),
-//! with atomic changes, pagination and errors in Google's format.
+//! A fake of the documented Cloud DNS API (v1: managedZones.list and .get, resourceRecordSets.list, changes.create and
+//! .list), with atomic changes, pagination and errors in Google's format.
 
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -19,6 +19,8 @@ struct State {
     changes: usize,
     /// How often all sets were read.
     reads: usize,
+    /// The only zone that the caller has a role on, if it has none on the project.
+    granted: Option<&'static str>,
 }
 
 /// A project `p` with the zones `example.test` and `sub.example.test`, public and private. All share their records.
@@ -43,6 +45,11 @@ impl FakeCloudDns {
         &self.service.url
     }
 
+    /// Limits the caller's role to one zone (<https://cloud.google.com/dns/docs/zones/iam-per-resource-zones>).
+    pub fn grant_only(&self, zone: &'static str) {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner).granted = Some(zone);
+    }
+
     /// How often all records were read.
     pub fn reads(&self) -> usize {
         self.state.lock().unwrap_or_else(PoisonError::into_inner).reads
@@ -59,8 +66,17 @@ fn answer(request: &Request<Bytes>, state: &mut State) -> HttpResponse {
         })
     };
     let zone = path.and_then(|path| path.strip_prefix('/')).and_then(|path| path.split_once('/'));
+    let name = path.and_then(|path| path.split('/').nth(1));
+    if state.granted.is_some_and(|granted| name != Some(granted)) {
+        return error(403, "PERMISSION_DENIED", "Forbidden");
+    }
     match (request.method(), path, zone) {
         (&Method::GET, Some(""), _) => json(200, &json!({"managedZones": zones()})),
+        (&Method::GET, _, None)
+            if let Some(zone) = zones().iter().find(|it| it["name"].as_str() == name) =>
+        {
+            json(200, zone)
+        }
         (&Method::GET, _, Some(("everybody" | "network", "rrsets"))) => {
             let named =
                 |set: &&Value| parameter("name").is_none_or(|name| set["name"] == name.as_str());
@@ -86,14 +102,14 @@ fn answer(request: &Request<Bytes>, state: &mut State) -> HttpResponse {
     }
 }
 
-fn zones() -> Value {
+fn zones() -> [Value; 4] {
     let zone = |name: &str, dns: &str, visibility: &str| json!({"name": name, "dnsName": dns, "visibility": visibility, "nameServers": ["ns.example.test."]});
-    json!([
+    [
         zone("parent", "test.", "public"),
         zone("everybody", "example.test.", "public"),
         zone("second", "example.test.", "private"),
         zone("network", "example.test.", "private"),
-    ])
+    ]
 }
 
 /// Applies a change. Deletions must match exactly, and additions must not exist.

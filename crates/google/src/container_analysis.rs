@@ -16,6 +16,15 @@ const NEEDS: &str = "the API containeranalysis.googleapis.com must be enabled, a
 /// A page has at most 1000 occurrences, each with a description of some kilobytes.
 const LARGEST_PAGE: usize = 32 << 20;
 
+/// A kind of record about an image.
+#[derive(Debug, Clone, Copy)]
+pub enum OccurrenceKind {
+    /// The state of its scan.
+    Discovery,
+    /// A vulnerability that the scan has found so far.
+    Vulnerability,
+}
+
 /// A Container Analysis client.
 pub struct ContainerAnalysis(Service);
 
@@ -28,18 +37,24 @@ impl ContainerAnalysis {
         Service::new(NAME, ADDRESS, endpoint, account).map(Self)
     }
 
-    /// Returns one page of an image's vulnerabilities as JSON (`projects.occurrences.list`). `page` is the page token.
+    /// Returns one page of an image's occurrences as JSON (`projects.occurrences.list`). `page` is the page token.
     /// `image` is `HOST/PROJECT/...@sha256:DIGEST`.
     ///
     /// # Errors
     /// [`KeyStorageError`], including when the project has not enabled the service.
-    pub async fn vulnerabilities(
+    pub async fn occurrences(
         &self,
+        kind: OccurrenceKind,
         image: &str,
         page: Option<&str>,
     ) -> Result<Vec<u8>, KeyStorageError> {
-        let act = format!("list the vulnerabilities of {image}");
-        let filter = format!("kind=\"VULNERABILITY\" AND resourceUrl=\"https://{image}\"");
+        let (kind, act) = match kind {
+            OccurrenceKind::Discovery => ("DISCOVERY", format!("read the scan status of {image}")),
+            OccurrenceKind::Vulnerability => {
+                ("VULNERABILITY", format!("list the vulnerabilities of {image}"))
+            }
+        };
+        let filter = format!("kind=\"{kind}\" AND resourceUrl=\"https://{image}\"");
         let mut path = format!(
             "/v1/projects/{}/occurrences?pageSize=1000&filter={}",
             encoded(&project(image)),

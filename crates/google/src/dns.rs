@@ -10,6 +10,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use async_trait::async_trait;
 use http::Method;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use vaultyard_model::cluster::{Visibility, Web};
 use vaultyard_model::port::key_storage::KeyStorageError;
@@ -97,14 +98,20 @@ impl GoogleDns {
         Ok(Self { service, choice, zone: Mutex::default(), known: Mutex::default() })
     }
 
-    async fn get<T: serde::de::DeserializeOwned>(
+    async fn get<T: DeserializeOwned>(&self, act: &str, path: &str) -> Result<T, ZoneError> {
+        self.get_with_hint(act, path, NEEDS).await
+    }
+
+    /// Reads a resource. `needs` states what the call requires.
+    async fn get_with_hint<T: DeserializeOwned>(
         &self,
         act: &str,
         path: &str,
+        needs: &str,
     ) -> Result<T, ZoneError> {
         let answer = self.service.ask(act, Method::GET, path, None).await.map_err(error)?;
         if answer.status != 200 {
-            return Err(error(self.service.refused(act, &answer, NEEDS)));
+            return Err(error(self.service.refused(act, &answer, needs)));
         }
         self.service.json(act, &answer).map_err(error)
     }

@@ -10,12 +10,13 @@ mod container_analysis;
 mod dns;
 mod hidden;
 mod kms;
+mod refusal;
 mod service;
 mod storage;
 mod takeover;
 
 pub use account::{Account, NoAccount};
-pub use container_analysis::ContainerAnalysis;
+pub use container_analysis::{ContainerAnalysis, OccurrenceKind};
 pub use dns::{GoogleDns, ZoneChoice};
 pub use kms::GoogleKms;
 pub use service::NoClient;

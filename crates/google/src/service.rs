@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use http::{HeaderMap, HeaderName, Method, header};
-use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use vaultyard_model::chain;
 use vaultyard_model::cluster::Web;
@@ -12,6 +11,7 @@ use vaultyard_model::port::key_storage::KeyStorageError;
 use zeroize::Zeroizing;
 
 use crate::Account;
+use crate::refusal::Refusal;
 
 /// The timeout for connecting, including the TLS handshake.
 const CONNECTING: Duration = Duration::from_secs(5);
@@ -19,6 +19,8 @@ const CONNECTING: Duration = Duration::from_secs(5);
 const DEADLINE: Duration = Duration::from_secs(15);
 /// The timeout for a call that transfers a chunk of a large object.
 const DEADLINE_OF_PIECE: Duration = Duration::from_secs(120);
+/// The delays before a request that exceeded a quota is repeated. They cover a burst; callers retry after that.
+const QUOTA_DELAYS: [Duration; 2] = [Duration::from_millis(500), Duration::from_millis(1500)];
 /// The maximum response size, in bytes. The largest key object holds 255 shares.
 const LARGEST_ANSWER: usize = 1024 * 1024;
 /// The initial capacity of the response buffer, so that a response with a key is never reallocated.
@@ -62,15 +64,16 @@ pub(crate) struct GoogleResponse {
     pub(crate) body: Zeroizing<Vec<u8>>,
 }
 
-#[derive(Deserialize)]
-struct Refusal {
-    error: Reason,
-}
+impl GoogleResponse {
+    /// Returns whether the request exceeded a quota or rate limit, and so was not executed.
+    fn is_over_quota(&self) -> bool {
+        self.status == 429 || self.status == 403 && Refusal::parse(&self.body).is_about_quota()
+    }
 
-#[derive(Deserialize)]
-struct Reason {
-    #[serde(default)]
-    message: String,
+    /// Returns whether the same request may succeed later.
+    pub(crate) fn is_transient(&self) -> bool {
+        matches!(self.status, 408 | 500..) || self.is_over_quota()
+    }
 }
 
 impl Service {
@@ -102,7 +105,7 @@ impl Service {
         self.call(Call { act, method, path, headers: &[], body, piece: 0 }).await
     }
 
-    /// Sends a request and reads the response.
+    /// Sends a request and reads the response. Repeats it while it exceeds a quota.
     pub(crate) async fn call(&self, call: Call<'_>) -> Result<GoogleResponse, KeyStorageError> {
         let Call { act, method, path, headers, body, piece } = call;
         let sent = body.as_ref().map_or(0, |body| body.bytes.len());
@@ -118,6 +121,23 @@ impl Service {
         if let Some(Body { kind, bytes }) = body {
             request = request.header(header::CONTENT_TYPE, kind).body(Bytes::from_owner(bytes));
         }
+        for delay in QUOTA_DELAYS {
+            let Some(attempt) = request.try_clone() else { break };
+            let response = self.send(act, attempt, piece).await?;
+            if !response.is_over_quota() {
+                return Ok(response);
+            }
+            tokio::time::sleep(delay).await;
+        }
+        self.send(act, request, piece).await
+    }
+
+    async fn send(
+        &self,
+        act: &str,
+        request: reqwest::RequestBuilder,
+        piece: usize,
+    ) -> Result<GoogleResponse, KeyStorageError> {
         let failed = |error: reqwest::Error| {
             let error = error.without_url();
             KeyStorageError::Retryable(format!("{} cannot {act}: {}", self.name, chain(&error)))
@@ -141,14 +161,17 @@ impl Service {
         answer: &GoogleResponse,
         needs: &str,
     ) -> KeyStorageError {
-        let said = match serde_json::from_slice::<Refusal>(&answer.body) {
-            Ok(Refusal { error: Reason { message } }) if !message.is_empty() => message,
-            _ => "no reason given".to_owned(),
-        };
-        let text = format!("{} cannot {act}: HTTP {}: {said}", self.name, answer.status);
-        match answer.status {
-            408 | 429 | 500.. => KeyStorageError::Retryable(text),
-            _ => KeyStorageError::Fatal(format!("{text}; {needs}")),
+        let message = Refusal::parse(&answer.body).message.filter(|it| !it.is_empty());
+        let message = message.as_deref().unwrap_or("no reason given");
+        let text = format!("{} cannot {act}: HTTP {}: {message}", self.name, answer.status);
+        if answer.is_over_quota() {
+            KeyStorageError::Retryable(format!(
+                "{text}; if this persists, raise the project's quota"
+            ))
+        } else if answer.is_transient() {
+            KeyStorageError::Retryable(text)
+        } else {
+            KeyStorageError::Fatal(format!("{text}; {needs}"))
         }
     }
 

@@ -176,13 +176,17 @@ impl GoogleStorage {
         answer: &GoogleResponse,
     ) -> Result<(), KeyStorageError> {
         let refused = Err(self.service.refused(act, answer, NEEDS));
-        if answer.status != 403 {
+        if answer.status != 403 || answer.is_transient() {
             return refused;
         }
         let look = format!("read the metadata of gs://{}/{place}", self.bucket);
         let path = self.object_path(place) + "?fields=generation";
         let seen = self.service.ask(&look, Method::GET, &path, None).await?;
-        if seen.status == 200 { Ok(()) } else { refused }
+        match seen.status {
+            200 => Ok(()),
+            _ if seen.is_transient() => Err(self.service.refused(&look, &seen, NEEDS)),
+            _ => refused,
+        }
     }
 
     /// Returns the retryable error for two concurrent creates of one object.

@@ -10,7 +10,7 @@ mod emulator;
 mod key;
 #[path = "cloud/names.rs"]
 mod names;
+#[path = "cloud/quotas.rs"]
+mod quotas;
 #[path = "cloud/takeover.rs"]
 mod takeover;
-#[path = "cloud/vulnerabilities.rs"]
-mod vulnerabilities;

@@ -1,6 +1,8 @@
 //! Converts Google Container Analysis results into findings, and merges them with ours. No I/O: the caller queries
 //! `projects.occurrences.list` with `kind="VULNERABILITY"`.
 
+mod discovery;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Deserialize;
@@ -10,6 +12,8 @@ use crate::finding::Finding;
 use crate::inventory::{Ecosystem, Package};
 use crate::json::{self, NoJson};
 use vaultyard_registry::digest::Digest;
+
+pub use discovery::{ScanGap, ScanState};
 
 /// A page has at most 1000 occurrences, each with a description of some kilobytes.
 const LARGEST: usize = 32 << 20;

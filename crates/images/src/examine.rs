@@ -150,9 +150,7 @@ pub async fn examine_all(image: &Image) -> Result<Vec<Examined>, ExamineError> {
         return Ok(vec![examine_one(&image.store, (found, bytes)).await?]);
     };
     let mut all = Vec::new();
-    // Entries without a real platform are attestations, not images.
-    let is_image = |it: &&Descriptor| it.platform.as_ref().is_some_and(|it| it.os != "unknown");
-    for listed in index.manifests.iter().filter(is_image) {
+    for (listed, _) in index.images() {
         all.push(examine_one(&image.store, image.store.manifest(&listed.digest).await?).await?);
     }
     Ok(all)

@@ -5,8 +5,9 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use jiff::Timestamp;
-use vaultyard_model::cluster::{AllowedVulnerability, ImagePolicy, Severity};
+use vaultyard_model::cluster::{AllowedVulnerability, ImagePolicy, IncompleteScan, Severity};
 
+use crate::container_analysis::ScanGap;
 use crate::finding::Finding;
 use crate::inventory::{Ecosystem, Inventory};
 use crate::vex::{Statement, Status};
@@ -109,6 +110,11 @@ pub enum Refusal {
         /// The maximum age.
         limit: Duration,
     },
+    /// Container Analysis has no result for it, and the policy requires one.
+    ScanIncomplete {
+        /// The reason.
+        why: String,
+    },
 }
 
 /// The reason why a vulnerability blocks an image.
@@ -186,6 +192,11 @@ pub enum Note {
         /// The reason.
         why: String,
     },
+    /// The findings of Container Analysis are missing or incomplete.
+    ScanIncomplete {
+        /// The reason.
+        why: String,
+    },
 }
 
 impl Refusal {
@@ -198,6 +209,11 @@ impl Refusal {
     pub fn is_about_advisories(&self) -> bool {
         matches!(self, Self::NoAdvisories { .. } | Self::OldAdvisories { .. })
     }
+
+    /// Returns whether the refusal is for missing data, and not for a fault of the image.
+    pub fn is_inconclusive(&self) -> bool {
+        self.is_about_advisories() || matches!(self, Self::ScanIncomplete { .. })
+    }
 }
 
 impl Verdict {
@@ -206,6 +222,26 @@ impl Verdict {
         let notes = unmatched.into_iter().map(|(what, why)| Note::NotLookedUp { what, why });
         self.notes.extend(notes);
         self
+    }
+
+    /// Adds a refusal or a note if the findings of Container Analysis have a gap.
+    #[must_use]
+    pub fn with_scan_gap(mut self, gap: Option<ScanGap>, rule: IncompleteScan) -> Self {
+        match gap {
+            Some(ScanGap::NoResult(why)) if rule == IncompleteScan::Refuse => {
+                self.refusals.push(Refusal::ScanIncomplete { why });
+            }
+            Some(ScanGap::NoResult(why) | ScanGap::Limited(why)) => {
+                self.notes.push(Note::ScanIncomplete { why });
+            }
+            None => {}
+        }
+        self
+    }
+
+    /// Returns the notes about Container Analysis, which must be shown even if the image is allowed.
+    pub fn scan_warnings(&self) -> impl Iterator<Item = &Note> {
+        self.notes.iter().filter(|it| matches!(it, Note::ScanIncomplete { .. }))
     }
 
     /// Returns whether the image may run.

@@ -182,6 +182,7 @@ async fn judge(
             .map_err(failed)?;
         let listed = inventories.inventory_for(&image).await?;
         let verdict = gate.judge(&listed, &image.store, &image.store).await?;
+        verdict.scan_warnings().for_each(|note| progress.warn(format!("warning: {note}")));
         let mut refused = refusal(&verdict, name);
         if let Some(refused) = &mut refused
             && let Some(fixed) = gate.fixed((&listed, &verdict), &[&image.store], inventories).await

@@ -60,6 +60,7 @@ impl Layout {
                 // Companions have no tag, or one derived from their image's digest.
                 let is_image = |it: &&Descriptor| {
                     it.artifact_type.is_none()
+                        && !it.is_attestation()
                         && !tag_of(it).is_some_and(|tag| tag.starts_with("sha256-"))
                 };
                 let mut images = index.manifests.iter().filter(is_image);

@@ -39,6 +39,16 @@ pub struct Descriptor {
     pub annotations: BTreeMap<String, String>,
 }
 
+impl Descriptor {
+    /// Returns whether this index entry is a build attestation. BuildKit lists these beside the images, with the platform
+    /// unknown/unknown (<https://docs.docker.com/build/metadata/attestations/attestation-storage/>).
+    ///
+    /// Annotations do not count: a runtime runs any entry for its platform, so such an entry must be scanned.
+    pub fn is_attestation(&self) -> bool {
+        self.platform.as_ref().is_some_and(|it| it.os == "unknown")
+    }
+}
+
 /// An operating system and CPU architecture.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Platform {
@@ -84,6 +94,14 @@ pub struct Index {
     /// The index's own media type.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub media_type: Option<String>,
-    /// One for each platform.
+    /// The images and their attestations. Use [`images`](Self::images) to select by platform.
     pub manifests: Vec<Descriptor>,
+}
+
+impl Index {
+    /// Returns the images with their platforms, without attestations.
+    pub fn images(&self) -> impl Iterator<Item = (&Descriptor, &Platform)> {
+        let images = self.manifests.iter().filter(|it| !it.is_attestation());
+        images.filter_map(|it| Some((it, it.platform.as_ref()?)))
+    }
 }

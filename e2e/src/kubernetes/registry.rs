@@ -14,6 +14,7 @@ use crate::plain::ask;
 static MADE: Mutex<BTreeMap<String, String>> = Mutex::new(BTreeMap::new());
 const LAYER: &str = "application/vnd.oci.image.layer.v1.tar";
 const MANIFEST: &str = "application/vnd.oci.image.manifest.v1+json";
+const INDEX: &str = "application/vnd.oci.image.index.v1+json";
 
 /// Additions to Vaultyard's image for a test.
 #[derive(Debug, Default)]
@@ -110,6 +111,54 @@ pub fn with(reference: &str, more: &More) -> String {
     image.put(&manifest)
 }
 
+/// Republishes a single-platform image as OpenBao publishes its own: an index of the image and of a build attestation
+/// for the platform unknown/unknown (<https://docs.docker.com/build/metadata/attestations/attestation-storage/>).
+/// Returns the index's reference by digest, in the same repository.
+///
+/// # Panics
+/// If the registry lacks the image or rejects the index.
+#[must_use]
+#[track_caller]
+pub fn with_attestation(reference: &str) -> String {
+    let image = Stored::from_reference(reference);
+    let manifest = image.text(&format!("manifests/{}", image.digest));
+    let config = image.manifest()["config"]["digest"].clone();
+    let config = image.get(&format!("blobs/{}", config.as_str().expect("a digest")));
+    let mut listed = descriptor(MANIFEST, &manifest);
+    listed["platform"] = json!({"os": config["os"], "architecture": config["architecture"]});
+
+    let blob = |media_type, content: Value| {
+        image.upload(content.to_string().as_bytes());
+        descriptor(media_type, &content.to_string())
+    };
+    let unknown = json!({"os": "unknown", "architecture": "unknown"});
+    let statement = json!({
+        "_type": "https://in-toto.io/Statement/v0.1",
+        "predicateType": "https://slsa.dev/provenance/v0.2",
+        "subject": [{"name": image.path, "digest": {"sha256": hex(&Sha256::digest(&manifest))}}],
+        "predicate": {},
+    });
+    let attestation = json!({
+        "schemaVersion": 2,
+        "mediaType": MANIFEST,
+        "config": blob("application/vnd.oci.image.config.v1+json", unknown.clone()),
+        "layers": [blob("application/vnd.in-toto+json", statement)],
+    });
+    image.put(&attestation);
+    let mut attestation = descriptor(MANIFEST, &attestation.to_string());
+    attestation["platform"] = unknown;
+    attestation["annotations"] = json!({
+        "vnd.docker.reference.type": "attestation-manifest",
+        "vnd.docker.reference.digest": image.digest,
+    });
+    image.put(&json!({"schemaVersion": 2, "mediaType": INDEX, "manifests": [listed, attestation]}))
+}
+
+fn descriptor(media_type: &str, content: &str) -> Value {
+    let digest = format!("sha256:{}", hex(&Sha256::digest(content)));
+    json!({"mediaType": media_type, "digest": digest, "size": content.len()})
+}
+
 fn layer(files: &[(String, String)]) -> Vec<u8> {
     let mut archive = tar::Builder::new(Vec::new());
     for (path, content) in files {
@@ -144,9 +193,13 @@ impl<'a> Stored<'a> {
 
     #[track_caller]
     fn get(&self, what: &str) -> Value {
+        serde_json::from_str(&self.text(what)).expect("JSON")
+    }
+
+    #[track_caller]
+    fn text(&self, what: &str) -> String {
         let head = format!("GET /v2/{}/{what} HTTP/1.1\r\naccept: {MANIFEST}\r\n", self.path);
-        let (_, body) = ask(self.registry, &head, b"");
-        serde_json::from_str(&body).expect("JSON")
+        ask(self.registry, &head, b"").1
     }
 
     /// Uploads a blob and returns its digest.
@@ -169,8 +222,9 @@ impl<'a> Stored<'a> {
         let text = manifest.to_string();
         let tag = hex(&Sha256::digest(&text));
         let put = format!("PUT /v2/{}/manifests/{tag} HTTP/1.1\r\n", self.path);
+        let kind = manifest["mediaType"].as_str().unwrap_or(MANIFEST);
         let (head, _) =
-            ask(self.registry, &format!("{put}content-type: {MANIFEST}\r\n"), text.as_bytes());
+            ask(self.registry, &format!("{put}content-type: {kind}\r\n"), text.as_bytes());
         format!("{}@{}", self.reference, header(&head, "docker-content-digest"))
     }
 }

@@ -2,6 +2,7 @@
 //! of all files run in parallel.
 #![allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
 
+mod attestations;
 mod bad_input;
 mod bad_versions;
 mod certificates;

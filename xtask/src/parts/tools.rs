@@ -66,7 +66,11 @@ pub(crate) const TOOLS: [Tool; 12] = [
     },
     Tool {
         packages: &[REGISTRY, SKOPEO],
-        tests: &[("registry/registries", ""), ("e2e/local", "plugins::a_seal_and_an_auth_method")],
+        tests: &[
+            ("registry/registries", ""),
+            ("e2e/local", "attestations::"),
+            ("e2e/local", "plugins::a_seal_and_an_auth_method"),
+        ],
     },
 ];
 

@@ -26,6 +26,7 @@ pub struct Admission<'a> {
     registries: Registries,
     gate: Option<Gate<'a>>,
     inventories: Inventories,
+    progress: &'a Progress,
 }
 
 impl<'a> Admission<'a> {
@@ -44,6 +45,7 @@ impl<'a> Admission<'a> {
             gate: wanted.policy.as_ref().map(gate).transpose()?,
             registries: options.registries()?,
             inventories: Inventories::default(),
+            progress,
         })
     }
 
@@ -83,6 +85,7 @@ impl<'a> Admission<'a> {
     ) -> Result<(), Failure> {
         let Some(gate) = &self.gate else { return Ok(()) };
         let verdict = gate.judge(listed, stores[0], stores[1]).await?;
+        verdict.scan_warnings().for_each(|note| self.progress.warn(format!("warning: {note}")));
         let fixed = gate.fixed((listed, &verdict), &stores, &mut self.inventories).await;
         let all = "run `vaultyard images check` to see all findings";
         allowed(&verdict, image, fixed, Some(all))

@@ -7,6 +7,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use jiff::Timestamp;
 use tokio::sync::watch;
+use tracing::warn;
 use vaultyard_images::advisories::Source;
 use vaultyard_images::gate::{Refusal, Verdict, fix};
 use vaultyard_model::cluster::{ImagePolicy, ImageWatch};
@@ -46,6 +47,8 @@ impl Watched {
         let mut policy = cluster.images.policy.clone().unwrap_or_default();
         // Signatures were verified before the images ran, and advisories do not affect them.
         policy.signers.clear();
+        // Waiting for one scan would delay the report on the other images.
+        policy.scan_timeout = Duration::ZERO;
         for file in &mut policy.statements {
             *file = Path::new(FILES_FOLDER).join(file.file_name().unwrap_or_default());
         }
@@ -107,9 +110,10 @@ impl ImageWatcher {
         let gate = Gate::open(&watched.policy, Path::new(ADVISORIES_FOLDER), now, &quiet)?;
         for (name, store, listed) in all {
             let mut verdict = gate.judge(&listed, &store, &store).await?;
-            verdict.refusals.sort_by_key(Refusal::is_about_advisories);
+            verdict.scan_warnings().for_each(|note| warn!("{note}"));
+            verdict.refusals.sort_by_key(Refusal::is_inconclusive);
             let Some(refused) = verdict.sentence(name) else { continue };
-            if verdict.refusals.iter().all(Refusal::is_about_advisories) {
+            if verdict.refusals.iter().all(Refusal::is_inconclusive) {
                 unknown.get_or_insert(refused);
                 continue;
             }

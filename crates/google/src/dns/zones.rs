@@ -9,6 +9,11 @@ use vaultyard_model::{Address, DnsName};
 
 use super::{GoogleDns, encoded};
 
+const NEEDS_TO_GET: &str = "the zone in spec.dns.provider.googleCloudDns.managedZone must exist, and the account \
+                            needs the role roles/dns.admin on it";
+const NEEDS_TO_LIST: &str = "set spec.dns.provider.googleCloudDns.managedZone, or grant the account the role \
+                             roles/dns.admin on the project";
+
 /// The selected zone.
 #[derive(Clone)]
 pub(super) struct Zone {
@@ -45,17 +50,7 @@ impl GoogleDns {
             return Ok(zone);
         }
         let project = format!("/dns/v1/projects/{}/managedZones", encoded(&self.choice.project));
-        let (mut all, mut token) = (Vec::new(), String::new());
-        loop {
-            let path = format!("{project}?maxResults=1000{token}");
-            let page: Page = self.get("list the zones", &path).await?;
-            all.extend(page.managed_zones);
-            match page.next_page_token {
-                Some(next) => token = format!("&pageToken={}", encoded(&next)),
-                None => break,
-            }
-        }
-        let chosen = self.choose(all)?;
+        let chosen = self.choose(self.candidates(&project).await?)?;
         let servers = chosen.name_servers.iter();
         let servers = servers.filter_map(|name| NameServer::new(name.trim_end_matches('.')));
         let zone = Zone {
@@ -69,6 +64,25 @@ impl GoogleDns {
         Ok(zone)
     }
 
+    /// Returns the named zone, or else all zones of the project. A role on one zone does not allow listing them.
+    async fn candidates(&self, zones: &str) -> Result<Vec<Managed>, ZoneError> {
+        if let Some(name) = &self.choice.name {
+            let (act, path) =
+                (format!("read the zone {name}"), format!("{zones}/{}", encoded(name)));
+            return Ok(vec![self.get_with_hint(&act, &path, NEEDS_TO_GET).await?]);
+        }
+        let (mut all, mut token) = (Vec::new(), String::new());
+        loop {
+            let path = format!("{zones}?maxResults=1000{token}");
+            let page: Page = self.get_with_hint("list the zones", &path, NEEDS_TO_LIST).await?;
+            all.extend(page.managed_zones);
+            match page.next_page_token {
+                Some(next) => token = format!("&pageToken={}", encoded(&next)),
+                None => return Ok(all),
+            }
+        }
+    }
+
     /// Selects the closest enclosing zone, as resolvers do. Private zones can share a DNS name; the first by zone name
     /// wins.
     fn choose(&self, mut all: Vec<Managed>) -> Result<Managed, ZoneError> {
@@ -79,9 +93,7 @@ impl GoogleDns {
         // A zone without a visibility is public.
         let seen =
             |zone: &Managed| (zone.visibility == "private") == (*visibility == Visibility::Private);
-        all.retain(|zone| {
-            holds(zone) && seen(zone) && name.as_ref().is_none_or(|name| *name == zone.name)
-        });
+        all.retain(|zone| holds(zone) && seen(zone));
         all.sort_by(|one, other| {
             (other.dns_name.len(), &one.name).cmp(&(one.dns_name.len(), &other.name))
         });

@@ -26,6 +26,24 @@ async fn a_zone_satisfies_the_contract() {
 }
 
 #[tokio::test]
+async fn a_role_on_the_named_zone_is_enough() {
+    let service = FakeCloudDns::start().await;
+    service.grant_only("everybody");
+    let named = |below: &str| {
+        let (project, name) = ("p".to_owned(), Some("everybody".to_owned()));
+        let below = DnsName::new(below).unwrap();
+        let choice = ZoneChoice { project, name, visibility: Visibility::Public, below };
+        GoogleDns::new(Account::anonymous(), Web::new(service.url()).as_ref(), choice).unwrap()
+    };
+    contract::dns_zone(&named("vault.example.test"), "example.test").await;
+    let why = named("vault.example.org").records().await.unwrap_err().to_string();
+    assert!(why.contains("no public zone everybody that contains vault.example.org"), "{why}");
+    let unnamed = zone(&service, "vault.example.test", Visibility::Public);
+    let why = unnamed.records().await.unwrap_err().to_string();
+    assert!(why.contains("set spec.dns.provider.googleCloudDns.managedZone"), "{why}");
+}
+
+#[tokio::test]
 async fn an_unchanged_zone_is_not_read_again() {
     let service = FakeCloudDns::start().await;
     let zone = zone(&service, "vault.example.test", Visibility::Public);

@@ -104,6 +104,7 @@ impl fmt::Display for Refusal {
             Self::AgeUnknown { limit } => {
                 write!(f, "it has no build date, and the maximum age is {}", Period(*limit))
             }
+            Self::ScanIncomplete { why } => write!(f, "the policy requires Google's scan: {why}"),
         }
     }
 }
@@ -133,6 +134,10 @@ impl Refusal {
             Self::OldImage { .. } => "use a newer image".to_owned(),
             Self::AgeUnknown { .. } => {
                 "use an image with a build date, or remove the limit from the policy".to_owned()
+            }
+            Self::ScanIncomplete { .. } => {
+                "try again once the scan has a result, or set the policy's `incompleteScan` to warn"
+                    .to_owned()
             }
         }
     }
@@ -173,6 +178,7 @@ impl fmt::Display for Note {
             Self::NotLookedUp { what, why } => {
                 write!(f, "{what} was not checked for vulnerabilities: {why}")
             }
+            Self::ScanIncomplete { why } => write!(f, "Google's findings may be incomplete: {why}"),
         }
     }
 }

@@ -33,8 +33,8 @@ pub struct Report {
 #[serde(rename_all = "camelCase", default)]
 pub struct Reason {
     /// `exploited`, `fixable`, `unfixable`, `notSigned`, `packagesUnread`, `noAdvisories`, `oldAdvisories`, `oldImage`,
-    /// `ageUnknown`; `notInProgram`, `stated`, `withinLimit`, `allowed`, `grace`; `allowanceEnds`, `unread`,
-    /// `notLookedUp`.
+    /// `ageUnknown`, `scanIncomplete`; `notInProgram`, `stated`, `withinLimit`, `allowed`, `grace`; `allowanceEnds`,
+    /// `unread`, `notLookedUp`, `scanIncomplete`.
     pub kind: String,
     /// A human-readable description.
     pub message: String,
@@ -161,6 +161,7 @@ impl From<&Refusal> for Reason {
             }
             Refusal::OldImage { created, limit } => new("oldImage").older(*limit, Some(*created)),
             Refusal::AgeUnknown { limit } => new("ageUnknown").older(*limit, None),
+            Refusal::ScanIncomplete { .. } => new("scanIncomplete"),
         }
     }
 }
@@ -190,6 +191,7 @@ impl From<&Note> for Reason {
                 Self { path: Some(path.clone()), ..Self::new("unread", note) }
             }
             Note::NotLookedUp { .. } => Self::new("notLookedUp", note),
+            Note::ScanIncomplete { .. } => Self::new("scanIncomplete", note),
         }
     }
 }

@@ -26,11 +26,8 @@ pub(crate) fn policy() -> ImagePolicy {
         fixable: Severity::Medium,
         unfixable: Severity::High,
         grace: days(14),
-        allowed: Vec::new(),
         oldest_advisories: days(3),
-        oldest_image: None,
-        signers: Vec::new(),
-        statements: Vec::new(),
+        ..ImagePolicy::default()
     }
 }
 

@@ -15,6 +15,17 @@ fn one_critical_vulnerability_with_a_fix_refuses_an_image() {
     assert!(judged(&policy(), &[finding_without_harm()]).is_allowed());
 }
 
+#[test]
+fn a_scan_without_a_result_is_refused_or_noted_as_the_policy_specifies() {
+    let outcome = |gap: fn(String) -> ScanGap, rule| {
+        let verdict = judged(&policy(), &[]).with_scan_gap(Some(gap(String::new())), rule);
+        (verdict.is_allowed(), verdict.scan_warnings().count())
+    };
+    assert_eq!(outcome(ScanGap::NoResult, IncompleteScan::Refuse), (false, 0));
+    assert_eq!(outcome(ScanGap::NoResult, IncompleteScan::Warn), (true, 1));
+    assert_eq!(outcome(ScanGap::Limited, IncompleteScan::Refuse), (true, 1));
+}
+
 fn finding_without_harm() -> Finding {
     finding("CVE-2026-2", Severity::Medium)
 }

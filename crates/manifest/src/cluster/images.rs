@@ -5,7 +5,7 @@ use jiff::tz::TimeZone;
 use vaultyard_model::cluster::{self, AllowedVulnerability, ImagePolicy, ImageWatch};
 
 use super::{optional, values};
-use crate::document::images::{Allowed, Images, Policy, Severity, Watch};
+use crate::document::images::{Allowed, Images, IncompleteScan, Policy, Severity, Watch};
 use crate::scalar::Misread;
 
 pub(super) fn images(images: &Images) -> Result<cluster::Images, Misread> {
@@ -23,6 +23,7 @@ fn watch(watch: &Watch) -> Result<ImageWatch, Misread> {
 }
 
 fn policy(policy: &Policy) -> Result<ImagePolicy, Misread> {
+    let default = ImagePolicy::default();
     Ok(ImagePolicy {
         fixable: severity(policy.maximum_fixable_severity),
         unfixable: severity(policy.maximum_unfixable_severity),
@@ -32,6 +33,12 @@ fn policy(policy: &Policy) -> Result<ImagePolicy, Misread> {
         oldest_image: optional(&policy.maximum_image_age)?,
         signers: values(&policy.signature_keys)?,
         statements: values(&policy.vex)?,
+        incomplete_scan: match policy.incomplete_scan {
+            None => default.incomplete_scan,
+            Some(IncompleteScan::Warn) => cluster::IncompleteScan::Warn,
+            Some(IncompleteScan::Refuse) => cluster::IncompleteScan::Refuse,
+        },
+        scan_timeout: optional(&policy.scan_timeout)?.unwrap_or(default.scan_timeout),
     })
 }
 

@@ -83,6 +83,25 @@ pub(crate) struct Policy {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-vaultyard-default" = "none"))]
     pub(crate) vex: Vec<FormattedString<PathBuf>>,
+    /// What happens to an image in Google Artifact Registry if its scan by Container Analysis has failed, is unfinished
+    /// or cannot be read.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-vaultyard-default" = "warn"))]
+    pub(crate) incomplete_scan: Option<IncompleteScan>,
+    /// How long commands wait for Container Analysis to finish scanning an image.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-vaultyard-default" = "5m", "x-vaultyard-least" = "0s", "x-vaultyard-most" = "1h"))]
+    pub(crate) scan_timeout: Option<FormattedString<Duration>>,
+}
+
+/// The consequence of a scan without a result.
+#[derive(Debug, Clone, Copy, Deserialize, Serialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum IncompleteScan {
+    /// Vaultyard's own findings decide, and a warning is printed.
+    Warn,
+    /// The image is rejected.
+    Refuse,
 }
 
 impl Default for Policy {
@@ -96,6 +115,8 @@ impl Default for Policy {
             maximum_image_age: None,
             signature_keys: Vec::new(),
             vex: Vec::new(),
+            incomplete_scan: None,
+            scan_timeout: None,
         }
     }
 }

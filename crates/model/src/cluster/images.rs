@@ -49,6 +49,19 @@ pub struct ImagePolicy {
     pub signers: Vec<PathBuf>,
     /// OpenVEX documents that state which vulnerabilities do not affect the software.
     pub statements: Vec<PathBuf>,
+    /// What happens to an image in Google's registries whose scan by Container Analysis has no result.
+    pub incomplete_scan: IncompleteScan,
+    /// How long commands wait for that scan.
+    pub scan_timeout: Duration,
+}
+
+/// The consequence of a scan that has failed, is unfinished, or cannot be read.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum IncompleteScan {
+    /// The other findings decide, and a warning is printed.
+    Warn,
+    /// The image is refused.
+    Refuse,
 }
 
 impl Default for ImagePolicy {
@@ -62,6 +75,8 @@ impl Default for ImagePolicy {
             oldest_image: None,
             signers: Vec::new(),
             statements: Vec::new(),
+            incomplete_scan: IncompleteScan::Warn,
+            scan_timeout: Duration::from_secs(300),
         }
     }
 }

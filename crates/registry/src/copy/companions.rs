@@ -38,7 +38,7 @@ impl Copying<'_> {
         Ok(())
     }
 
-    fn note_companion(&self, found: Descriptor) {
+    pub(super) fn note_companion(&self, found: Descriptor) {
         self.note(|receipt| {
             if !receipt.companions.iter().any(|it| it.digest == found.digest) {
                 receipt.companions.push(found);

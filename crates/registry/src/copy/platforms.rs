@@ -11,8 +11,8 @@ use crate::store::{Store, StoreError, checked_manifest};
 
 /// The size limit for an image config, in bytes.
 const LARGEST_CONFIGURATION: u64 = 4 << 20;
-/// The annotation that links an attestation to its image. Docker's builder lists them as images without a platform.
-const SPEAKS_OF: &str = "vnd.docker.reference.digest";
+/// The annotation that links an attestation to its image.
+const SUBJECT: &str = "vnd.docker.reference.digest";
 
 /// An error parsing a platform.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -68,10 +68,9 @@ pub(super) async fn choose(
     if wanted.is_empty() {
         return Ok((found, bytes));
     }
-    let there: Vec<&Platform> =
-        index.manifests.iter().filter_map(|it| it.platform.as_ref()).collect();
+    let there: Vec<_> = index.images().map(|(_, platform)| platform).collect();
     require(source, wanted, &there)?;
-    let mut chosen = chosen(&index.manifests, wanted);
+    let mut chosen = chosen(&index, wanted);
     if let [_] = chosen.as_slice()
         && let Some(only) = chosen.pop()
     {
@@ -101,29 +100,23 @@ pub async fn one_image(
     wanted: &Platform,
 ) -> Result<(Descriptor, Bytes), CopyError> {
     let Ok(index) = serde_json::from_slice::<Index>(&bytes) else { return Ok((found, bytes)) };
-    let there: Vec<&Platform> =
-        index.manifests.iter().filter_map(|it| it.platform.as_ref()).collect();
+    let there: Vec<_> = index.images().map(|(_, platform)| platform).collect();
     require(source, std::slice::from_ref(wanted), &there)?;
-    let is_it = |it: &&Descriptor| it.platform.as_ref().is_some_and(|it| is_meant(wanted, it));
-    match index.manifests.iter().find(is_it) {
-        Some(image) => Ok(source.manifest(&image.digest).await?),
+    match index.images().find(|(_, platform)| is_meant(wanted, platform)) {
+        Some((image, _)) => Ok(source.manifest(&image.digest).await?),
         None => Ok((found, bytes)),
     }
 }
 
 /// Returns the images for these platforms, and their attestations.
-fn chosen(manifests: &[Descriptor], wanted: &[Platform]) -> Vec<Descriptor> {
-    let is_chosen = |it: &Descriptor| {
-        let platform = it.platform.as_ref();
-        platform.is_some_and(|there| wanted.iter().any(|wanted| is_meant(wanted, there)))
+fn chosen(index: &Index, wanted: &[Platform]) -> Vec<Descriptor> {
+    let images = index.images().filter(|(_, there)| wanted.iter().any(|it| is_meant(it, there)));
+    let images: Vec<String> = images.map(|(image, _)| image.digest.to_string()).collect();
+    let is_chosen = |it: &&Descriptor| {
+        images.contains(&it.digest.to_string())
+            || it.annotations.get(SUBJECT).is_some_and(|subject| images.contains(subject))
     };
-    let images: Vec<String> =
-        manifests.iter().filter(|it| is_chosen(it)).map(|it| it.digest.to_string()).collect();
-    let speaks = |it: &&Descriptor| {
-        is_chosen(it)
-            || it.annotations.get(SPEAKS_OF).is_some_and(|subject| images.contains(subject))
-    };
-    manifests.iter().filter(speaks).cloned().collect()
+    index.manifests.iter().filter(is_chosen).cloned().collect()
 }
 
 /// Fails unless every requested platform is available.
@@ -152,9 +145,8 @@ mod tests {
     use super::*;
     use crate::digest::Digest;
 
-    fn listed(platform: &str, speaks_of: Option<&str>) -> Descriptor {
-        let annotations =
-            speaks_of.map(|subject| (SPEAKS_OF.to_owned(), digest(subject).to_string()));
+    fn listed(platform: &str, subject: Option<&str>) -> Descriptor {
+        let annotations = subject.map(|subject| (SUBJECT.to_owned(), digest(subject).to_string()));
         Descriptor {
             media_type: "m".to_owned(),
             digest: digest(platform),
@@ -171,12 +163,13 @@ mod tests {
 
     #[test]
     fn attestations_are_copied_with_their_image() {
-        let all = [
+        let manifests = vec![
             listed("linux/amd64", None),
             listed("linux/arm/v7", None),
             listed("unknown/a", Some("linux/amd64")),
             listed("unknown/b", Some("linux/arm/v7")),
         ];
+        let all = Index { schema_version: 2, media_type: None, manifests };
         let digests = |wanted: &str| -> Vec<Digest> {
             chosen(&all, &[wanted.parse().unwrap()]).iter().map(|it| it.digest).collect()
         };

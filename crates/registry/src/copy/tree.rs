@@ -24,7 +24,7 @@ const IMAGES: usize = 3;
 pub(super) enum Role {
     /// It was requested, directly or through an index.
     Image,
-    /// It is attached to an image.
+    /// It is attached to an image, or is an attestation in its index.
     Companion,
 }
 
@@ -112,8 +112,13 @@ impl<'a> Copying<'a> {
         };
         let is_there = self.target.has_manifest(&found.digest).await?;
         if let Ok(index) = serde_json::from_slice::<Index>(&bytes) {
-            let all = index.manifests.iter().map(|it| self.tree(it, None, role, depth + 1));
+            let all = index.manifests.iter().map(|it| {
+                let role = if it.is_attestation() { Role::Companion } else { role };
+                self.tree(it, None, role, depth + 1)
+            });
             self.together(all.collect(), IMAGES, role).await?;
+            let attestations = index.manifests.into_iter().filter(Descriptor::is_attestation);
+            attestations.for_each(|it| self.note_companion(it));
         } else if let Ok(manifest) = serde_json::from_slice::<Manifest>(&bytes) {
             if role == Role::Image {
                 self.note(|receipt| receipt.platforms.extend(found.platform.clone()));

@@ -15,7 +15,7 @@ use vaultyard_registry::Digest;
 use vaultyard_registry::name::Version;
 use vaultyard_registry::store::{Image, Store};
 
-use super::known_to_google;
+use super::google_scan::{Deadline, Query, Scan};
 use crate::failure::{Failure, bad_input, failed};
 use crate::progress::Progress;
 
@@ -94,7 +94,8 @@ impl<'a> Gate<'a> {
     }
 
     /// Returns the verdict for the first rejected platform, or else the last: pods may run on any of them. The image
-    /// and its signatures are in `store`. Google may have further findings for its `origin`.
+    /// and its signatures are in `store`. If that or its `origin` is one of Google's registries, this waits for Google's
+    /// scan. Callers must show [`Verdict::scan_warnings`].
     ///
     /// # Errors
     /// Fails if advisories or signatures cannot be read, or the image has no platform.
@@ -104,14 +105,37 @@ impl<'a> Gate<'a> {
         store: &Store,
         origin: &Store,
     ) -> Result<Verdict, Failure> {
-        let places = [origin.place(), store.place()];
-        let mut last = None;
-        for examined in listed.platforms.iter() {
-            let theirs = known_to_google(&places, examined.image.digest).await;
-            let theirs = theirs.inspect_err(|why| self.progress.say(why)).unwrap_or_default();
-            let (rules, known) = ((self.policy, &self.papers), (&self.database, theirs));
+        self.judge_by(Deadline::of(self.policy), listed, store, origin).await
+    }
+
+    async fn judge_by(
+        &self,
+        deadline: Deadline,
+        listed: &Listed,
+        store: &Store,
+        origin: &Store,
+    ) -> Result<Verdict, Failure> {
+        let mut places = vec![store.place(), origin.place()];
+        places.dedup();
+        let mut last: Option<Verdict> = None;
+        // Of an index, Google promises to scan only amd64 (https://cloud.google.com/artifact-analysis/docs/scanning-types).
+        // Waiting for that first gives the scans of the other platforms time to start.
+        let is_expected = |it: &Examined| {
+            it.image.digest == listed.digest
+                || it.platform.as_ref().is_some_and(|it| it.architecture == "amd64")
+        };
+        let mut platforms: Vec<_> = listed.platforms.iter().collect();
+        platforms.sort_by_key(|it| !is_expected(it));
+        for examined in platforms {
+            let (image, expected) = (examined.image.digest, is_expected(examined));
+            let query = Query { image, expected, deadline, progress: self.progress };
+            let Scan { findings, gap } = query.run(&places).await;
+            let (rules, known) = ((self.policy, &self.papers), (&self.database, findings));
             let verdict = check(store, listed.digest, examined, rules, known, self.now).await;
-            if !last.insert(verdict.map_err(failed)?).is_allowed() {
+            let mut verdict =
+                verdict.map_err(failed)?.with_scan_gap(gap, self.policy.incomplete_scan);
+            verdict.notes.extend(last.iter().flat_map(Verdict::scan_warnings).cloned());
+            if !last.insert(verdict).is_allowed() {
                 break;
             }
         }
@@ -136,7 +160,8 @@ impl<'a> Gate<'a> {
                     let image =
                         Image { store: store.clone(), version: Some(Version::Tag(tag, None)) };
                     let Ok(other) = inventories.inventory_for(&image).await else { continue };
-                    if self.judge(&other, store, store).await.is_ok_and(|it| it.is_allowed()) {
+                    let verdict = self.judge_by(Deadline::now(), &other, store, store).await;
+                    if verdict.is_ok_and(|it| it.is_allowed()) {
                         let image = format!("{}@{}", store.place(), other.digest);
                         return Some(Fixed { version, image });
                     }

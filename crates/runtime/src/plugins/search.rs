@@ -118,12 +118,9 @@ async fn layers(image: &Image) -> Result<Vec<Descriptor>, SearchError> {
     };
     let mut all = Vec::new();
     for architecture in ["amd64", "arm64"] {
-        let fits = |it: &&Descriptor| {
-            it.platform
-                .as_ref()
-                .is_some_and(|it| it.os == "linux" && it.architecture == architecture)
-        };
-        if let Some(listed) = index.manifests.iter().find(fits) {
+        let found =
+            index.images().find(|(_, it)| it.os == "linux" && it.architecture == architecture);
+        if let Some((listed, _)) = found {
             all.extend(parse_layers(&image.store.manifest(&listed.digest).await?.1)?);
         }
     }

@@ -88,14 +88,17 @@ fn show(asked: &OneImage<Findings>, verdict: &Verdict) -> Result<(), Failure> {
         FindingsFormat::Sarif => {
             let version = env!("CARGO_PKG_VERSION");
             let text = sarif::write(&report, &asked.image.to_string(), version);
+            verdict.scan_warnings().for_each(|note| eprintln!("{note}"));
             return output::data(text.map_err(failed)?);
         }
     };
     let not_looked_up = verdict.notes.iter().filter(|it| matches!(it, Note::NotLookedUp { .. }));
-    let not_looked_up: Vec<_> = not_looked_up.collect();
+    let not_looked_up: Vec<_> = not_looked_up.chain(verdict.scan_warnings()).collect();
+    let is_unscanned =
+        verdict.refusals.iter().any(|it| matches!(it, Refusal::ScanIncomplete { .. }));
     output::print(format, &report, |_| match verdict.rows() {
         rows if !rows.is_empty() => table(&rows),
-        _ if not_looked_up.is_empty() => "no known vulnerabilities".to_owned(),
+        _ if not_looked_up.is_empty() && !is_unscanned => "no known vulnerabilities".to_owned(),
         _ => "no known vulnerabilities in the packages that were checked".to_owned(),
     })?;
     not_looked_up.iter().for_each(|note| eprintln!("{note}"));
