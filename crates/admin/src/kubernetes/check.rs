@@ -1,6 +1,7 @@
 //! Preflight checks for `up`, which run before anything is written. [`Facts`](facts::Facts) are collected with I/O, and
 //! [`findings`] derives the problems from them.
 
+mod autoscaling;
 pub mod display;
 pub mod facts;
 pub mod finding;

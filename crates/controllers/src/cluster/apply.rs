@@ -23,7 +23,7 @@ use vaultyard_target_kubernetes::{ApiError, Reason, Reference};
 
 use super::MANAGER;
 use crate::leader_election::Context;
-use crate::volumes;
+use crate::{autopilot, volumes};
 
 /// The delay after a failed attempt.
 const TRY_AGAIN: Duration = Duration::from_secs(2);
@@ -38,6 +38,8 @@ struct ManagedObject {
     optional: bool,
     /// The version that was last observed.
     seen: Option<ObjectVersion>,
+    /// The version that the last apply produced, after any changes by admission webhooks.
+    written: Option<ObjectVersion>,
     /// Why it could not be applied, and when to retry.
     failed: Option<(String, Instant)>,
 }
@@ -58,6 +60,7 @@ fn refusals(all: &[ManagedObject], optional: bool) -> impl Iterator<Item = &Stri
 /// The metadata that changes when an object is edited, but not when its status is updated.
 #[derive(PartialEq)]
 struct ObjectVersion {
+    uid: Value,
     version: Value,
     labels: Value,
     annotations: Value,
@@ -70,6 +73,7 @@ impl ObjectVersion {
         let generation = &metadata["generation"];
         let version = if generation.is_null() { &metadata["resourceVersion"] } else { generation };
         Self {
+            uid: metadata["uid"].clone(),
             version: version.clone(),
             labels: metadata["labels"].clone(),
             annotations: metadata["annotations"].clone(),
@@ -100,7 +104,7 @@ pub(super) async fn keep(
     let kept = |object: Object| {
         let reference = Reference::try_from(&object).map_err(failed)?;
         let optional = optional::includes(cluster, &object);
-        Ok(ManagedObject { object, reference, optional, seen: None, failed: None })
+        Ok(ManagedObject { object, reference, optional, seen: None, written: None, failed: None })
     };
     let all = workload.into_iter().map(kept);
     let mut all = all.collect::<Result<Vec<_>, Failure>>()?;
@@ -132,6 +136,9 @@ pub(super) async fn keep(
             }
         };
         let Some(kept) = due else { continue };
+        if is_as_written(context, kept).await {
+            continue;
+        }
         if let Some(what) = settle(context, cluster, kept, outcomes.servers).await {
             warn!("{what}");
             context.corrected.inc();
@@ -153,6 +160,14 @@ async fn first_leader(context: &Context) {
 
 async fn is_missing(context: &Context, kept: &ManagedObject) -> bool {
     matches!(context.api.get(&kept.reference).await, Ok(None))
+}
+
+/// Returns whether the object is as the last apply left it. Applying it again would never end under a webhook that
+/// changes it on every write. This reads the object, because the watch may still be reporting earlier writes.
+async fn is_as_written(context: &Context, kept: &ManagedObject) -> bool {
+    let Some(written) = &kept.written else { return false };
+    let now = context.api.get(&kept.reference).await;
+    matches!(now, Ok(Some(now)) if ObjectVersion::from_object(&now) == *written)
 }
 
 async fn until(moment: Option<Instant>) {
@@ -194,18 +209,24 @@ async fn settle(
     // Only this controller may set these fields, so force ownership of them.
     let options = Options { manager: MANAGER, force: true, dry_run: false, owner };
     let reference = &kept.reference;
-    let apply = || context.api.apply_alone(reference, &kept.object.body, options);
+    let body = &kept.object.body;
+    let apply = || async {
+        let applied = context.api.apply_alone(reference, body, options).await;
+        match applied.as_ref().err().and_then(|error| autopilot::admissible(body, error)) {
+            Some(body) => context.api.apply_alone(reference, &body, options).await,
+            None => applied,
+        }
+    };
     let mut applied = apply().await;
     let mut recreated = false;
     if reference.kind() == STATEFUL_SET && applied.as_ref().is_err_and(is_immutable) {
-        let made =
-            volumes::make_way(&context.api, &context.names, &kept.object.body, MANAGER).await;
-        match made {
+        match volumes::make_way(&context.api, &context.names, body, MANAGER).await {
             Ok(false) => {}
             Ok(true) => (applied, recreated) = (apply().await, true),
             Err(error) => applied = Err(error.into()),
         }
     }
+    kept.written = applied.as_ref().ok().map(|(_, object)| ObjectVersion::from_object(object));
     let (applied, object) = match applied {
         Ok(applied) => applied,
         Err(error) => {
@@ -266,6 +287,7 @@ mod tests {
             optional: optional::includes(&cluster, &object),
             failed: Some((object.kind.clone(), Instant::now())),
             seen: None,
+            written: None,
             object,
         };
         let all = workload(&cluster, &Release::default(), "").into_iter().map(refused);

@@ -27,6 +27,8 @@ pub struct Facts {
     pub versions: Option<Vec<String>>,
     /// The usable nodes; `None` without permission to list them.
     pub nodes: Option<Vec<Node>>,
+    /// Whether the cluster creates nodes for pending pods.
+    pub autoscales: bool,
     /// The StorageClasses; `None` without permission to list them.
     pub classes: Option<Vec<Class>>,
     /// The state of the Secret with the files for the key encryption.

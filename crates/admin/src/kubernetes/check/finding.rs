@@ -70,6 +70,20 @@ pub enum Finding {
         /// Whether the servers are already scheduled.
         since: Placement,
     },
+    /// The servers need nodes that an autoscaler has yet to create.
+    AwaitsNodes {
+        /// The zones that have nodes.
+        known: Vec<String>,
+    },
+    /// A zone in the document has no node, and is not in the cluster's region.
+    OtherRegion {
+        /// The zone.
+        zone: String,
+        /// A zone in the cluster's region.
+        example: String,
+        /// Whether the servers are already scheduled.
+        since: Placement,
+    },
     /// Files needed to decrypt the keys do not exist yet, so pods will wait for them.
     NoKeyFiles {
         /// The Secret's namespace.
@@ -134,9 +148,10 @@ impl Finding {
             Self::NoZone { since, .. }
             | Self::EmptyZone { since, .. }
             | Self::FewZones { since, .. }
+            | Self::OtherRegion { since, .. }
             | Self::NoClass { since, .. }
             | Self::UnknownClass { since, .. } => *since == Placement::Open,
-            Self::NoKeyFiles { .. } | Self::NoBudget => false,
+            Self::AwaitsNodes { .. } | Self::NoKeyFiles { .. } | Self::NoBudget => false,
             _ => true,
         }
     }
@@ -193,6 +208,17 @@ impl fmt::Display for Finding {
                 "{wanted} servers need a zone each; {}: add nodes in other zones, or list the \
                  existing zones in spec.servers.zones so that the servers share them",
                 known_zones(known)
+            ),
+            Self::AwaitsNodes { known } => write!(
+                f,
+                "the servers need nodes that an autoscaler has yet to create ({}); if a pod stays \
+                 Pending, check spec.servers.zones and the autoscaler's zones and limits",
+                known_zones(known)
+            ),
+            Self::OtherRegion { zone, example, .. } => write!(
+                f,
+                "spec.servers.zones lists the zone {zone}, which has no node and is not in the same \
+                 region as {example}; correct its name"
             ),
             Self::NoKeyFiles { namespace, secret, missing } => {
                 let entries: Vec<_> = missing.iter().map(|file| file.entry.as_str()).collect();

@@ -3,12 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use vaultyard_manifest::{API_VERSION, KIND};
+use vaultyard_model::Zone;
 use vaultyard_model::cluster::ObjectName;
 use vaultyard_render::kubernetes::server_pod;
 
-use super::Wanted;
 use super::facts::{Class, Facts, KeyFilesSeen, Node, ObjectOwnership};
 use super::finding::{Finding, Missing, Placement};
+use super::{Wanted, autoscaling};
 
 /// Returns all findings, in the order in which a user should fix them.
 pub fn evaluate(plan: &Wanted<'_>, facts: &Facts) -> Vec<Finding> {
@@ -22,7 +23,12 @@ pub fn evaluate(plan: &Wanted<'_>, facts: &Facts) -> Vec<Finding> {
     all.extend(facts.unfollowed.iter().cloned().map(Finding::Unfollowed));
     let since = if facts.servers_exist { Placement::Done } else { Placement::Open };
     if let Some(nodes) = &facts.nodes {
-        all.extend(places(plan, nodes, since));
+        let mut found = places(plan, nodes, since);
+        if facts.autoscales {
+            let listed: Vec<_> = plan.cluster.servers.zones.iter().map(Zone::as_str).collect();
+            found = autoscaling::relax(found, &listed, &zones(nodes), since);
+        }
+        all.extend(found);
     }
     if let Some(classes) = &facts.classes {
         all.extend(volumes(plan, classes, facts.grown, since));
@@ -170,6 +176,7 @@ mod tests {
             held: Vec::new(),
             versions: Some(vec![version().to_owned()]),
             nodes: Some(["a", "b", "c"].map(node).into()),
+            autoscales: false,
             classes: Some(vec![Class { name: "fast".to_owned(), is_default: true, grows: false }]),
             key_files: KeyFilesSeen::NotNeeded,
             servers_exist: false,
@@ -258,6 +265,41 @@ mod tests {
         assert_eq!(found("replicas: 5", &facts), [], "they share zones");
         facts.nodes = Some(Vec::new());
         assert_eq!(found("", &facts), [Finding::NoNode]);
+    }
+
+    fn autoscaled(zones: &[&str]) -> Facts {
+        let node = |zone: &&str| Node { name: (*zone).to_owned(), zone: Some((*zone).to_owned()) };
+        Facts { nodes: Some(zones.iter().map(node).collect()), autoscales: true, ..facts() }
+    }
+
+    #[test]
+    fn missing_nodes_are_only_noted_if_the_cluster_creates_them() {
+        for (servers, zones) in [
+            ("", &[][..]),
+            ("", &["us-east4-a"]),
+            ("zones: [us-east4-a, us-east4-b, us-east4-c]", &[]),
+            ("zones: [us-east-1a, us-east-1b, us-east-1c]", &["us-east-1b"]),
+            ("zones: [north, south, west]", &["north"]),
+        ] {
+            let all = found(servers, &autoscaled(zones));
+            assert!(
+                matches!(&all[..], [it @ Finding::AwaitsNodes { .. }] if !it.bars()),
+                "{all:?}"
+            );
+        }
+        assert_eq!(found("", &autoscaled(&["a", "b", "c"])), []);
+    }
+
+    #[test]
+    fn a_zone_outside_the_region_is_refused_even_if_the_cluster_creates_nodes() {
+        for zones in [&[][..], &["us-east4-f"]] {
+            let all = found("zones: [us-east4-a, us-east4-b, us-eats4-c]", &autoscaled(zones));
+            let refused: Vec<_> = all.iter().filter(|it| it.bars()).collect();
+            assert!(
+                matches!(refused[..], [Finding::OtherRegion { zone, .. }] if zone == "us-eats4-c"),
+                "{all:?}"
+            );
+        }
     }
 
     #[test]

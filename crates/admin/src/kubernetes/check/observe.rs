@@ -15,9 +15,9 @@ use vaultyard_target_kubernetes::cluster::ClusterObject;
 use vaultyard_target_kubernetes::kind::{Kind, NODE, SECRET, STORAGE_CLASS};
 use vaultyard_target_kubernetes::{Api, ApiError, Reason, Reference};
 
-use super::Wanted;
 use super::facts::{self, Class, ExistingObject, Facts, KeyFilesSeen, Node, ObjectOwnership};
 use super::rights::{self, HandingOn};
+use super::{Wanted, autoscaling};
 use crate::kubernetes::install;
 
 /// The maximum number of concurrent requests.
@@ -30,14 +30,15 @@ pub async fn facts(api: &Api, plan: &Wanted<'_>) -> Result<Facts, Failure> {
     let missing = missing(api, &existing, plan).await?;
     let held = held(api, &existing, plan).await;
     existing.extend(self::existing(api, cluster, workload, takeover).await?);
-    let definition =
-        Reference::find("apiextensions.k8s.io/v1", "CustomResourceDefinition", None, DEFINITION);
-    let definition = look(api, &definition.map_err(failed)?).await?;
-    let versions = match definition {
+    let versions = match look_at_definition(api, DEFINITION).await? {
         Look::At(definition) => Some(facts::versions(&definition.unwrap_or_default())),
         Look::NoSuchKind | Look::Hidden => None,
     };
     let nodes = list(api, NODE).await?;
+    let autoscales = match &nodes {
+        Some(nodes) => autoscaling::detect(api, nodes).await?,
+        None => false,
+    };
     let classes = list(api, STORAGE_CLASS).await?;
     let key_files = key_files(api, cluster).await?;
     let servers_exist = existing.iter().any(|seen| {
@@ -54,6 +55,7 @@ pub async fn facts(api: &Api, plan: &Wanted<'_>) -> Result<Facts, Failure> {
         held,
         versions,
         nodes: nodes.map(|nodes| nodes.iter().filter_map(servers_take).collect()),
+        autoscales,
         classes: classes.map(|classes| classes.iter().map(Class::read).collect()),
         key_files,
         servers_exist,
@@ -145,13 +147,19 @@ async fn held(api: &Api, installed: &[ExistingObject], plan: &Wanted<'_>) -> Vec
 }
 
 /// The result of reading an object.
-enum Look {
+pub(super) enum Look {
     At(Option<Value>),
     NoSuchKind,
     Hidden,
 }
 
-async fn look(api: &Api, object: &Reference) -> Result<Look, Failure> {
+pub(super) async fn look_at_definition(api: &Api, name: &str) -> Result<Look, Failure> {
+    let definition =
+        Reference::find("apiextensions.k8s.io/v1", "CustomResourceDefinition", None, name);
+    look(api, &definition.map_err(failed)?).await
+}
+
+pub(super) async fn look(api: &Api, object: &Reference) -> Result<Look, Failure> {
     match api.get(object).await {
         Ok(found) => Ok(Look::At(found)),
         Err(ApiError { reason: Reason::NoNamespace { .. }, .. }) => Ok(Look::At(None)),

@@ -5,7 +5,7 @@ use crate::kubernetes::check::observe::AT_ONCE;
 use crate::kubernetes::install;
 use futures_util::stream::{self, StreamExt, TryStreamExt};
 use vaultyard_api::plan::{Action, Change};
-use vaultyard_controllers::cluster;
+use vaultyard_controllers::{autopilot, cluster};
 use vaultyard_manifest::KIND;
 use vaultyard_render::kubernetes::{Object, optional};
 use vaultyard_runtime::failure::{Failure, failed};
@@ -56,7 +56,13 @@ async fn one(
 ) -> Result<Option<Change>, Failure> {
     let reference = Reference::try_from(object).map_err(failed)?;
     let change = |action| change(&reference, action);
-    let error = match api.dry_run(&reference, &object.body, options).await {
+    let mut outcome = api.dry_run(&reference, &object.body, options).await;
+    let admissible = outcome.as_ref().err().and_then(|it| autopilot::admissible(&object.body, it));
+    if let Some(body) = &admissible {
+        outcome = api.dry_run(&reference, body, options).await;
+    }
+    let body = admissible.as_ref().unwrap_or(&object.body);
+    let error = match outcome {
         Ok(Rehearsal::Create) => return Ok(Some(change(Action::Create))),
         Ok(Rehearsal::Change(none)) if none.is_empty() => return Ok(None),
         Ok(Rehearsal::Change(fields)) => return Ok(Some(update(&reference, fields))),
@@ -69,7 +75,7 @@ async fn one(
         // Our admission policy allows only the current state until the policy is updated too. Also, a user who may
         // grant the controller its permissions need not have them.
         Reason::Forbidden { refused: Refused::Admission | Refused::Rights, .. } => {
-            let compared = api.compare(&reference, &object.body).await.map_err(failed)?;
+            let compared = api.compare(&reference, body).await.map_err(failed)?;
             Ok(match compared {
                 Some(none) if none.is_empty() => None,
                 Some(fields) => Some(update(&reference, fields).because(reason)),
@@ -78,7 +84,7 @@ async fn one(
         }
         // `volumeClaimTemplates` are immutable.
         Reason::Invalid { .. } if reference.kind() == STATEFUL_SET => {
-            let compared = api.compare(&reference, &object.body).await.map_err(failed)?;
+            let compared = api.compare(&reference, body).await.map_err(failed)?;
             let grows = |fields: &Vec<Difference>| {
                 fields.iter().any(|field| field.path.starts_with(VOLUMES))
             };
