@@ -97,12 +97,13 @@ async fn load(
     }
     let file = files.cluster.as_deref();
     let cluster = common.location().document(file)?.cluster;
-    let none = Failure::text(Kind::BadInput, "cannot find any settings");
-    let none =
-        none.hint(match cluster.settings.files.is_empty() {
- true => "pass --file FILE, or list the files in spec.settings of ./vaultyard.yaml",
- false => "for an environment of a pipeline, pass --environment NAME, so that its overlay applies; otherwise pass --file FILE",
-});
+    let hint = if cluster.settings.files.is_empty() {
+        "pass --file FILE, or list the files in spec.settings of ./vaultyard.yaml"
+    } else {
+        "for an environment of a pipeline, pass --environment NAME, so that its overlay applies; \
+         otherwise pass --file FILE"
+    };
+    let none = Failure::text(Kind::BadInput, "cannot find any settings").hint(hint);
     Ok((included::of(common, file, &cluster).await?.ok_or(none)?, Some(cluster)))
 }
 

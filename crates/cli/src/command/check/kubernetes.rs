@@ -12,10 +12,12 @@ use vaultyard_runtime::failure::Failure;
 use vaultyard_runtime::key_store;
 
 use crate::arguments::Common;
+use crate::command::settings::included::Included;
 use crate::output;
 
 pub(crate) async fn run(common: &Common, file: Option<&Path>) -> Result<ExitCode, Failure> {
     let document = common.location().document(file)?;
+    Included::read(common, file, &document.cluster).await?;
     // Images affect neither object names nor the required permissions.
     let release = Release::default();
     let installation = install::objects(&document, &release)?;

@@ -18,6 +18,7 @@ use vaultyard_target_local::state::StateError;
 use vaultyard_target_local::{StateDirectory, addresses};
 
 use crate::arguments::{Common, Document};
+use crate::command::settings::included::Included;
 use crate::output;
 use crate::output::document::known_of;
 use crate::shell::{SameCluster, quoted_path};
@@ -25,6 +26,7 @@ use crate::shell::{SameCluster, quoted_path};
 pub(crate) async fn run(common: &Common, arguments: &Document) -> Result<ExitCode, Failure> {
     let folder = local::state::folder(common.state.as_deref())?;
     let document = local::document::find(arguments.file.as_deref(), &folder)?;
+    Included::read(common, arguments.file.as_deref(), &document.cluster).await?;
     output::data(format!("document    {}", document.headline()))?;
     known_of(&document.cluster)?;
     let state = match StateDirectory::open(&folder) {

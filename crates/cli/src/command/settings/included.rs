@@ -31,7 +31,8 @@ pub(crate) async fn of(
     }
     let Some(file) = common.location().file(file).await? else {
         super::warn(&[
-            "spec.settings is left out, because the cluster's stored document is used; pass --environment NAME for an environment of a pipeline, or else --file",
+            "spec.settings is left out, because the cluster's stored document is used; \
+             pass --environment NAME for an environment of a pipeline, or else --file",
         ]);
         return Ok(None);
     };
