@@ -1,6 +1,7 @@
 //! End-to-end tests on the Kubernetes test cluster. Run them with `cargo xtask test`.
 #![allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
 
+mod all_clusters;
 mod bad_input;
 mod certificate_authority;
 mod changes;
