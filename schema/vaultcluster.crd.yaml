@@ -1512,6 +1512,13 @@ spec:
                             type: string
                             pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                             maxLength: 253
+                  caBundle:
+                    description: |-
+                      The CA certificates (PEM) that `vaultyard env` and a pipeline's checks trust for `spec.dns.host` when its certificate is not from the cluster's own CA. Set it for a staging or company CA.
+
+                      Default: the system's CAs.
+                    type: string
+                    pattern: -----BEGIN CERTIFICATE-----
               dns:
                 description: DNS names of the cluster.
                 type: object

@@ -1,17 +1,25 @@
 //! Access to a cluster as a client and as its administrator.
 
+use std::path::Path;
+
 use tokio::task::JoinSet;
 use vaultyard_model::Cluster;
 use vaultyard_model::cluster::Web;
 use vaultyard_runtime::failure::{Failure, Kind, cannot, failed};
 use vaultyard_runtime::identities::tls_name;
+use vaultyard_runtime::system;
 use vaultyard_vault::Login;
 use vaultyard_vault::verification::Target;
 
 use crate::Result;
 
-/// The system's CA bundle, for clusters with a publicly trusted certificate.
-const SYSTEM_ROOTS: &str = "/etc/ssl/certs/ca-certificates.crt";
+/// The system's CA bundle on Debian, Fedora, openSUSE and Alpine.
+const SYSTEM_ROOTS: [&str; 4] = [
+    "/etc/ssl/certs/ca-certificates.crt",
+    "/etc/pki/tls/certs/ca-bundle.crt",
+    "/etc/ssl/ca-bundle.pem",
+    "/etc/ssl/cert.pem",
+];
 
 /// Where clients connect.
 #[derive(Default)]
@@ -33,11 +41,19 @@ impl Endpoint {
         let address = Web::new(&self.url).ok_or_else(invalid)?.address().clone();
         let roots = match &self.roots {
             Some(roots) => roots.clone().into_bytes(),
-            None => std::fs::read(SYSTEM_ROOTS).map_err(cannot("read", SYSTEM_ROOTS))?,
+            None => system_roots()?,
         };
         let name = tls_name(&address.host)?;
         Target::new(address, name, &roots).map_err(failed)
     }
+}
+
+/// Reads the CAs that other clients on this machine trust.
+fn system_roots() -> Result<Vec<u8>> {
+    let installed = SYSTEM_ROOTS.into_iter().find(|file| Path::new(file).exists());
+    let installed = || installed.unwrap_or(SYSTEM_ROOTS[0]).to_owned();
+    let file = system::variable("SSL_CERT_FILE").unwrap_or_else(installed);
+    std::fs::read(&file).map_err(cannot("read", &file))
 }
 
 /// A login as the administrator.

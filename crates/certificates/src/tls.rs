@@ -3,6 +3,7 @@
 
 mod by_host;
 mod roots;
+mod unverified;
 
 use std::fmt;
 use std::sync::{Arc, PoisonError, RwLock};
@@ -22,6 +23,7 @@ use crate::inspect::{Certificate, InspectError};
 
 pub use by_host::ByHost;
 pub use roots::{Roots, client_config_with};
+pub use unverified::unverified_client_config;
 
 /// An error setting up TLS.
 #[derive(Debug, thiserror::Error)]

@@ -195,7 +195,6 @@ fn for_daemon_error(error: &DaemonError) -> Option<String> {
         E::AddressesTaken { kept: true, .. } => {
             "stop the process that uses them: an existing cluster cannot change its addresses"
         }
-        E::NobodyWritesProofs => "set spec.dns.provider",
         E::NotFetched { .. } => "run `vaultyard binaries fetch` to download it",
         E::NoProgram { software, fetched, .. } => {
             let fetched = match fetched.as_slice() {
@@ -286,7 +285,6 @@ fn for_controller_error(error: &ControllerError) -> Option<&'static str> {
         E::ThrowAwayServerStays(_) => "run `kubectl logs POD -c prover` to see why",
         E::NoProviderFile { .. }
         | E::Stranger { .. }
-        | E::NobodyWritesProofs
         | E::Unreadable { .. }
         | E::NoClient(_)
         | E::DocumentRefused(_)

@@ -49,9 +49,6 @@ pub enum ControllerError {
         /// The object that holds its root certificate.
         believed: Reference,
     },
-    /// Validation should have rejected the document.
-    #[error("spec.dns specifies no provider that Vaultyard can write to, or no address to publish")]
-    NobodyWritesProofs,
     /// The document refers to a file that was not provided.
     #[error(
         "{secret} has no entry {entry}, which the document refers to. Add it; the controller \

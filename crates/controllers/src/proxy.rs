@@ -75,6 +75,7 @@ pub async fn run() -> Result<(), Failure> {
         // Pod addresses change on every restart, so servers do not trust forwarded client addresses.
         serving: proxy::serving(&cluster.servers, None),
         source: None,
+        https_only: cluster.front_ends_tls(),
     };
     let listener = vaultyard_proxy::listen(system::everywhere(API_PORT)).map_err(failed)?;
     let probe_listener = probes::open().await?;

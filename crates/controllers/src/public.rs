@@ -1,9 +1,11 @@
-//! Reconciles the publicly trusted certificate and the cluster's DNS records. Both run in the certificates controller's
-//! leader, because they share credentials and one waits for the other.
+//! Reconciles the publicly trusted certificate and the cluster's DNS records, and checks the Ingress or Gateway. All
+//! run in the certificates controller's leader, because they share credentials and addresses.
 
 mod addresses;
 mod asked;
 mod by_proxies;
+mod load_balancer;
+mod reachability;
 mod sources;
 mod store;
 
@@ -21,19 +23,13 @@ use vaultyard_api::report::ReconcilerReports;
 use vaultyard_engine::reconcile_loop::Running;
 use vaultyard_engine::reports::ReportReceiver;
 use vaultyard_model::Cluster;
-use vaultyard_model::cluster::{Acme, Challenge, Existing};
-use vaultyard_model::port::challenge::Challenges;
+use vaultyard_model::cluster::Existing;
 use vaultyard_model::port::reconciler::{Report, Waiting};
-use vaultyard_model::port::zone::RecordName;
 use vaultyard_plan::reconcilers::{self, Row};
 use vaultyard_render::kubernetes::pod::PROVIDER_FOLDER;
-use vaultyard_runtime::acme::PersistentChallenge;
 use vaultyard_runtime::failure::{Failure, failed};
-use vaultyard_runtime::names::{self, Provider, naming};
-use vaultyard_runtime::reconcilers::existing_certificate::ExistingCertificate;
-use vaultyard_runtime::reconcilers::names::{Before, Desired, Names};
-use vaultyard_runtime::reconcilers::public_certificate::{CertificateMemory, PublicCertificate};
-use vaultyard_runtime::reconcilers::{After, never};
+use vaultyard_runtime::reconcilers::names::Desired;
+use vaultyard_runtime::reconcilers::public_endpoint::EndpointPorts;
 use vaultyard_runtime::system::SystemClock;
 use vaultyard_target_kubernetes::Reference;
 use vaultyard_target_kubernetes::cluster::ClusterObject;
@@ -45,12 +41,15 @@ use crate::certificates::MANAGER;
 use crate::error::ControllerError;
 use crate::trust;
 use by_proxies::ByProxies;
+use load_balancer::LoadBalancer;
+use reachability::Reachability;
 use store::{ExistingSecret, KubernetesStore};
 
 /// The poll interval for the provider files, which kubelet updates within two minutes.
 const POLL_INTERVAL: Duration = Duration::from_secs(5);
 /// The reconcilers that run here.
-const ROWS: [&Row; 2] = [&reconcilers::PUBLIC_CERTIFICATE, &reconcilers::NAMES];
+pub(crate) const ROWS: [&Row; 3] =
+    [&reconcilers::PUBLIC_CERTIFICATE, &reconcilers::NAMES, &reconcilers::REACHABILITY];
 
 /// The reconcilers for one document. They stop when this is dropped.
 pub(crate) struct PublicReconcilers {
@@ -67,7 +66,7 @@ pub(crate) struct PublicReconcilers {
 
 /// The inputs and outputs of the running reconcilers.
 #[derive(Clone)]
-struct Words {
+struct Channels {
     approved: watch::Receiver<Option<String>>,
     leaves: watch::Receiver<bool>,
     account: watch::Sender<Option<String>>,
@@ -103,13 +102,13 @@ impl PublicReconcilers {
         context.reconcilers.send_replace(None);
         if ROWS.iter().any(|row| (row.wanted)(cluster)) {
             let cluster = cluster.with_provider_files_in(Path::new(PROVIDER_FOLDER));
-            let words = Words {
+            let channels = Channels {
                 approved: self.approved.subscribe(),
                 leaves: self.leaves.subscribe(),
                 account: self.found.clone(),
                 instance,
             };
-            self.task.spawn(keep(context.clone(), cluster, words));
+            self.task.spawn(keep(context.clone(), cluster, channels));
         }
     }
 }
@@ -121,14 +120,14 @@ fn is_same(one: &Cluster, other: &Cluster) -> bool {
 }
 
 /// Runs the reconcilers, and restarts them whenever the provider files change.
-async fn keep(context: Context, cluster: Cluster, words: Words) {
+async fn keep(context: Context, cluster: Cluster, channels: Channels) {
     let object = ClusterObject::new(context.api.clone(), &context.names);
     let mut written = None;
     loop {
         let files = contents(&cluster);
         let (publish, records) = watch::channel(Vec::new());
         let started = all_provided(&context, &cluster)
-            .and_then(|()| start(&context, &cluster, words.clone(), publish));
+            .and_then(|()| start(&context, &cluster, channels.clone(), publish));
         match started {
             Ok(mut running) => {
                 while files == contents(&cluster) {
@@ -167,6 +166,9 @@ async fn keep(context: Context, cluster: Cluster, words: Words) {
 /// # Errors
 /// Fails if a file that the document refers to is missing.
 fn all_provided(context: &Context, cluster: &Cluster) -> Result<(), Failure> {
+    // The files of an existing CA are needed only to create or rotate the cluster's CA.
+    let mut cluster = cluster.clone();
+    cluster.certificates.given = None;
     let files = cluster.provider_files();
     let Some(missing) = files.iter().find(|file| !file.exists()) else { return Ok(()) };
     let (names, entry) = (&context.names, missing.file_name().unwrap_or_default());
@@ -195,87 +197,45 @@ async fn wait(report_receivers: &mut [ReportReceiver]) {
 fn start(
     context: &Context,
     cluster: &Cluster,
-    Words { approved, leaves, account, instance }: Words,
-    records_tx: watch::Sender<Vec<Record>>,
+    Channels { approved, leaves, account, instance }: Channels,
+    published: watch::Sender<Vec<Record>>,
 ) -> Result<Running, Failure> {
-    let clock = Arc::new(SystemClock);
-    let mut running = Running::new(clock.clone());
-    let provider = Provider::from_spec(&cluster.dns, clock)?;
-    let (wanted, watching) = addresses::follow(context, cluster)?;
-    running.tasks.spawn(watching);
-    let mut certificate = None;
-    if let Some(Existing::Secret(name)) = cluster.existing_certificate() {
-        let object = Reference::within(SECRET, context.names.namespace(), name.as_str());
-        let (api, host) = (context.api.clone(), cluster.dns.host.clone());
-        let secret = ExistingSecret { api, object, addresses: wanted.clone(), host: host.clone() };
-        let reconciler = ExistingCertificate { host, of: Arc::new(secret), served: None };
-        certificate =
-            Some(running.start(&reconcilers::PUBLIC_CERTIFICATE, None, reconciler, never()));
-    }
-    if let Some(acme) = cluster.acme() {
-        let server_clients = (provider.as_ref(), account);
-        let reconciler = ordered(context, cluster, acme, server_clients, wanted.clone())?;
-        let report = running.start(&reconcilers::PUBLIC_CERTIFICATE, None, reconciler, never());
-        // An HTTP-01 challenge needs the DNS record first.
-        certificate = (acme.challenge != Challenge::Http01).then_some(report);
-    }
-    let Some(provider) = provider else { return Ok(running) };
-    let why = "the DNS record is published once its certificate is served";
+    let Context { api, names, .. } = context;
+    let mut running = Running::new(Arc::new(SystemClock));
+    let addresses = addresses::follow(context, cluster, &mut running)?;
     let (publish, desired) = watch::channel(Desired {
         lacks: Some("the targets of the DNS records are not known yet".to_owned()),
         ..Desired::default()
     });
-    running.tasks.spawn(sources::follow(
-        context.api.clone(),
-        cluster.clone(),
-        (wanted, leaves),
-        publish,
-    ));
-    let reconciler = Names {
-        zone: provider.zone,
-        servers: provider.servers,
-        desired: desired.clone(),
-        host: RecordName::from_host(&cluster.dns.host),
+    if (reconcilers::NAMES.wanted)(cluster) {
+        let inputs = (addresses.clone(), leaves);
+        running.tasks.spawn(sources::follow(api.clone(), cluster.clone(), inputs, publish));
+    }
+    if (reconcilers::REACHABILITY.wanted)(cluster) {
+        let reconciler = Reachability::new(cluster.dns.host.clone(), addresses.clone())?;
+        running.start(&reconcilers::REACHABILITY, None, reconciler, addresses.clone());
+    }
+    let load_balancer = Arc::new(LoadBalancer::new(context, cluster, addresses));
+    let existing = match cluster.existing_certificate() {
+        Some(Existing::Secret(name)) => Some(Arc::new(ExistingSecret {
+            api: api.clone(),
+            object: Reference::within(SECRET, names.namespace(), name.as_str()),
+            load_balancer: load_balancer.clone(),
+        }) as _),
+        _ => None,
+    };
+    let ports = EndpointPorts {
+        existing,
+        store: Arc::new(KubernetesStore::new(context, cluster, load_balancer)),
+        http_solver: &|_| {
+            let (root, host) = (trust::object(names), names.service_host());
+            Arc::new(ByProxies { api: api.clone(), root, host, account: account.clone() })
+        },
+        desired,
         approved,
-        owner: cluster.dns.ownership.id.clone(),
-        instance: names::instance(&cluster.dns.ownership, instance),
-        policy: cluster.dns.policy,
-        naming: naming(&cluster.dns.ownership)?,
-        after: After { report: certificate, why },
-        records_tx,
-        before: Before::default(),
+        published,
+        instance,
     };
-    running.start(&reconcilers::NAMES, None, reconciler, desired);
+    ports.start(cluster, &mut running)?;
     Ok(running)
-}
-
-/// Returns the reconciler for a certificate issued through ACME.
-fn ordered(
-    context: &Context,
-    cluster: &Cluster,
-    acme: &Acme,
-    (provider, account): (Option<&Provider>, watch::Sender<Option<String>>),
-    addresses: addresses::HostRecords,
-) -> Result<PublicCertificate, Failure> {
-    let challenges: Arc<dyn Challenges> = match (acme.challenge, provider) {
-        (Challenge::DnsPersist01, _) => Arc::new(PersistentChallenge),
-        (Challenge::Dns01, Some(provider)) => Arc::new(provider.challenges()),
-        (Challenge::Http01, _) => {
-            let (root, host) = (trust::object(&context.names), context.names.service_host());
-            Arc::new(ByProxies { api: context.api.clone(), root, host, account })
-        }
-        (Challenge::Dns01, None) => {
-            return Err(failed(ControllerError::NobodyWritesProofs));
-        }
-    };
-    Ok(PublicCertificate {
-        names: vec![cluster.dns.host.clone()],
-        directory: acme.directory.as_str().to_owned(),
-        acme: vaultyard_runtime::acme::authority(acme)?,
-        challenge: acme.challenge,
-        challenges,
-        store: Arc::new(KubernetesStore::new(context, cluster, addresses)),
-        after: After::NOTHING,
-        found: CertificateMemory::default(),
-    })
 }

@@ -39,9 +39,6 @@ pub enum DaemonError {
         /// Whether the cluster's addresses are already fixed.
         kept: bool,
     },
-    /// DNS-01 is configured without a provider. Validation should have rejected this.
-    #[error("cannot answer the DNS-01 challenge: spec.dns has no provider")]
-    NobodyWritesProofs,
     /// The server binary can be fetched but is not installed.
     #[error("{software} {version} is not installed yet")]
     NotFetched {

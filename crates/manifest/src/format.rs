@@ -8,9 +8,9 @@ use std::time::Duration;
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
 use vaultyard_model::cluster::{
-    AgeRecipient, AwsKey, AwsRegion, AzurePart, Bucket, Checksum, Cpu, EnginePath, GoogleKey,
-    GoogleName, GooglePart, Guarded, ImageReference, KmipServer, Label, NameServer, Network,
-    ObjectName, Page, PluginName, Prefix, Repository, Web,
+    AgeRecipient, AwsKey, AwsRegion, AzurePart, Bucket, CaBundle, Checksum, Cpu, EnginePath,
+    GoogleKey, GoogleName, GooglePart, Guarded, ImageReference, KmipServer, Label, NameServer,
+    Network, ObjectName, Page, PluginName, Prefix, Repository, Web,
 };
 use vaultyard_model::{ClusterName, DnsName, Namespace, Version, Zone, duration};
 
@@ -67,10 +67,11 @@ pub(crate) enum Format {
     Moment,
     TimeZone,
     RequestPath,
+    CaBundle,
 }
 
 impl Format {
-    const ALL: [Self; 39] = [
+    const ALL: [Self; 40] = [
         Self::ClusterName,
         Self::Namespace,
         Self::Zone,
@@ -110,6 +111,7 @@ impl Format {
         Self::Moment,
         Self::TimeZone,
         Self::RequestPath,
+        Self::CaBundle,
     ];
 
     /// Returns the name used in schemas.
@@ -144,6 +146,7 @@ impl Format {
             Self::NameServer => "name-server",
             Self::Repository => "repository",
             Self::Checksum => "checksum",
+            Self::CaBundle => "ca-bundle",
             Self::ImageReference => "image",
             Self::KmipServer => "kmip-server",
             Self::PluginName => "plugin-name",
@@ -205,6 +208,7 @@ impl Format {
             Self::Page => Some("^https://[^/]+"),
             Self::NameServer => Some(r"^[a-z0-9.\[\]:-]+$"),
             Self::Repository => Some(r"^[A-Za-z0-9.\[\]:-]+/[a-z0-9._/-]+$"),
+            Self::CaBundle => Some("-----BEGIN CERTIFICATE-----"),
             Self::Checksum => Some("^[0-9a-fA-F]{64}$"),
             Self::ImageReference => Some(r"^[A-Za-z0-9.\[\]:-]+/[A-Za-z0-9._/:@-]+$"),
             Self::KmipServer => Some(r"^[a-z0-9.\[\]:-]+$"),
@@ -276,6 +280,7 @@ impl Format {
             Self::Page => "a URL that begins with https://",
             Self::NameServer => "host and port of a DNS server, such as ns1.example.com:53",
             Self::Repository => "a registry and a path in it, such as registry.example.com/vault",
+            Self::CaBundle => "one or more certificates in PEM format, and no key",
             Self::Checksum => "a SHA-256 checksum of 64 hexadecimal digits",
             Self::ImageReference => "an image, such as registry.example.com/plugin:v1.0.0",
             Self::KmipServer => "host and port, such as kms.example.com:5696",
@@ -320,6 +325,7 @@ impl Format {
             Self::Page => "https://acme.example.com/directory",
             Self::NameServer => "ns1.example.com:53",
             Self::Repository => "registry.example.com/vault",
+            Self::CaBundle => "-----BEGIN CERTIFICATE-----\nMIIB\n-----END CERTIFICATE-----",
             Self::Checksum => "abababababababababababababababababababababababababababababababab",
             Self::ImageReference => "registry.example.com/plugin",
             Self::KmipServer => "kms.example.com:5696",
@@ -364,6 +370,7 @@ impl Format {
             Self::Page => Page::read(text).map(drop),
             Self::NameServer => NameServer::read(text).map(drop),
             Self::Repository => Repository::read(text).map(drop),
+            Self::CaBundle => CaBundle::read(text).map(drop),
             Self::Checksum => Checksum::read(text).map(drop),
             Self::ImageReference => ImageReference::read(text).map(drop),
             Self::KmipServer => KmipServer::read(text).map(drop),
@@ -501,7 +508,8 @@ readable!(
     Repository,
     ImageReference,
     KmipServer,
-    PluginName
+    PluginName,
+    CaBundle
 );
 
 impl Readable for Checksum {

@@ -21,7 +21,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 pub use certificates::{
-    Acme, Certificates, Challenge, Existing, ExternalAccount, GivenCa, Issuer, PrivateCa,
+    Acme, CaBundle, Certificates, Challenge, Existing, ExternalAccount, GivenCa, Issuer, PrivateCa,
 };
 pub use dns::{
     Dns, DnsPolicy, DnsProvider, GoogleCloudDns, Ownership, PowerDns, Rfc2136, Source, SourceKind,

@@ -139,6 +139,9 @@ pub(crate) async fn apply(
             || failed_release::under_way(&history).is_some();
         applied = cluster.apply_settings(Options { rollback, rehearsal: false }).await;
     }
+    if applied.is_ok() {
+        applied = cluster.until_published().await;
+    }
     match applied {
         Ok(()) => {
             context.note(environment, digest, Event::Applied).await?;

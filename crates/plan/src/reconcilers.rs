@@ -124,6 +124,16 @@ macro_rules! reconciler_table {
             }),
             ..row("names", ReportScope::OfCluster)
         };
+        /// Sends a request through the Ingress or Gateway, if the document has one.
+        REACHABILITY = Row {
+            wanted: |cluster| cluster.ingress.front.is_some(),
+            condition: Some(Shown {
+                kind: "Reachable",
+                holds: ("LeaderResponds", "a request for the host name reaches the leader"),
+                waits: ["Unreachable", "Forbidden"],
+            }),
+            ..row("reachability", ReportScope::OfCluster)
+        };
         /// Replaces servers that do not match the document.
         ROLLOUT = Row {
             condition: Some(Shown {

@@ -24,6 +24,8 @@ pub struct Config {
     pub serving: Serving,
     /// The source address for server connections, if the servers identify the proxy by it. By default the OS chooses.
     pub source: Option<IpAddr>,
+    /// Whether to refuse requests that an Ingress or Gateway received over plain HTTP.
+    pub https_only: bool,
 }
 
 /// Properties of the server software that the proxy depends on.
@@ -106,7 +108,14 @@ mod tests {
             open: Vec::new(),
         };
         let proxies = NonZeroU16::new(proxies).unwrap();
-        Config { limits, proxies, servers: Vec::new(), serving: Serving::default(), source: None }
+        Config {
+            limits,
+            proxies,
+            servers: Vec::new(),
+            serving: Serving::default(),
+            source: None,
+            https_only: false,
+        }
     }
 
     fn slots(max_in_flight: u16, proxies: u16) -> (u64, u64) {

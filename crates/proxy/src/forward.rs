@@ -34,6 +34,7 @@ pub(crate) struct Shared {
     /// Whether the proxy is shutting down, so HTTP/1.1 clients should reconnect to another one.
     pub(crate) leaving: AtomicBool,
     pub(crate) limits: Limits,
+    pub(crate) https_only: bool,
     pub(crate) servers: Serving,
     pub(crate) leadership: Leadership,
     pub(crate) field: Field,
@@ -84,7 +85,7 @@ pub(crate) async fn forward(
     let (mut head, incoming) = request.into_parts();
     let wrapped = head.headers.contains_key(send::WRAP);
     let mut kind = Kind::classify(&head.method, head.uri.path(), wrapped);
-    if let Err((status, message)) = admit(&head, &shared.limits) {
+    if let Err((status, message)) = admit(&head, shared) {
         shared.metrics.ended(kind, Outcome::Refused);
         return answer::error(status, &message);
     }
@@ -168,11 +169,15 @@ fn own(shared: &Shared, path: &str) -> Option<Response<AnswerBody>> {
 }
 
 /// Checks whether the request may be forwarded.
-fn admit(head: &Parts, limits: &Limits) -> Result<(), (StatusCode, String)> {
+fn admit(head: &Parts, shared: &Shared) -> Result<(), (StatusCode, String)> {
     if head.method == Method::CONNECT || head.uri.path_and_query().is_none() {
         return Err((StatusCode::BAD_REQUEST, "this is not a forward proxy".to_owned()));
     }
-    guard::check(&head.method, head.uri.path(), &limits.open)
+    if shared.https_only && headers::was_plain_http(&head.headers) {
+        let message = "the request was sent over plain HTTP; use https://, and revoke any token that it contained";
+        return Err((StatusCode::FORBIDDEN, message.to_owned()));
+    }
+    guard::check(&head.method, head.uri.path(), &shared.limits.open)
         .map_err(|refusal| (StatusCode::FORBIDDEN, refusal.to_string()))
 }
 

@@ -171,6 +171,13 @@ fn names_certificate(name: &str) -> bool {
         || name == "x-processed-tls-client-certificate"
 }
 
+/// Returns whether the client reached the first load balancer without TLS. Forging this header only harms the sender.
+pub(crate) fn was_plain_http(headers: &HeaderMap) -> bool {
+    let schemes = headers.get("x-forwarded-proto").and_then(|value| value.to_str().ok());
+    let first = schemes.and_then(|schemes| schemes.split(',').next());
+    first.is_some_and(|scheme| scheme.trim().eq_ignore_ascii_case("http"))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -189,6 +189,7 @@ impl Proxy {
             bodies: Budget::new(config.limits.max_held_bytes),
             leaving: AtomicBool::new(false),
             limits: config.limits,
+            https_only: config.https_only,
             servers: config.serving,
             leadership,
             field,

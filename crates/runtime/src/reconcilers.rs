@@ -14,6 +14,7 @@ mod ownership;
 pub mod plugins;
 mod ports;
 pub mod public_certificate;
+pub mod public_endpoint;
 pub mod reload;
 pub mod restore_schedule;
 pub mod served_certificate;

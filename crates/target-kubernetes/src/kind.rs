@@ -32,6 +32,8 @@ pub const ENDPOINT_SLICE: Kind =
     namespaced("discovery.k8s.io/v1", "EndpointSlice", "endpointslices");
 /// The `Event` kind.
 pub const EVENT: Kind = namespaced("v1", "Event", "events");
+/// The `Ingress` kind.
+pub const INGRESS: Kind = namespaced("networking.k8s.io/v1", "Ingress", "ingresses");
 /// The `Lease` kind.
 pub const LEASE: Kind = namespaced("coordination.k8s.io/v1", "Lease", "leases");
 /// The `Namespace` kind.
@@ -85,7 +87,7 @@ const KINDS: &[Kind] = &[
     SERVICE,
     DEPLOYMENT,
     STATEFUL_SET,
-    namespaced("networking.k8s.io/v1", "Ingress", "ingresses"),
+    INGRESS,
     namespaced("networking.k8s.io/v1", "NetworkPolicy", "networkpolicies"),
     namespaced("policy/v1", "PodDisruptionBudget", "poddisruptionbudgets"),
     namespaced(RBAC, "Role", "roles"),
@@ -99,6 +101,7 @@ const KINDS: &[Kind] = &[
     // Third-party CRDs, which may not be installed. They are used only if the document requests them.
     namespaced("cloud.google.com/v1", "BackendConfig", "backendconfigs"),
     namespaced("networking.gke.io/v1beta1", "FrontendConfig", "frontendconfigs"),
+    namespaced("traefik.io/v1alpha1", "ServersTransport", "serverstransports"),
     namespaced(GATEWAY, "Gateway", "gateways"),
     namespaced(GATEWAY, "HTTPRoute", "httproutes"),
     namespaced(GATEWAY, "TLSRoute", "tlsroutes"),

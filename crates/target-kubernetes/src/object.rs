@@ -151,7 +151,7 @@ impl Api {
 
     /// Updates an existing object, or the subresource in `ending`, with a merge patch (RFC 7396).
     /// A `metadata.resourceVersion` in the patch makes it a compare-and-swap.
-    pub(crate) async fn merge(
+    pub async fn merge(
         &self,
         object: &Reference,
         ending: &str,

@@ -99,6 +99,7 @@ pub fn cluster(replicas: u64) -> Cluster {
         },
         certificates: Certificates {
             given: None,
+            ca_bundle: None,
             servers: PrivateCa { lifetime },
             public: Issuer::PrivateCa(PrivateCa { lifetime }),
         },

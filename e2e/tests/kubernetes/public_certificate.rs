@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use http::Method;
 use serde_json::{Value, json};
-use vaultyard_e2e::kubernetes::{BRIDGE, Kube, Machines, SINGLE};
+use vaultyard_e2e::kubernetes::{BRIDGE, Front, Kube, Machines, SINGLE};
 use vaultyard_e2e::{Access, Authority, Client, Said, wait};
 
 /// Allows for the half minute that a deleted object's records are retained.
@@ -75,10 +75,7 @@ fn a_dns_record_and_its_certificate_are_created_automatically() {
     provide_files(&cluster, &authority);
     let up = cluster.up(&[]);
     assert_eq!(up.code, Some(0), "{up:#?}\n{}", cluster.all_there_is());
-    let _ = cluster.wait_for("served and published", |status| {
-        let holds = |condition| status.holds(condition) == Some(true);
-        holds("PublicCertificate") && holds("NamesPublished")
-    });
+    assert!(up.stderr.contains("example.test is published at"), "{up:#?}");
 
     let address = format!("{}:443", answered(cluster.name(), &authority)).parse().unwrap();
     let host = format!("{}.example.test", cluster.name());
@@ -153,6 +150,33 @@ fn lead_to_the_proxies(cluster: &Kube, port: u16) {
     });
 }
 
+/// Serves port 80 until the certificate is issued, and then starts a front end with it.
+fn act_as_ingress_controller(cluster: &Kube, http_port: u16) -> Front {
+    let secret = format!("{}-public-certificate", cluster.name());
+    let _ = cluster.wait_until_ready();
+    // A load balancer needs a certificate before it serves port 80.
+    wait("the Secret has a placeholder", Duration::from_secs(30), || {
+        let secret = cluster.object(&["secret", &secret])?;
+        let is_there = |entry: &str| secret["data"][entry].is_string();
+        (is_there("tls.crt") && is_there("provisional")).then_some(())
+    });
+    lead_to_the_proxies(cluster, http_port);
+    let set_address = |ip: IpAddr| {
+        let status = json!({"status": {"loadBalancer": {"ingress": [{"ip": ip}]}}}).to_string();
+        let words = ["patch", "ingress", cluster.name(), "--subresource=status", "--type=merge"];
+        let _ = cluster.kubectl(&[&words[..], &["-p", &status]].concat());
+    };
+    set_address(BRIDGE.into());
+    wait("the certificate is issued", Duration::from_secs(240), || {
+        let secret = cluster.object(&["secret", &secret])?;
+        secret["data"]["provisional"].is_null().then_some(())
+    });
+    let front = cluster.front();
+    set_address(front.ip());
+    let _ = cluster.wait_for("reachable", |status| status.holds("Reachable") == Some(true));
+    front
+}
+
 #[test]
 fn the_proxies_answer_acme_challenges_on_port_80() {
     let _machines = Machines::shared();
@@ -164,30 +188,11 @@ fn the_proxies_answer_acme_challenges_on_port_80() {
         authority.bind.provider()
     ));
     provide_files(&cluster, &authority);
-    let up = cluster.up(&[]);
-    assert_eq!(up.code, Some(0), "{up:#?}\n{}", cluster.all_there_is());
-    lead_to_the_proxies(&cluster, authority.pebble.http_port);
-    let leads_to = |ip: IpAddr| {
-        let status = json!({"status": {"loadBalancer": {"ingress": [{"ip": ip}]}}}).to_string();
-        let words = ["patch", "ingress", cluster.name(), "--subresource=status", "--type=merge"];
-        let _ = cluster.kubectl(&[&words[..], &["-p", &status]].concat());
-    };
-    leads_to(BRIDGE.into());
-    let secret = format!("{}-public-certificate", cluster.name());
-    // A load balancer needs a certificate before it serves port 80.
-    wait("the proxies' own stands there", Duration::from_secs(30), || {
-        let secret = cluster.object(&["secret", &secret])?;
-        let is_there = |entry: &str| secret["data"][entry].is_string();
-        (is_there("tls.crt") && is_there("provisional")).then_some(())
+    let (front, up) = std::thread::scope(|scope| {
+        let up = scope.spawn(|| cluster.up_within("300s", &[]));
+        (act_as_ingress_controller(&cluster, authority.pebble.http_port), up.join().unwrap())
     });
-    wait("the certificate is issued", Duration::from_secs(240), || {
-        let secret = cluster.object(&["secret", &secret])?;
-        secret["data"]["provisional"].is_null().then_some(())
-    });
-    // The ingress controller has a certificate to serve from here on.
-    let front = cluster.front();
-    leads_to(front.ip());
-    let _ = cluster.wait_for("served", |status| status.holds("PublicCertificate") == Some(true));
+    assert!(up.code == Some(0) && up.stderr.contains("example.test is served"), "{up:#?}");
     let access = front.access(&String::from_utf8(authority.pebble.root()).unwrap(), "");
     let health = Client::new(&access);
     let health = async { { health }.send(Method::GET, "sys/health", &Value::Null).await };

@@ -8,7 +8,7 @@ use vaultyard_certificates::tls::client_config;
 use vaultyard_controllers::trust;
 use vaultyard_model::access::{SERVICE_ACCOUNT_MOUNT, ServiceIdentity};
 use vaultyard_model::address::Host;
-use vaultyard_model::cluster::FrontTls;
+use vaultyard_model::cluster::CaBundle;
 use vaultyard_model::port::server::CallError;
 use vaultyard_model::{Address, Cluster, DnsName};
 use vaultyard_render::kubernetes::Names;
@@ -28,18 +28,20 @@ const DEADLINE: Duration = Duration::from_secs(30);
 /// How long an unsealer may take to configure ServiceAccount logins again. It checks them every 30 s.
 const RECONFIGURED: Duration = Duration::from_secs(60);
 
-/// Returns the Ingress or Gateway address, and whether it serves a certificate from the cluster's own CA.
-pub fn external_address(cluster: &Cluster) -> Option<(String, bool)> {
-    let front = cluster.ingress.front.as_ref()?;
-    let own = matches!(front.tls, FrontTls::OwnCertificate | FrontTls::Passthrough);
-    Some((format!("https://{}", cluster.dns.host), own))
+/// Returns the Ingress or Gateway, if there is one. `root` is the certificate of the cluster's own CA.
+pub fn external_endpoint(cluster: &Cluster, root: &str) -> Option<Endpoint> {
+    cluster.ingress.front.as_ref()?;
+    let bundle = cluster.certificates.ca_bundle.as_ref().map(CaBundle::as_str);
+    let roots = if cluster.serves_private_certificate() { Some(root) } else { bundle };
+    let url = format!("https://{}", cluster.dns.host);
+    Some(Endpoint { url, roots: roots.map(str::to_owned), ..Endpoint::default() })
 }
 
 /// Returns the external address, or else forwards a local port.
 pub(super) async fn endpoint(cluster: &ClusterHandle) -> Result<Endpoint, Failure> {
     let root = trust::read(&cluster.api, &cluster.names).await?;
-    if let Some((url, own_ca)) = external_address(&cluster.document().await?.cluster) {
-        return Ok(Endpoint { url, roots: own_ca.then_some(root), ..Endpoint::default() });
+    if let Some(endpoint) = external_endpoint(&cluster.document().await?.cluster, &root) {
+        return Ok(endpoint);
     }
     let forward = Forward::open((cluster.api.clone(), cluster.names.clone())).await?;
     let (url, mut task) = (format!("https://{}", forward.address()), JoinSet::new());
@@ -133,12 +135,37 @@ fn refused(error: CallError) -> Failure {
 
 #[cfg(test)]
 mod tests {
+    use vaultyard_manifest::Target;
     use vaultyard_model::{ClusterName, Namespace};
+    use vaultyard_runtime::document::parse;
 
     use super::*;
 
     #[test]
-    fn who_may_not_ask_for_the_token_is_told_which_right_it_takes() {
+    fn clients_trust_the_ca_of_the_certificate_that_is_served() {
+        let roots = |spec: &str| {
+            let head =
+                "apiVersion: vaultyard.dev/v1alpha1\nkind: VaultCluster\nmetadata: {name: v}";
+            let document = parse("v", format!("{head}\nspec: {{{spec}}}"), Target::Kubernetes);
+            external_endpoint(&document.unwrap().cluster, "private").unwrap().roots
+        };
+        let (ingress, shared) = ("className: traefik", "gatewayApi: {gateway: {name: edge}}");
+        assert_eq!(roots(&format!("ingress: {{{ingress}}}")).unwrap(), "private");
+        for public in [
+            format!("ingress: {{{ingress}}}, certificates: {{public: {{acme: {{}}}}}}"),
+            format!("ingress: {{{ingress}, tls: {{secretName: theirs}}}}"),
+            format!("ingress: {{{shared}}}"),
+        ] {
+            assert_eq!(roots(&public), None, "{public}");
+        }
+        let staging = "-----BEGIN CERTIFICATE-----\nMIIB\n-----END CERTIFICATE-----";
+        let certificates = format!("{{public: {{acme: {{}}}}, caBundle: {staging:?}}}");
+        let named = roots(&format!("ingress: {{{ingress}}}, certificates: {certificates}"));
+        assert_eq!(named.unwrap(), staging);
+    }
+
+    #[test]
+    fn a_forbidden_token_request_names_the_missing_permission() {
         let name = ClusterName::new("login").unwrap();
         let names = Names::new(&name, &Namespace::new("here").unwrap());
         let reason =

@@ -4,9 +4,14 @@ pub(super) mod kubernetes;
 pub(super) mod local;
 pub(super) mod summary;
 
-use vaultyard_model::Cluster;
-use vaultyard_runtime::failure::Failure;
+use std::time::Duration;
 
+use vaultyard_admin::{ClusterAdmin, WaitLimits, until_published};
+use vaultyard_model::Cluster;
+use vaultyard_runtime::failure::{Failure, Kind};
+use vaultyard_runtime::progress::Progress;
+
+use super::interruptible;
 use super::settings::included::Included;
 use crate::arguments::{Common, Up};
 
@@ -21,4 +26,24 @@ async fn settings(
         return Ok(None);
     }
     Included::read(common, arguments.document.file.as_deref(), cluster).await
+}
+
+/// Waits for the host name and its certificate while they make progress. The cluster is ready without them, so what
+/// blocks them is only a warning.
+async fn published(
+    admin: &dyn ClusterAdmin,
+    cluster: &Cluster,
+    total: Duration,
+    progress: &Progress,
+) -> Result<(), Failure> {
+    let (stalled, short) = (Duration::from_secs(120), Duration::from_secs(10));
+    let limits = WaitLimits { total, stalled, refused: short, reachable: short };
+    match interruptible(until_published(admin, cluster, limits, progress)).await {
+        Err(failure) if failure.kind() == Kind::NotInTime => {
+            let hint = failure.what_to_do().unwrap_or_default();
+            progress.warn(format!("warning: {}\n{hint}", failure.message()));
+            Ok(())
+        }
+        result => result,
+    }
 }

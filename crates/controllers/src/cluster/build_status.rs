@@ -46,7 +46,7 @@ pub(super) fn status(sources: Sources<'_>) -> Status {
         reconcilers.add(&reconcilers::CERTIFICATES, None, made);
     }
     let elsewhere = scene.certificates.reconcilers();
-    for row in [&reconcilers::PUBLIC_CERTIFICATE, &reconcilers::NAMES] {
+    for row in crate::public::ROWS {
         if (row.wanted)(cluster) {
             reconcilers.add(row, None, elsewhere.report_for(row));
         }

@@ -1,42 +1,58 @@
 //! Derives the DNS records of the cluster's host name from the addresses of its Service, Ingress or Gateway.
 
 use std::collections::BTreeSet;
-use std::future::Future;
-use std::net::IpAddr;
+use std::net::{IpAddr, SocketAddr};
 
 use futures_util::stream::StreamExt;
 use serde_json::Value;
 use tokio::sync::watch;
 use vaultyard_dns::plan::Wanted;
+use vaultyard_engine::reconcile_loop::Running;
 use vaultyard_model::Cluster;
 use vaultyard_model::port::zone::{RecordKind, RecordName};
 use vaultyard_render::kubernetes::optional::front::entrance;
 use vaultyard_runtime::failure::{Failure, failed};
 use vaultyard_target_kubernetes::Reference;
 
-use crate::error::ControllerError;
 use crate::leader_election::Context;
+
+/// The client port of the Service, the Ingress or the Gateway.
+const HTTPS: u16 = 443;
 
 /// The records of the host name, or why there are none yet. An empty status never removes a record.
 pub(super) type HostRecords = watch::Receiver<Result<Vec<Wanted>, String>>;
 
-/// Watches the addresses while the returned future runs.
+/// Returns the address that the host name resolves to, or will once it is published.
+pub(super) async fn https_address(records: &HostRecords) -> Result<SocketAddr, String> {
+    let known = records.borrow().clone()?;
+    let target = known.first().and_then(|it| it.values.first()).ok_or("there is no address yet")?;
+    let found = tokio::net::lookup_host((target.as_str(), HTTPS)).await;
+    let found = found.map_err(|error| format!("cannot resolve {target}: {error}"))?.next();
+    found.ok_or_else(|| format!("{target} has no address"))
+}
+
+/// Watches the addresses in a task of `running`.
 pub(super) fn follow(
     context: &Context,
     cluster: &Cluster,
-) -> Result<(HostRecords, impl Future<Output = ()> + Send + use<>), Failure> {
-    let (resource, name) = entrance(cluster, &context.names)
-        .ok_or_else(|| failed(ControllerError::NobodyWritesProofs))?;
+    running: &mut Running,
+) -> Result<HostRecords, Failure> {
+    let host = RecordName::from_host(&cluster.dns.host);
+    let Some((resource, name)) = entrance(cluster, &context.names) else {
+        // Only DNS knows the address of a shared Gateway.
+        let itself = records_for_targets(&[cluster.dns.host.to_string()], &host, "");
+        return Ok(watch::channel(Ok(itself)).1);
+    };
     let namespace = Some(context.names.namespace());
     let object = Reference::find(resource.api_version, resource.kind, namespace, &name);
     let object = object.map_err(failed)?;
     let kind = resource.kind.to_ascii_lowercase();
     let resource = format!("{kind}/{}/{name}", context.names.namespace());
-    let (title, host) = (object.to_string(), RecordName::from_host(&cluster.dns.host));
+    let title = object.to_string();
     let (publish, known) = watch::channel(Err(format!("{title} has not been read yet")));
     let mut changes =
         Box::pin(vaultyard_target_kubernetes::watch::watch(context.api.clone(), object));
-    let following = async move {
+    running.tasks.spawn(async move {
         while let Some(change) = changes.next().await {
             let said = match change {
                 Ok(Some(object)) => {
@@ -60,8 +76,8 @@ pub(super) fn follow(
                 news
             });
         }
-    };
-    Ok((known, following))
+    });
+    Ok(known)
 }
 
 /// Returns the object's addresses as records for `host`.

@@ -19,7 +19,7 @@ use vaultyard_render::kubernetes::config_map::TRUST_KEY;
 use vaultyard_runtime::http1;
 use vaultyard_target_kubernetes::{Api, Reference};
 
-use super::store::IN_A_ROW;
+use super::load_balancer::IN_A_ROW;
 
 /// The port of the Service.
 const PORT: u16 = 443;

@@ -1,26 +1,24 @@
-//! Stores the public certificate of a cluster on Kubernetes, and verifies that clients receive it.
+//! Stores the public certificate of a cluster on Kubernetes.
 
 use std::collections::BTreeMap;
-use std::net::SocketAddr;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use async_trait::async_trait;
 use vaultyard_certificates::Certificate;
 use vaultyard_certificates::acme::Memory;
 use vaultyard_certificates::authority::Issued;
 use vaultyard_model::cluster::{Acme, Challenge};
-use vaultyard_model::port::zone::RecordKind;
-use vaultyard_model::{Cluster, DnsName, Secret};
+use vaultyard_model::{Cluster, Secret};
 use vaultyard_render::kubernetes::labels::labels;
 use vaultyard_runtime::reconcilers::existing_certificate::Existing;
-use vaultyard_runtime::reconcilers::public_certificate::{PublicStore, is_shown};
+use vaultyard_runtime::reconcilers::public_certificate::PublicStore;
 use vaultyard_runtime::system::SystemRandom;
 use vaultyard_target_kubernetes::kind::SECRET;
 use vaultyard_target_kubernetes::secret_map::{Contents, SecretMap};
 use vaultyard_target_kubernetes::{Api, Reference};
 use zeroize::Zeroizing;
 
-use super::addresses::HostRecords;
+use super::load_balancer::LoadBalancer;
 use crate::certificates::MANAGER;
 use crate::leader_election::Context;
 
@@ -31,10 +29,6 @@ const CHAIN: &str = "tls.crt";
 const KEY: &str = "tls.key";
 /// The entry that marks the certificate as the proxies' private one, used until the public one is issued.
 const PROVISIONAL: &str = "provisional";
-/// The number of consecutive correct responses, from arbitrary proxies, after which all count as updated.
-pub(super) const IN_A_ROW: u32 = 10;
-/// The client port of the Service, the Ingress or the Gateway.
-const HTTPS: u16 = 443;
 
 /// The Secrets with the ACME account and the public certificate.
 pub(super) struct KubernetesStore {
@@ -42,14 +36,15 @@ pub(super) struct KubernetesStore {
     certificate: SecretMap,
     /// The proxies' private certificate, for HTTP-01: load balancers need a certificate before they serve port 80.
     first: Option<SecretMap>,
-    addresses: HostRecords,
-    host: DnsName,
-    /// The serial number of the certificate that every proxy is known to serve.
-    everywhere: Mutex<String>,
+    load_balancer: Arc<LoadBalancer>,
 }
 
 impl KubernetesStore {
-    pub(super) fn new(context: &Context, cluster: &Cluster, addresses: HostRecords) -> Self {
+    pub(super) fn new(
+        context: &Context,
+        cluster: &Cluster,
+        load_balancer: Arc<LoadBalancer>,
+    ) -> Self {
         let names = &context.names;
         let secret = |namespace: &str, name: &str, kind| {
             let object = Reference::within(SECRET, namespace, name);
@@ -63,24 +58,9 @@ impl KubernetesStore {
             account: secret(names.operations(), &names.acme_account(), "Opaque"),
             certificate: tls(&names.public_certificate()),
             first: first.map(|_| tls(&names.proxy_certificate())),
-            addresses,
-            host: cluster.dns.host.clone(),
-            everywhere: Mutex::default(),
+            load_balancer,
         }
     }
-}
-
-/// Returns the address that the host name resolves to, or will once it is published.
-async fn address(addresses: &HostRecords) -> Result<SocketAddr, String> {
-    let known = addresses.borrow().clone()?;
-    let first = known.first().and_then(|one| Some((one.kind, one.values.first()?.clone())));
-    let (kind, value) = first.ok_or("there is no address yet")?;
-    if kind != RecordKind::Cname {
-        return value.parse().map(|ip| SocketAddr::new(ip, HTTPS)).map_err(|_| value);
-    }
-    let found = tokio::net::lookup_host((value.as_str(), HTTPS)).await;
-    let found = found.map_err(|error| format!("{value}: {error}"))?.next();
-    found.ok_or_else(|| format!("{value} has no address"))
 }
 
 async fn write(
@@ -146,17 +126,8 @@ impl PublicStore for KubernetesStore {
         write(&self.certificate, both).await
     }
 
-    /// Checks that the proxies serve the certificate. Kubelet updates each pod separately, within two minutes.
     async fn shown(&self, issued: &Issued, certificate: &Certificate) -> Result<(), String> {
-        let is_known =
-            *self.everywhere.lock().unwrap_or_else(PoisonError::into_inner) == certificate.serial;
-        let address = address(&self.addresses).await?;
-        for _ in 0..if is_known { 1 } else { IN_A_ROW } {
-            is_shown(address, &self.host, &issued.chain, certificate).await?;
-        }
-        let mut everywhere = self.everywhere.lock().unwrap_or_else(PoisonError::into_inner);
-        everywhere.clone_from(&certificate.serial);
-        Ok(())
+        self.load_balancer.serves(&issued.chain, certificate).await
     }
 }
 
@@ -164,8 +135,7 @@ impl PublicStore for KubernetesStore {
 pub(super) struct ExistingSecret {
     pub(super) api: Api,
     pub(super) object: Reference,
-    pub(super) addresses: HostRecords,
-    pub(super) host: DnsName,
+    pub(super) load_balancer: Arc<LoadBalancer>,
 }
 
 #[async_trait]
@@ -180,6 +150,6 @@ impl Existing for ExistingSecret {
     }
 
     async fn shown(&self, chain: &str, certificate: &Certificate) -> Result<(), String> {
-        is_shown(address(&self.addresses).await?, &self.host, chain, certificate).await
+        self.load_balancer.serves(chain, certificate).await
     }
 }

@@ -2,7 +2,6 @@
 //! step, so they keep running and read the current servers in each round.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -12,28 +11,24 @@ use vaultyard_dns::plan::Wanted;
 use vaultyard_engine::reconcile_loop::Running;
 use vaultyard_engine::rollout::Roller;
 use vaultyard_keys::generate_root::record::RootRecord;
-use vaultyard_model::cluster::{Acme, Challenge, Dns, Existing};
-use vaultyard_model::port::challenge::Challenges;
+use vaultyard_model::cluster::{Dns, Existing};
 use vaultyard_model::port::zone::{RecordKind, RecordName};
 use vaultyard_model::{Layout, ServerName, chain};
 use vaultyard_plan::reconcilers;
 use vaultyard_proxy::Handle;
-use vaultyard_runtime::acme::PersistentChallenge;
-use vaultyard_runtime::failure::{Failure, failed};
+use vaultyard_runtime::failure::Failure;
 use vaultyard_runtime::http_challenges::HttpChallenges;
 use vaultyard_runtime::reconcilers::access::{self, ServerClients};
-use vaultyard_runtime::reconcilers::existing_certificate::ExistingCertificate;
 use vaultyard_runtime::reconcilers::image_policy::ImagePolicyReconciler;
-use vaultyard_runtime::reconcilers::names::{Before, Desired, Names};
-use vaultyard_runtime::reconcilers::public_certificate::{CertificateMemory, PublicCertificate};
-use vaultyard_runtime::reconcilers::{After, Ports, never, start_per_cluster};
-use vaultyard_runtime::{faults, identities, images, names, system};
+use vaultyard_runtime::reconcilers::names::Desired;
+use vaultyard_runtime::reconcilers::public_endpoint::EndpointPorts;
+use vaultyard_runtime::reconcilers::{Ports, start_per_cluster};
+use vaultyard_runtime::{faults, identities, images, system};
 use vaultyard_target_local::release::Record;
 use vaultyard_vault::Client;
 
 use super::channels::Channels;
 use super::target_ports::TargetPorts;
-use crate::error::DaemonError;
 use crate::members::Members;
 use crate::plugins::LocalSite;
 use crate::public_certificate::{self, ExistingFiles, LocalStore};
@@ -69,7 +64,7 @@ impl ClusterReconcilers {
         let mut reconcilers = Self { running, ports, members, server_clients };
         reconcilers.start_rollout(target_ports, channels, proxy);
         reconcilers.start_image_policy(target_ports, channels);
-        reconcilers.start_names(target_ports, channels, by_host)?;
+        start_endpoint(target_ports, channels, by_host, &mut reconcilers.running)?;
         Ok(reconcilers)
     }
 
@@ -130,81 +125,47 @@ impl ClusterReconcilers {
         let wake = channels.generation.subscribe();
         self.running.start(&reconcilers::IMAGE_POLICY, None, reconciler, wake);
     }
+}
 
-    /// Starts the reconcilers for DNS records and the public certificate, if the document requests them.
-    fn start_names(
-        &mut self,
-        target_ports: &TargetPorts,
-        channels: &Channels,
-        served: Arc<ByHost>,
-    ) -> Result<(), Failure> {
-        let dns = &target_ports.cluster().dns;
-        let provider = names::Provider::from_spec(dns, target_ports.clock.clone())?;
-        let acme = target_ports.cluster().acme();
-        // HTTP-01 needs the host name to resolve first; DNS challenges do not.
-        let name_first = acme.is_none_or(|acme| acme.challenge == Challenge::Http01);
-        let mut certificate = After::NOTHING;
-        let why = "waiting for the certificate to be served before publishing the DNS record";
-        if let Some(Existing::Files { certificate: file, key }) =
-            target_ports.cluster().existing_certificate()
-        {
-            let files = ExistingFiles {
-                certificate: file.clone(),
-                key: key.clone(),
-                served: served.clone(),
-                address: target_ports.layout().proxy,
-                host: dns.host.clone(),
-            };
-            let (host, of) = (dns.host.clone(), Arc::new(files));
-            let reconciler = ExistingCertificate { host, of, served: None };
-            let report =
-                self.running.start(&reconcilers::PUBLIC_CERTIFICATE, None, reconciler, never());
-            certificate = After { report: Some(report), why };
-        }
-        if let Some(acme) = acme.filter(|_| !name_first) {
-            let reconciler =
-                public_certificate(target_ports, acme, provider.as_ref(), served.clone())?;
-            let report =
-                self.running.start(&reconcilers::PUBLIC_CERTIFICATE, None, reconciler, never());
-            certificate = After { report: Some(report), why };
-        }
-        let mut name = After::NOTHING;
-        if let Some(names::Provider { zone, servers }) = provider.clone() {
-            let reconciler = Names {
-                zone,
-                servers,
-                desired: watch::channel(Desired {
-                    records: vec![wanted(dns, target_ports.layout())],
-                    ..Desired::default()
-                })
-                .1,
-                host: RecordName::from_host(&dns.host),
-                // A single name never has enough deletions to need approval.
-                approved: watch::channel(None).1,
-                owner: dns.ownership.id.clone(),
-                instance: names::instance(
-                    &dns.ownership,
-                    target_ports.prepared.state.instance_id(),
-                ),
-                policy: dns.policy,
-                naming: names::naming(&dns.ownership)?,
-                after: certificate,
-                records_tx: channels.published.clone(),
-                before: Before::default(),
-            };
-            let report = self.running.start(&reconcilers::NAMES, None, reconciler, never());
-            name = After {
-                report: Some(report),
-                why: "waiting for the host name to resolve to this cluster",
-            };
-        }
-        if let Some(acme) = acme.filter(|_| name_first) {
-            let mut reconciler = public_certificate(target_ports, acme, provider.as_ref(), served)?;
-            reconciler.after = name;
-            self.running.start(&reconcilers::PUBLIC_CERTIFICATE, None, reconciler, never());
-        }
-        Ok(())
-    }
+/// Starts the reconcilers for DNS records and the public certificate, if the document requests them.
+fn start_endpoint(
+    target_ports: &TargetPorts,
+    channels: &Channels,
+    served: Arc<ByHost>,
+    running: &mut Running,
+) -> Result<(), Failure> {
+    let (cluster, paths) = (target_ports.cluster(), target_ports.paths());
+    let (address, host) = (target_ports.layout().proxy, &cluster.dns.host);
+    let existing = match cluster.existing_certificate() {
+        Some(Existing::Files { certificate, key }) => Some(Arc::new(ExistingFiles {
+            certificate: certificate.clone(),
+            key: key.clone(),
+            served: served.clone(),
+            address,
+            host: host.clone(),
+        }) as _),
+        _ => None,
+    };
+    let records = vec![wanted(&cluster.dns, target_ports.layout())];
+    let ports = EndpointPorts {
+        existing,
+        store: Arc::new(LocalStore {
+            folder: public_certificate::folder(paths),
+            record: paths.pki().join("acme.account"),
+            authority: target_ports.prepared.authority.clone(),
+            random: target_ports.random.clone(),
+            served,
+            address,
+            host: host.clone(),
+        }),
+        http_solver: &|acme| Arc::new(HttpChallenges::new((address.ip(), acme.http_port).into())),
+        desired: watch::channel(Desired { records, ..Desired::default() }).1,
+        // A single name never has enough deletions to need approval.
+        approved: watch::channel(None).1,
+        published: channels.published.clone(),
+        instance: target_ports.prepared.state.instance_id(),
+    };
+    ports.start(cluster, running)
 }
 
 /// Returns the local target's ports for the reconcilers that both targets run.
@@ -263,44 +224,6 @@ fn wanted(dns: &Dns, layout: &Layout) -> Wanted {
         values: BTreeSet::from([address.to_string()]),
         resource: "vaultyard".to_owned(),
     }
-}
-
-fn public_certificate(
-    target_ports: &TargetPorts,
-    acme: &Acme,
-    provider: Option<&names::Provider>,
-    served: Arc<ByHost>,
-) -> Result<PublicCertificate, Failure> {
-    let (paths, host) = (target_ports.paths(), &target_ports.cluster().dns.host);
-    let challenges: Arc<dyn Challenges> = match acme.challenge {
-        Challenge::Http01 => {
-            let address = SocketAddr::new(target_ports.layout().proxy.ip(), acme.http_port);
-            Arc::new(HttpChallenges::new(address))
-        }
-        Challenge::DnsPersist01 => Arc::new(PersistentChallenge),
-        Challenge::Dns01 => {
-            let provider = provider.ok_or_else(|| failed(DaemonError::NobodyWritesProofs))?;
-            Arc::new(provider.challenges())
-        }
-    };
-    Ok(PublicCertificate {
-        names: vec![host.clone()],
-        directory: acme.directory.as_str().to_owned(),
-        acme: vaultyard_runtime::acme::authority(acme)?,
-        challenge: acme.challenge,
-        challenges,
-        store: Arc::new(LocalStore {
-            folder: public_certificate::folder(paths),
-            record: paths.pki().join("acme.account"),
-            authority: target_ports.prepared.authority.clone(),
-            random: target_ports.random.clone(),
-            served,
-            address: target_ports.layout().proxy,
-            host: host.clone(),
-        }),
-        after: After::NOTHING,
-        found: CertificateMemory::default(),
-    })
 }
 
 fn server_clients(target_ports: &TargetPorts) -> Result<AllWays, Failure> {

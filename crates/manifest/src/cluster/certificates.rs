@@ -17,6 +17,7 @@ pub(super) fn certificates(certificates: &Certificates) -> Result<cluster::Certi
             None => None,
         },
         public: issuer(&certificates.public)?,
+        ca_bundle: optional(&certificates.ca_bundle)?,
     })
 }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use vaultyard_model::cluster::{ObjectName, Page};
+use vaultyard_model::cluster::{CaBundle, ObjectName, Page};
 
 use crate::scalar::FormattedString;
 
@@ -17,6 +17,11 @@ pub(crate) struct Certificates {
     pub(crate) servers: OwnIssuer,
     /// The certificate served to clients that connect to `spec.dns.host`.
     pub(crate) public: Issuer,
+    /// The CA certificates (PEM) that `vaultyard env` and a pipeline's checks trust for `spec.dns.host` when its
+    /// certificate is not from the cluster's own CA. Set it for a staging or company CA.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-vaultyard-default" = "the system's CAs"))]
+    pub(crate) ca_bundle: Option<FormattedString<CaBundle>>,
 }
 
 /// The issuer of certificates that only the cluster's components need to trust.

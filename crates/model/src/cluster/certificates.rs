@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use super::{Cluster, FrontTls, ObjectName, Page};
+use super::{Cluster, Front, FrontTls, ObjectName, Page, RouteKind};
 
 /// The certificate issuers.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -14,6 +14,31 @@ pub struct Certificates {
     pub given: Option<GivenCa>,
     /// The issuer of the certificate for the cluster's host name.
     pub public: Issuer,
+    /// The CAs that clients trust for the host name, instead of the system's.
+    pub ca_bundle: Option<CaBundle>,
+}
+
+/// CA certificates in PEM format.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct CaBundle(String);
+
+impl CaBundle {
+    /// Returns the bundle if it has at least one certificate and no other kind of PEM block.
+    pub fn new(text: &str) -> Option<Self> {
+        let is_certificate = |block: &str| {
+            let content = block.strip_prefix("CERTIFICATE-----");
+            let content = content.and_then(|it| it.split_once("-----END CERTIFICATE-----"));
+            let is_base64 = |c: char| c.is_ascii_alphanumeric() || "+/=\r\n".contains(c);
+            content.is_some_and(|(it, _)| it.starts_with(['\r', '\n']) && it.chars().all(is_base64))
+        };
+        let mut blocks = text.split("-----BEGIN ").skip(1).peekable();
+        (blocks.peek().is_some() && blocks.all(is_certificate)).then(|| Self(text.to_owned()))
+    }
+
+    /// Returns the PEM text.
+    pub fn as_str(&self) -> &str {
+        &self.0
+    }
 }
 
 /// An issuer of certificates for clients.
@@ -127,6 +152,17 @@ impl Cluster {
         cluster
     }
 
+    /// Returns whether clients that connect to the host name get a certificate from the cluster's own CA.
+    pub fn serves_private_certificate(&self) -> bool {
+        let is_ours = |front: &Front| match (&front.way, &front.tls) {
+            (_, FrontTls::Passthrough) => true,
+            (RouteKind::SharedGateway { .. }, _) => false,
+            (_, tls) => *tls == FrontTls::OwnCertificate,
+        };
+        matches!(self.certificates.public, Issuer::PrivateCa(_))
+            && self.ingress.front.as_ref().is_none_or(is_ours)
+    }
+
     /// Returns whether an Ingress or Gateway terminates TLS in front of the proxies.
     pub fn front_ends_tls(&self) -> bool {
         self.ingress.front.as_ref().is_some_and(|front| front.tls != FrontTls::Passthrough)
@@ -183,4 +219,20 @@ pub struct ExternalAccount {
     pub key_id: String,
     /// The file with the key, base64url.
     pub key_file: PathBuf,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_ca_bundle_has_certificates_and_nothing_secret() {
+        let one = "-----BEGIN CERTIFICATE-----\r\nMIIB+/==\r\n-----END CERTIFICATE-----\r\n";
+        assert!(CaBundle::new(&format!("# Staging\n{one}{one}")).is_some());
+        let with_key = format!("{one}{}", one.replace("CERTIFICATE", "PRIVATE KEY"));
+        for wrong in ["", "/etc/ssl/staging.pem", &one[..40], &one.replace("\r\n", " "), &with_key]
+        {
+            assert_eq!(CaBundle::new(wrong), None, "{wrong}");
+        }
+    }
 }

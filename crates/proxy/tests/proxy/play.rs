@@ -93,6 +93,7 @@ impl Play {
                 .collect(),
             serving,
             source: None,
+            https_only: true,
         };
         let mut registry = Registry::default();
         let metrics = Metrics::register(&mut registry);

@@ -39,6 +39,23 @@ async fn the_server_gets_the_required_headers_and_no_forged_ones() {
 }
 
 #[tokio::test]
+async fn only_acme_challenges_are_served_over_plain_http() {
+    let play = Play::start(limits(), &[Active]).await;
+    play.handle.set_acme_thumbprint(Some("thumb".to_owned()));
+    for (path, scheme, status) in [
+        ("/v1/a", "https", 200),
+        ("/v1/a", "https, http", 200),
+        ("/v1/a", "http", 403),
+        ("/ui/", "HTTP, https", 403),
+        ("/.well-known/acme-challenge/a", "http", 200),
+    ] {
+        let mut asked = request("GET", path, Bytes::new());
+        asked.headers_mut().insert("x-forwarded-proto", scheme.parse().unwrap());
+        assert_eq!(play.client().await.send(asked).await.status, status, "{path} {scheme}");
+    }
+}
+
+#[tokio::test]
 async fn a_trusted_proxy_supplies_the_client_address() {
     let trusted_proxies = vec![Network::parse("127.0.0.0/8").unwrap()];
     let play = Play::start(Limits { trusted_proxies, ..limits() }, &[Active]).await;

@@ -135,7 +135,8 @@ pub fn public_secret(cluster: &Cluster, names: &Names) -> Option<String> {
 /// differ between Vaultyard versions, because an upgrade replaces the proxies anyway.
 fn proxy_configuration_hash(cluster: &Cluster) -> String {
     let Cluster { name, namespace, servers, ingress, .. } = cluster;
-    hash(&format!("{name} {namespace} {} {:?}", servers.replicas.count(), ingress.proxy))
+    let front = if cluster.front_ends_tls() { " https-only" } else { "" };
+    hash(&format!("{name} {namespace} {} {:?}{front}", servers.replicas.count(), ingress.proxy))
 }
 
 /// Returns how long a terminating proxy keeps serving normally.

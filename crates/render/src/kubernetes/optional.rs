@@ -8,6 +8,7 @@ mod ingress;
 mod monitoring;
 #[cfg(test)]
 mod tests;
+mod traefik;
 
 use std::collections::BTreeMap;
 
@@ -45,9 +46,10 @@ const fn resource(api_version: &'static str, kind: &'static str, plural: &'stati
 }
 
 /// All optional kinds.
-pub const RESOURCES: [Resource; 15] = [
+pub const RESOURCES: [Resource; 16] = [
     dashboard::RESOURCE,
     ingress::RESOURCE,
+    traefik::RESOURCE,
     backend_config::RESOURCE,
     frontend_config::RESOURCE,
     gateway::RESOURCE,

@@ -23,13 +23,14 @@ use super::served_certificate::{self, Shown};
 
 /// The poll interval while healthy.
 const IDLE_INTERVAL: Duration = Duration::from_secs(30);
-/// The poll interval while the certificate is not served yet.
+/// The poll interval while the certificate is not served yet. It grows to a tenth of the time already waited.
 const BUSY: Duration = Duration::from_millis(200);
 /// The longest delay before checking again whether an order is allowed.
 const HELD: Duration = Duration::from_secs(60);
 
-/// How long a new certificate may go unserved before the previous one is restored. Kubernetes takes minutes.
-const UNSEEN: SignedDuration = SignedDuration::from_mins(15);
+/// How long a new certificate may go unserved before the previous one is restored. Google's load balancer takes up
+/// to 10 minutes to read the Secret, and 15 more to update its front ends.
+const UNSEEN: SignedDuration = SignedDuration::from_mins(45);
 /// The delay before the next order in that case.
 const NEXT_TRY: SignedDuration = SignedDuration::from_hours(6);
 
@@ -113,6 +114,8 @@ pub struct CertificateMemory {
     before: Option<Before>,
     /// Whether `status` has reported that the first certificate is being ordered.
     announced: bool,
+    /// When the right certificate was first found not to be served.
+    waiting_since: Option<Timestamp>,
 }
 
 /// A certificate that was renewed.
@@ -133,12 +136,16 @@ pub struct Asked {
 #[async_trait]
 impl Reconciler for PublicCertificate {
     async fn reconcile(&mut self, now: Timestamp) -> ReconcileOutcome {
-        match self.keep(now).await {
-            Ok(did) => ReconcileOutcome { did, waiting: None, next: IDLE_INTERVAL },
-            Err(Lacking { reason, stuck, next }) => {
-                ReconcileOutcome { did: None, waiting: Some(Waiting { reason, stuck }), next }
+        let Lacking { reason, stuck, next } = match self.keep(now).await {
+            Ok(did) => {
+                self.found.waiting_since = None;
+                return ReconcileOutcome { did, waiting: None, next: IDLE_INTERVAL };
             }
-        }
+            Err(lacking) => lacking,
+        };
+        let waited = now.duration_since(*self.found.waiting_since.get_or_insert(now));
+        let next = next.max((waited.unsigned_abs() / 10).min(IDLE_INTERVAL));
+        ReconcileOutcome { did: None, waiting: Some(Waiting { reason, stuck }), next }
     }
 
     fn found(&self) -> Option<String> {
@@ -169,8 +176,12 @@ impl PublicCertificate {
                 .filter(|(_, it)| self.is_for_our_names(it) && now < it.not_after)
         });
         let Some((issued, certificate)) = kept else {
+            // Only the first order waits. An unrelated problem in the zone must not prevent a renewal.
+            if let Some(waiting) = self.after.lacks() {
+                return Err(Lacking::with_reason(waiting.reason, BUSY));
+            }
             // An order can take minutes.
-            if self.after.lacks().is_none() && !std::mem::replace(&mut self.found.announced, true) {
+            if !std::mem::replace(&mut self.found.announced, true) {
                 let reason = format!("ordering the certificate from {}", self.directory);
                 return Err(Lacking::with_reason(reason, Duration::ZERO));
             }
@@ -248,9 +259,6 @@ impl PublicCertificate {
     }
 
     async fn order(&mut self, replaces: Option<&str>, now: Timestamp) -> Result<(), Lacking> {
-        if let Some(waiting) = self.after.lacks() {
-            return Err(Lacking::with_reason(waiting.reason, BUSY));
-        }
         let failed = |error: vaultyard_certificates::acme::AcmeError| Lacking {
             stuck: error.of == Failed::Refused,
             ..Lacking::with_reason(error.why, BUSY)
@@ -390,7 +398,9 @@ mod tests {
             },
         };
         assert!(reconciler.reconcile(now).await.waiting.is_some());
-        assert_eq!(store.kept.lock().unwrap().0, new.chain, "clients may take a while");
+        let slowest = reconciler.reconcile(now + SignedDuration::from_mins(25)).await;
+        assert_eq!(store.kept.lock().unwrap().0, new.chain, "Google may take this long");
+        assert_eq!(slowest.next, IDLE_INTERVAL);
         let said = reconciler.reconcile(now + UNSEEN).await.waiting.unwrap().reason;
         assert!(said.contains("the previous one was restored: an older one"), "{said}");
         assert_eq!(reconciler.reconcile(now + UNSEEN).await.waiting, None);

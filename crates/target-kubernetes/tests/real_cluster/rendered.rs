@@ -23,19 +23,20 @@ fn checkout() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
 }
 
-/// Returns the CRDs of all third-party kinds that Vaultyard renders: the upstream ones, and our own for Google's, which
-/// are not published.
+/// Returns the CRDs of all third-party kinds that Vaultyard renders: the upstream ones, and our own for Google's and
+/// Traefik's.
 fn definitions() -> Vec<Value> {
     let folder = checkout().join("target/test-parts/definitions");
     let missing = "the CRDs are missing: `cargo xtask cluster up` fetches them";
     let found = std::fs::read_dir(&folder).expect(missing).flatten().map(|entry| entry.path());
     let yaml = found.filter(|path| path.extension().is_some_and(|ending| ending == "yaml"));
-    let google = checkout().join("crates/render/schemas/google.yaml");
+    let own =
+        ["google", "traefik"].map(|it| checkout().join(format!("crates/render/schemas/{it}.yaml")));
     let read = |path: PathBuf| {
         let text = std::fs::read_to_string(path).unwrap();
         serde_saphyr::from_multiple::<Value>(&text).unwrap()
     };
-    yaml.chain([google]).flat_map(read).filter(|definition| !definition.is_null()).collect()
+    yaml.chain(own).flat_map(read).filter(|definition| !definition.is_null()).collect()
 }
 
 /// Installs the CRDs. They are left in place, because they do not affect other tests.

@@ -10,7 +10,7 @@ use std::process::{Command, ExitCode, Stdio};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use vaultyard_admin::kubernetes::login::external_address;
+use vaultyard_admin::kubernetes::login::external_endpoint;
 use vaultyard_controllers::{declared, trust};
 use vaultyard_durable::{PRIVATE, PUBLIC, make_private_folder, read, remove, replace};
 use vaultyard_model::{Cluster, chain};
@@ -34,19 +34,20 @@ pub(crate) async fn run(common: &Common) -> Result<ExitCode, Failure> {
     let found = common.cluster().await?;
     let folder = Folder::for_cluster(&found).await?;
     let root = trust::read(&found.api, &found.names).await?;
-    let authority = folder.path.join("ca.crt");
-    replace(&authority, root.as_bytes(), PUBLIC).map_err(cannot("write", &authority))?;
-    let authority = authority.display().to_string();
-    let mut more = Vec::new();
-    let (address, authority) = match external_address(&folder.cluster) {
-        Some((address, true)) => (address, authority),
-        Some((address, false)) => (address, String::new()),
+    let (address, roots, more) = match external_endpoint(&folder.cluster, &root) {
+        Some(endpoint) => (endpoint.url, endpoint.roots, Vec::new()),
         None => {
-            let forwarding = forwarding(common, &folder)?;
-            more = on_this_machine("127.0.0.1");
-            (format!("https://127.0.0.1:{}", forwarding.port), authority)
+            let address = format!("https://127.0.0.1:{}", forwarding(common, &folder)?.port);
+            (address, Some(root), on_this_machine("127.0.0.1"))
         }
     };
+    // An empty value makes clients trust the system's CAs.
+    let mut authority = String::new();
+    if let Some(roots) = roots {
+        let file = folder.path.join("ca.crt");
+        replace(&file, roots.as_bytes(), PUBLIC).map_err(cannot("write", &file))?;
+        authority = file.display().to_string();
+    }
     let own = both([("ADDR", address), ("CACERT", authority), ("NAMESPACE", String::new())]);
     let variables = own.into_iter().chain(more);
     let mut lines: Vec<_> = variables.map(|(name, value)| export(&name, &value)).collect();

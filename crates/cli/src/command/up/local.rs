@@ -42,6 +42,7 @@ pub(crate) fn run(common: &Common, arguments: &Up) -> Result<ExitCode, Failure> 
 
 /// Runs the same command in the background.
 async fn detach(common: &Common, up: &Up) -> Result<ExitCode, Failure> {
+    let began = Instant::now();
     let document = common.location().document(up.document.file.as_deref())?;
     let settings = super::settings(common, up, &document.cluster).await?;
     let replace = |word| if word == "--detach" { "--in-background".into() } else { word };
@@ -50,10 +51,14 @@ async fn detach(common: &Common, up: &Up) -> Result<ExitCode, Failure> {
         common.local().start_with(&arguments, "", progress).await
     })
     .await?;
-    if let Some(settings) = settings {
-        with_progress(common, async |progress| interruptible(settings.apply(None, progress)).await)
-            .await?;
-    }
+    with_progress(common, async |progress| {
+        if let Some(settings) = settings {
+            interruptible(settings.apply(None, progress)).await?;
+        }
+        let left = up.timeout.saturating_sub(began.elapsed());
+        super::published(&common.local(), &document.cluster, left, progress).await
+    })
+    .await?;
     Ok(ExitCode::SUCCESS)
 }
 

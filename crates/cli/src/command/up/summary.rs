@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use vaultyard_daemon::state::LocalState;
-use vaultyard_model::cluster::DnsProvider;
+use vaultyard_model::cluster::{Dns, DnsProvider};
 use vaultyard_model::duration::Short;
 use vaultyard_model::status::Status;
 use vaultyard_runtime::failure::{Failure, Kind};
@@ -21,12 +21,14 @@ pub(crate) fn ready(
     in_background: bool,
 ) -> String {
     let cluster = &known.document.cluster;
-    let names = if cluster.dns.provider == DnsProvider::Embedded {
-        format!("{} and others, served on {}", cluster.dns.host, known.layout.dns)
-    } else {
-        format!("{}, published at {}", cluster.dns.host, cluster.dns.provider)
+    let condition = |kind| status.conditions.iter().find(|condition| condition.kind == kind);
+    let pending = |kind| condition(kind).filter(|it| !it.holds).map(|it| &it.message);
+    let Dns { host, provider, .. } = &cluster.dns;
+    let names = match (provider, pending("NamesPublished")) {
+        (DnsProvider::Embedded, _) => format!("{host} and others, served on {}", known.layout.dns),
+        (_, Some(why)) => format!("{host}, not published yet: {why}"),
+        (_, None) => format!("{host}, published at {provider}"),
     };
-    let keys = status.conditions.iter().find(|condition| condition.kind == "KeyBesideData");
     let mut lines = vec![
         String::new(),
         format!("{} is ready after {}.", status.name, Short(took)),
@@ -35,7 +37,9 @@ pub(crate) fn ready(
         format!("  DNS      {names}"),
         format!("  State    {}", known.state.paths().root().display()),
     ];
-    lines.extend(keys.map(|condition| format!("  Keys     {}", condition.message)));
+    let certificate = pending("PublicCertificate");
+    lines.extend(certificate.map(|why| format!("  TLS      no public certificate yet: {why}")));
+    lines.extend(condition("KeyBesideData").map(|it| format!("  Keys     {}", it.message)));
     let where_to = if in_background { "Next:" } else { "In another terminal:" };
     lines.extend([String::new(), where_to.to_owned()]);
     lines.extend(to_try(known).into_iter().map(|line| format!("  {line}")));

@@ -66,5 +66,9 @@ fn rights(cluster: &Cluster, names: &Names, scope: Scope) -> Vec<PolicyRule> {
         let group = kind.api_version.split_once('/').map_or("", |(group, _)| group);
         rule(group, kind.plural, [name], FOLLOW)
     }));
+    if front::ignores_secret_changes(cluster) {
+        // To make GKE load a new certificate.
+        rules.push(rule("networking.k8s.io", "ingresses", [names.front().to_owned()], ["patch"]));
+    }
     rules
 }

@@ -1,4 +1,4 @@
-//! Egress rules to the ACME server and the DNS provider, if they use non-standard ports.
+//! Egress rules to the ACME server, the DNS provider and the ingress controller, if they use non-standard ports.
 
 use std::collections::BTreeSet;
 
@@ -10,10 +10,16 @@ use super::keys::google_egress;
 use super::port;
 use crate::kubernetes::ports::Ports;
 
+/// The HTTPS ports of Traefik and Envoy Gateway pods. Policies apply after a Service has translated port 443.
+const INGRESS_POD_PORTS: [u16; 2] = [8443, 10443];
+
 /// Returns the rules that this document needs. They match by port only, because addresses change.
 pub(crate) fn server_clients(cluster: &Cluster, open: &Ports) -> Vec<NetworkPolicyEgressRule> {
     let provider = &cluster.dns.provider;
     let mut web: BTreeSet<u16> = cluster.acme().iter().map(|acme| acme.directory.port()).collect();
+    if cluster.ingress.front.as_ref().is_some_and(|front| front.google.is_none()) {
+        web.extend(INGRESS_POD_PORTS);
+    }
     let listed = provider.name_servers().iter().map(NameServer::address);
     let mut names: BTreeSet<u16> = listed.map(|address| address.port).collect();
     match provider {

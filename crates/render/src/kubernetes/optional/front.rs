@@ -5,7 +5,7 @@ use vaultyard_model::Cluster;
 use vaultyard_model::cluster::{DnsProvider, Front, FrontTls, Issuer, RouteKind};
 
 use super::gateway_api::{self, gateway};
-use super::{Resource, ingress, resource};
+use super::{Resource, ingress, resource, traefik};
 use crate::kubernetes::names::Names;
 use crate::kubernetes::object::Object;
 
@@ -32,19 +32,26 @@ pub(super) fn objects(cluster: &Cluster, names: &Names) -> Vec<Object> {
     }
 }
 
-/// Returns the object whose status has the addresses for the cluster's host name. Returns `None` if Vaultyard neither
-/// publishes the name nor checks its certificate, or if the object is managed externally.
+/// Returns the object whose status has the addresses for the cluster's host name. Returns `None` if nothing uses the
+/// addresses, or if the object is managed externally.
 pub fn entrance(cluster: &Cluster, names: &Names) -> Option<(Resource, String)> {
     let is_private = matches!(cluster.certificates.public, Issuer::PrivateCa(_));
-    if cluster.dns.provider == DnsProvider::Embedded && is_private {
-        return None;
-    }
     match cluster.ingress.front.as_ref().map(|front| &front.way) {
+        None if cluster.dns.provider == DnsProvider::Embedded && is_private => None,
         None => Some((resource("v1", "Service", "services"), names.service().to_owned())),
         Some(RouteKind::Ingress { .. }) => Some((ingress::RESOURCE, names.front().to_owned())),
         Some(RouteKind::Gateway { .. }) => Some((gateway::RESOURCE, names.front().to_owned())),
         Some(RouteKind::SharedGateway { .. }) => None,
     }
+}
+
+/// Returns whether the public certificate is served by GKE's Ingress controller. It does not watch Secrets, and reads
+/// them only every ten minutes or when the Ingress changes (kubernetes/ingress-gce, issue 525).
+pub fn ignores_secret_changes(cluster: &Cluster) -> bool {
+    let is_gke =
+        |front: &Front| front.google.is_some() && matches!(front.way, RouteKind::Ingress { .. });
+    !matches!(cluster.certificates.public, Issuer::PrivateCa(_))
+        && cluster.ingress.front.as_ref().is_some_and(is_gke)
 }
 
 /// Returns the longest that a request can take at a proxy, in seconds: the hold time plus the server's request timeout.
@@ -64,9 +71,12 @@ pub(in crate::kubernetes) fn service_annotations(
     cluster: &Cluster,
     names: &Names,
 ) -> Vec<(&'static str, String)> {
-    let of_google = |front: &&Front| front.google.is_some();
-    match cluster.ingress.front.as_ref().filter(of_google).map(|front| &front.way) {
-        Some(RouteKind::Ingress { .. }) => vec![
+    let Some(front) = &cluster.ingress.front else { return Vec::new() };
+    match &front.way {
+        RouteKind::Ingress { class } if traefik::serves(class.as_str()) => {
+            traefik::service_annotations(names)
+        }
+        RouteKind::Ingress { .. } if front.google.is_some() => vec![
             // Route directly to pods. Through nodes, a terminating proxy would still receive requests.
             ("cloud.google.com/neg", json!({"ingress": true}).to_string()),
             ("cloud.google.com/app-protocols", json!({PORT: "HTTPS"}).to_string()),

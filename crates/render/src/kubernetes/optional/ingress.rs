@@ -11,7 +11,7 @@ use vaultyard_model::Cluster;
 use vaultyard_model::cluster::{Front, FrontTls};
 
 use super::front::{PORT, timeout_seconds};
-use super::{Resource, google, resource};
+use super::{Resource, google, resource, traefik};
 use crate::kubernetes::deployment::public_secret;
 use crate::kubernetes::labels::{Scope, metadata};
 use crate::kubernetes::names::Names;
@@ -30,6 +30,9 @@ pub(super) fn ingress(cluster: &Cluster, names: &Names, front: &Front, class: &s
             google::annotations(names, front, google, class),
         ),
         None if class.contains("nginx") => (Vec::new(), nginx_annotations(cluster, names)),
+        None if traefik::serves(class) => {
+            (vec![traefik::servers_transport(names)], traefik::ingress_annotations(cluster))
+        }
         None => (Vec::new(), Vec::new()),
     };
     let mut annotations: BTreeMap<String, String> =
