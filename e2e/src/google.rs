@@ -24,7 +24,8 @@ impl Google {
     #[track_caller]
     pub fn start(ip: IpAddr) -> Self {
         runtime().block_on(async {
-            let (storage, kms) = (Storage::start(ip).await, FakeKms::start_at(ip).await);
+            let (storage, kms) =
+                (Storage::start(ip).await, FakeKms::start_at((ip, 0).into(), &[KEY]).await);
             Self { storage, kms }
         })
     }

@@ -6,6 +6,7 @@
 mod account;
 mod authority;
 mod aws;
+mod cloud;
 mod files;
 mod front;
 mod logs;
@@ -15,6 +16,7 @@ mod other;
 mod pod;
 mod registry;
 mod second;
+mod traefik;
 mod undo;
 
 use std::net::Ipv4Addr;
@@ -33,6 +35,7 @@ use crate::{Access, Status, wait};
 
 pub use account::{Account, NoPods};
 pub use aws::Aws;
+pub use cloud::Cloud;
 pub use files::Files;
 pub use front::{Front, NGINX_TIMEOUT};
 pub use logs::Logs;
@@ -41,6 +44,7 @@ pub use other::OtherCluster;
 pub use pod::Container;
 pub use registry::{More, another_digest, image, own_image, server_image, with, with_attestation};
 pub use second::SecondCluster;
+pub use traefik::Traefik;
 pub use undo::Undo;
 
 /// The bridge address of the test cluster's network, at which pods reach services that tests start.
@@ -259,14 +263,14 @@ impl Kube {
         said.stdout
     }
 
-    /// Installs the CRDs for all optional objects: the upstream ones, and our own for Google's unpublished ones.
+    /// Installs the CRDs for all optional objects: the upstream ones, and our own for Google's and Traefik's.
     ///
     /// # Panics
     /// If they are missing or rejected.
     #[track_caller]
     pub fn define_all_kinds(&self) {
         let checkout = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
-        for place in ["target/test-parts/definitions", "crates/render/schemas/google.yaml"] {
+        for place in ["target/test-parts/definitions", "crates/render/schemas"] {
             let place = format!("{checkout}/{place}");
             let words = ["apply", "--server-side", "--force-conflicts", "-f", &place];
             let _ = self.kubectl_in("default", &words);

@@ -15,6 +15,7 @@ pub(crate) mod opentofu;
 pub(crate) mod plugins;
 pub(crate) mod scanners;
 pub(crate) mod tools;
+pub(crate) mod traefik;
 pub(crate) mod vault;
 mod wheel;
 

@@ -24,6 +24,15 @@ impl Bind {
     /// # Panics
     /// If BIND is missing or does not respond.
     pub async fn start(ip: IpAddr, zone: &str) -> Self {
+        Self::start_at(reserve(ip), zone).await
+    }
+
+    /// Like [`start`](Self::start), on this port.
+    ///
+    /// # Panics
+    /// If BIND is missing or does not respond.
+    pub async fn start_at(address: SocketAddr, zone: &str) -> Self {
+        let ip = address.ip();
         let folder = tempfile::Builder::new().prefix("vaultyard-bind-").tempdir().unwrap();
         let key = Command::new("tsig-keygen").args(["-a", "hmac-sha256", "vaultyard"]).output();
         let key = key.expect("bind9 is missing: run `cargo xtask parts`").stdout;
@@ -42,11 +51,11 @@ impl Bind {
             "zone \"{zone}\" {{ type primary; file \"zone\"; notify no;\n\
              update-policy {{ grant vaultyard zonesub ANY; }}; }};"
         );
-        Self::run(ip, folder, &declared).await
+        Self::run(address, folder, &declared).await
     }
 
-    async fn run(ip: IpAddr, folder: TempDir, zones: &str) -> Self {
-        let (address, place) = (reserve(ip), folder.path().display().to_string());
+    async fn run(address: SocketAddr, folder: TempDir, zones: &str) -> Self {
+        let (ip, place) = (address.ip(), folder.path().display().to_string());
         let configuration = format!(
             "include \"{place}/update.key\";\ncontrols {{ }};\n\
              options {{ directory \"{place}\"; pid-file none; session-keyfile none;\n\
@@ -74,9 +83,14 @@ impl Bind {
     /// # Panics
     /// If the update is rejected.
     pub fn write(&self, name: &str, text: &str) {
+        self.update(&format!("update add {name}. 60 TXT \"{text}\"\n"));
+    }
+
+    /// Sends these `nsupdate` commands as one update.
+    pub(crate) fn update(&self, commands: &str) {
         let (ip, port) = (self.address.ip(), self.address.port());
         let update = self.folder.path().join("update");
-        let lines = format!("server {ip} {port}\nupdate add {name}. 60 TXT \"{text}\"\nsend\n");
+        let lines = format!("server {ip} {port}\n{commands}send\n");
         std::fs::write(&update, lines).unwrap();
         let said = Command::new("nsupdate").arg("-k").arg(self.key_file()).arg(update).output();
         let said = said.expect("bind9-dnsutils is missing: run `cargo xtask parts`");

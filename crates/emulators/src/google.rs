@@ -1,6 +1,6 @@
 //! fake-gcs-server, an in-memory emulator of Google Cloud Storage.
 
-use std::net::IpAddr;
+use std::net::{IpAddr, SocketAddr};
 
 use bytes::Bytes;
 use http::Response;
@@ -31,15 +31,22 @@ impl Storage {
     /// # Panics
     /// When it cannot be started.
     pub async fn start(ip: IpAddr) -> Self {
+        Self::start_at(reserve(ip), &[BUCKET, DATA_BUCKET]).await
+    }
+
+    /// Starts it on this port, with these empty buckets.
+    ///
+    /// # Panics
+    /// When it cannot be started.
+    pub async fn start_at(address: SocketAddr, names: &[&str]) -> Self {
         let name = "fake-gcs-server-1.56.1/fake-gcs-server";
         let program = process::part("VAULTYARD_TEST_FAKE_GCS", name);
         let buckets = tempfile::tempdir().unwrap();
-        for bucket in [BUCKET, DATA_BUCKET] {
+        for bucket in names {
             std::fs::create_dir(buckets.path().join(bucket)).unwrap();
         }
-        let address = reserve(ip);
         let mut command = std::process::Command::new(program);
-        command.args(["-scheme", "http", "-host", &ip.to_string(), "-backend", "memory"]);
+        command.args(["-scheme", "http", "-host", &address.ip().to_string(), "-backend", "memory"]);
         // Google's Go clients read objects only through this host name.
         command.args(["-public-host", &address.to_string()]);
         command.args(["-log-level", "error", "-port", &address.port().to_string(), "-data"]);

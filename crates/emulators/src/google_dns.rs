@@ -1,12 +1,14 @@
 //! A fake of the documented Cloud DNS API (v1: managedZones.list and .get, resourceRecordSets.list, changes.create and
 //! .list), with atomic changes, pagination and errors in Google's format.
 
+use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use bytes::Bytes;
 use http::{Method, Request};
 use serde_json::{Value, json};
 
+use crate::bind::Bind;
 use crate::google::error;
 use crate::service::{HttpResponse, Service, json};
 
@@ -15,12 +17,15 @@ const PAGE: usize = 2;
 
 #[derive(Default)]
 struct State {
+    zones_path: String,
     sets: Vec<Value>,
     changes: usize,
     /// How often all sets were read.
     reads: usize,
     /// The only zone that the caller has a role on, if it has none on the project.
     granted: Option<&'static str>,
+    /// The authoritative server that receives every change, if any.
+    name_server: Option<Bind>,
 }
 
 /// A project `p` with the zones `example.test` and `sub.example.test`, public and private. All share their records.
@@ -32,9 +37,15 @@ pub struct FakeCloudDns {
 impl FakeCloudDns {
     /// Starts it on this machine.
     pub async fn start() -> Self {
-        let state = Arc::new(Mutex::new(State::default()));
+        Self::start_at((Ipv4Addr::LOCALHOST, 0).into(), "p", None).await
+    }
+
+    /// Starts it on this address for another project. `name_server` must listen on port 53.
+    pub async fn start_at(address: SocketAddr, project: &str, name_server: Option<Bind>) -> Self {
+        let zones_path = format!("/dns/v1/projects/{project}/managedZones");
+        let state = Arc::new(Mutex::new(State { zones_path, name_server, ..State::default() }));
         let shared = state.clone();
-        let service = Service::serve(move |request| {
+        let service = Service::serve_at(address, move |request| {
             answer(&request, &mut shared.lock().unwrap_or_else(PoisonError::into_inner))
         });
         Self { state, service: service.await }
@@ -57,7 +68,7 @@ impl FakeCloudDns {
 }
 
 fn answer(request: &Request<Bytes>, state: &mut State) -> HttpResponse {
-    let path = request.uri().path().strip_prefix("/dns/v1/projects/p/managedZones");
+    let path = request.uri().path().strip_prefix(&state.zones_path);
     let query = request.uri().query().unwrap_or_default();
     let parameter = |name: &str| {
         let found = query.split('&').find_map(|it| it.strip_prefix(name)?.strip_prefix('='));
@@ -71,9 +82,9 @@ fn answer(request: &Request<Bytes>, state: &mut State) -> HttpResponse {
         return error(403, "PERMISSION_DENIED", "Forbidden");
     }
     match (request.method(), path, zone) {
-        (&Method::GET, Some(""), _) => json(200, &json!({"managedZones": zones()})),
+        (&Method::GET, Some(""), _) => json(200, &json!({"managedZones": zones(state)})),
         (&Method::GET, _, None)
-            if let Some(zone) = zones().iter().find(|it| it["name"].as_str() == name) =>
+            if let Some(zone) = zones(state).iter().find(|it| it["name"].as_str() == name) =>
         {
             json(200, zone)
         }
@@ -102,8 +113,10 @@ fn answer(request: &Request<Bytes>, state: &mut State) -> HttpResponse {
     }
 }
 
-fn zones() -> [Value; 4] {
-    let zone = |name: &str, dns: &str, visibility: &str| json!({"name": name, "dnsName": dns, "visibility": visibility, "nameServers": ["ns.example.test."]});
+fn zones(state: &State) -> [Value; 4] {
+    let server = state.name_server.as_ref();
+    let server = server.map_or("ns.example.test.".to_owned(), |it| it.address.ip().to_string());
+    let zone = |name: &str, dns: &str, visibility: &str| json!({"name": name, "dnsName": dns, "visibility": visibility, "nameServers": [server]});
     [
         zone("parent", "test.", "public"),
         zone("everybody", "example.test.", "public"),
@@ -133,7 +146,23 @@ fn make(change: &Value, state: &mut State) -> HttpResponse {
         }
         sets.push(set);
     }
+    if let Some(server) = &state.name_server {
+        server.update(
+            &(commands("delete", &part("deletions")) + &commands("add", &part("additions"))),
+        );
+    }
     state.sets = sets;
     state.changes += 1;
     json(200, &json!({"id": state.changes.to_string(), "status": "pending"}))
+}
+
+/// Returns the `nsupdate` commands that add or delete these record sets.
+fn commands(verb: &str, sets: &[Value]) -> String {
+    let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
+    let records = sets.iter().flat_map(|set| {
+        let (name, ttl, kind) = (text(&set["name"]), &set["ttl"], text(&set["type"]));
+        let values = set["rrdatas"].as_array().into_iter().flatten();
+        values.map(move |value| format!("update {verb} {name} {ttl} {kind} {}\n", text(value)))
+    });
+    records.collect()
 }

@@ -1,7 +1,7 @@
 //! A fake of the documented Cloud KMS API (v1, cryptoKeys.encrypt and .decrypt), with key versions, associated data,
 //! checksum verification and errors in Google's format.
 
-use std::net::{IpAddr, Ipv4Addr};
+use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::{Arc, Mutex};
 
 use aws_lc_rs::aead::{AES_256_GCM, Aad, Nonce, RandomizedNonceKey};
@@ -32,6 +32,7 @@ pub enum Fault {
 
 #[derive(Default)]
 struct State {
+    keys: Vec<String>,
     versions: Vec<Version>,
     fault: Option<Fault>,
     token: Option<String>,
@@ -42,7 +43,7 @@ struct Version {
     enabled: bool,
 }
 
-/// A fake KMS with one key.
+/// A fake KMS.
 pub struct FakeKms {
     state: Arc<Mutex<State>>,
     service: Service,
@@ -51,15 +52,16 @@ pub struct FakeKms {
 impl FakeKms {
     /// Starts it on this machine.
     pub async fn start() -> Self {
-        Self::start_at(Ipv4Addr::LOCALHOST.into()).await
+        Self::start_at((Ipv4Addr::LOCALHOST, 0).into(), &[KEY]).await
     }
 
-    /// Starts the service on the given local address.
-    pub async fn start_at(ip: IpAddr) -> Self {
-        let state = Arc::new(Mutex::new(State::default()));
+    /// Starts the service on the given local address. Its keys share their versions.
+    pub async fn start_at(address: SocketAddr, keys: &[&str]) -> Self {
+        let keys = keys.iter().map(|key| (*key).to_owned()).collect();
+        let state = Arc::new(Mutex::new(State { keys, ..State::default() }));
         let shared = state.clone();
         let service =
-            Service::serve_at(ip, move |request| answer(&shared.lock().unwrap(), &request));
+            Service::serve_at(address, move |request| answer(&shared.lock().unwrap(), &request));
         let kms = Self { state, service: service.await };
         kms.rotate();
         kms
@@ -100,7 +102,7 @@ impl FakeKms {
     /// If the service rejects the request.
     pub async fn encrypted(&self, plain: &str) -> String {
         let body = json!({"plaintext": STANDARD.encode(plain)});
-        let answer = encrypt(&self.state.lock().unwrap(), &body).unwrap();
+        let answer = encrypt(&self.state.lock().unwrap(), KEY, &body).unwrap();
         let answer = answer.into_body().collect().await.unwrap().to_bytes();
         let answer: Value = serde_json::from_slice(&answer).unwrap();
         answer["ciphertext"].as_str().unwrap().to_owned()
@@ -122,11 +124,12 @@ fn answer(state: &State, request: &Request<Bytes>) -> Response<Full<Bytes>> {
     if !state.token.as_ref().is_none_or(allowed) {
         return error(401, "UNAUTHENTICATED", "Request is missing required credential.");
     }
-    let verb = request.uri().path().strip_prefix(&format!("/v1/{KEY}:"));
+    let call = request.uri().path().strip_prefix("/v1/").and_then(|it| it.split_once(':'));
+    let call = call.filter(|(key, _)| state.keys.iter().any(|known| known == key));
     let body: Value = serde_json::from_slice(request.body()).unwrap();
-    let done = match (request.method(), verb) {
-        (&Method::POST, Some("encrypt")) => encrypt(state, &body),
-        (&Method::POST, Some("decrypt")) => decrypt(state, &body),
+    let done = match (request.method(), call) {
+        (&Method::POST, Some((key, "encrypt"))) => encrypt(state, key, &body),
+        (&Method::POST, Some((key, "decrypt"))) => decrypt(state, key, &body),
         _ => Err(Box::new(error(404, "NOT_FOUND", "CryptoKey not found."))),
     };
     done.unwrap_or_else(|refused| *refused)
@@ -154,7 +157,7 @@ fn encoded(state: &State, mut bytes: Vec<u8>) -> String {
     STANDARD.encode(bytes)
 }
 
-fn encrypt(state: &State, body: &Value) -> Result<Response<Full<Bytes>>, Refused> {
+fn encrypt(state: &State, key: &str, body: &Value) -> Result<Response<Full<Bytes>>, Refused> {
     let mut text = bytes(body, "plaintext")?;
     let aad = bytes(body, "additionalAuthenticatedData")?;
     let number = state.versions.len();
@@ -162,7 +165,7 @@ fn encrypt(state: &State, body: &Value) -> Result<Response<Full<Bytes>>, Refused
     let nonce = version.key.seal_in_place_append_tag(Aad::from(aad), &mut text).unwrap();
     let version = u8::try_from(number).unwrap();
     let cipher = [&[version], nonce.as_ref().as_slice(), &text].concat();
-    let key = if state.fault == Some(Fault::UsesAnotherKey) { "projects/other" } else { KEY };
+    let key = if state.fault == Some(Fault::UsesAnotherKey) { "projects/other" } else { key };
     let mut answer = json!({
         "name": format!("{key}/cryptoKeyVersions/{number}"),
         "ciphertextCrc32c": crc(&cipher),
@@ -177,7 +180,7 @@ fn encrypt(state: &State, body: &Value) -> Result<Response<Full<Bytes>>, Refused
     Ok(json(200, &answer))
 }
 
-fn decrypt(state: &State, body: &Value) -> Result<Response<Full<Bytes>>, Refused> {
+fn decrypt(state: &State, key: &str, body: &Value) -> Result<Response<Full<Bytes>>, Refused> {
     let invalid = || {
         Box::new(error(400, "INVALID_ARGUMENT", "Decryption failed: the ciphertext is invalid."))
     };
@@ -188,7 +191,7 @@ fn decrypt(state: &State, body: &Value) -> Result<Response<Full<Bytes>>, Refused
     let index = usize::from(*number).checked_sub(1).ok_or_else(invalid)?;
     let version = state.versions.get(index).ok_or_else(invalid)?;
     if !version.enabled {
-        let message = format!("{KEY}/cryptoKeyVersions/{number} is not enabled.");
+        let message = format!("{key}/cryptoKeyVersions/{number} is not enabled.");
         return Err(Box::new(error(400, "FAILED_PRECONDITION", &message)));
     }
     let nonce = Nonce::try_assume_unique_for_key(nonce).unwrap();

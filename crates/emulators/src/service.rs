@@ -1,7 +1,7 @@
 //! An HTTP service of a test, on a free port.
 
 use std::convert::Infallible;
-use std::net::{IpAddr, Ipv4Addr};
+use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -30,7 +30,7 @@ impl Service {
     pub async fn serve(
         answer: impl Fn(Request<Bytes>) -> HttpResponse + Send + Sync + 'static,
     ) -> Self {
-        Self::serve_at(Ipv4Addr::LOCALHOST.into(), answer).await
+        Self::serve_at((Ipv4Addr::LOCALHOST, 0).into(), answer).await
     }
 
     /// Serves requests on the given local address with `answer`.
@@ -38,10 +38,10 @@ impl Service {
     /// # Panics
     /// When it cannot listen there.
     pub async fn serve_at(
-        ip: IpAddr,
+        address: SocketAddr,
         answer: impl Fn(Request<Bytes>) -> HttpResponse + Send + Sync + 'static,
     ) -> Self {
-        let listener = TcpListener::bind((ip, 0)).await.unwrap();
+        let listener = TcpListener::bind(address).await.unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
         let answer = Arc::new(answer);
         let task = tokio::spawn(async move {

@@ -5,7 +5,7 @@ use vaultyard_e2e::kubernetes::{Files, Kube, Machines, server_image};
 
 /// Writes an advisory that OpenBao fixes in version `fixed`, in the format of the Go database
 /// (<https://go.dev/doc/security/vuln/database>). It has no modification date, so it counts as current.
-fn write_advisory(cluster: &Kube, fixed: &str) -> String {
+pub(crate) fn write_advisory(cluster: &Kube, fixed: &str) -> String {
     let range = json!({"type": "ECOSYSTEM", "events": [{"introduced": "0"}, {"fixed": fixed}]});
     let advisory = json!({
         "schema_version": "1.3.1",
@@ -24,7 +24,7 @@ fn write_advisory(cluster: &Kube, fixed: &str) -> String {
 }
 
 /// Writes an advisory for an unused crate. Vaultyard's own image contains crates, so it needs advisories for them.
-fn write_advisory_of_crates(cluster: &Kube) -> String {
+pub(crate) fn write_advisory_of_crates(cluster: &Kube) -> String {
     let advisory = json!({
         "schema_version": "1.3.1",
         "id": "RUSTSEC-2026-9001",

@@ -15,6 +15,7 @@ use crate::permissions::needed;
 use crate::{key_stores, outages, pods};
 
 mod delivery;
+mod gke;
 mod plugins;
 mod released;
 

@@ -40,8 +40,9 @@ pub(super) fn run() -> Result<(), String> {
 
 /// Runs the tests that `run` skips, and prints their measurements.
 pub(super) fn soak(name: &str) -> Result<(), String> {
-    // A test starts it, and nothing can be fetched where tests run.
+    // Tests start these, and nothing can be fetched where tests run.
     cluster::policy_enforcer()?;
+    parts::traefik::fetch()?;
     on_the_cluster(&["up", "--from-source"], |tests| {
         let tests = tests.with_the_released_program()?;
         let name = format!("soak::{name}");
